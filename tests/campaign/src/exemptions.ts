@@ -40,13 +40,6 @@ export const EXEMPTIONS = {
     sentence:
       "They also wait on a member that is so far behind that it reads its log from the disk.",
   },
-  "departed-learner": {
-    check: "deploy: the new command runs",
-    condition: "a replica was scaled away or replaced, and the leader has yet to forget it",
-    page: "guide/changing-code.md",
-    sentence:
-      "The upgrade waits for all members, and one of them is down or still has the old code.",
-  },
   "learner-not-in-answer": {
     check: "forgetting: not while it is in DNS",
     condition: "DNS has given wrong answers while the learner was silent",

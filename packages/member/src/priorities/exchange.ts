@@ -17,8 +17,14 @@ export interface ExchangeParts {
   readonly call: (id: NodeId, request: OperatorRequest) => Promise<unknown>;
 }
 
+/** What a member with discovery adds to its answer. */
+export interface VoteReport {
+  readonly usesDiscovery: true;
+  readonly isClosing: boolean;
+}
+
 /** A member of an earlier release says no more than its flaw. */
-export type Candidacy = Partial<FitnessReport> & { readonly isOld?: true };
+export type Candidacy = Partial<FitnessReport & VoteReport> & { readonly isOld?: true };
 
 /** In election timeouts: a call's time limit, and the pause before a change is reported again. */
 const CALL_TIMEOUTS = 2;

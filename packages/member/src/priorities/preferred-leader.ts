@@ -10,8 +10,10 @@ import { assert } from "@holdfast/raft/internal";
 import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
 import type { Health } from "../health.ts";
+import { partOf } from "../membership/member-changes.ts";
+import { recentAnswer } from "../peers/peer.ts";
+import { type Follower, PeerTable } from "../peers/peer-table.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
-import { type Candidate, Candidates, lagOf, rankedVoters } from "./candidates.ts";
 import { Exchange, type ExchangeParts } from "./exchange.ts";
 import { Fitness } from "./fitness.ts";
 import { OldLeader } from "./old-leader.ts";
@@ -26,6 +28,7 @@ const TRANSFER_TIMEOUTS = 3;
 export class PreferredLeader {
   readonly priorities: Priorities;
   readonly exchange: Exchange;
+  readonly peers: PeerTable;
   /** Why this member leads although another has a higher priority: the predicate of a sentence. */
   delay: string | undefined;
   readonly #parts: ExchangeParts;
@@ -36,7 +39,6 @@ export class PreferredLeader {
   readonly #alarm: Alarm;
   readonly #timeoutMs: number;
   readonly #stableMs: number;
-  #candidates: Candidates | undefined;
   #transfer: { readonly to: NodeId; readonly until: number } | undefined;
   #isClosed = false;
 
@@ -50,6 +52,7 @@ export class PreferredLeader {
     this.#fitness = new Fitness(replica, health, clock);
     this.#setbacks = new Setbacks(priorities, this.#stableMs);
     this.exchange = new Exchange(parts, this.#fitness);
+    this.peers = new PeerTable(parts, this.exchange);
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);
     this.#alarm = new Alarm(clock, () => this.look());
     replica.chooseSuccessor = () => this.#successor();
@@ -81,7 +84,8 @@ export class PreferredLeader {
     if (status.leader !== NO_NODE) this.#setbacks.noteLeader(status.leader, now);
     this.#followTransfer(status, now);
     this.#oldLeader.look(status, now);
-    if (status.role === "leader") this.#lead(status, now);
+    this.peers.update();
+    if (status.role === "leader") this.#lead(now);
   }
 
   #followTransfer({ leader }: CoreStatus, now: number): void {
@@ -92,26 +96,30 @@ export class PreferredLeader {
     if (leader !== to) this.#setbacks.noteFailedTransfer(to, now);
   }
 
-  #lead(status: CoreStatus, now: number): void {
-    if (this.#candidates?.term !== status.term) {
-      this.#candidates = new Candidates(this.#parts, this.exchange, () => this.look());
+  #lead(now: number): void {
+    const own = this.priorities.own.priority;
+    const candidates = this.#rankedVoters().filter((one) => this.#priorityOf(one) > own);
+    for (const one of candidates) {
+      if (one.following.lag === undefined) this.peers.poll(one, () => this.look());
     }
-    const candidates = this.#candidates.update(this.#parts.replica.status(), now);
-    const fit = candidates.filter(({ flaw }) => flaw === undefined);
+    const fit = candidates.filter((one) => flawOf(one) === undefined);
     const due = fit.find((one, rank) => this.#waitMs(one, rank, now) === 0);
     const [best] = candidates;
     if (best !== undefined) this.delay = this.#delayFor(best, now);
     // Only on a fresh answer: each failed transfer pauses writes for an election timeout.
-    const isFresh = now - (due?.confirmedAt ?? 0) <= this.#parts.replica.standing.heartbeatMs;
+    const answeredAt = due?.following.answer?.at ?? 0;
+    const isFresh = now - answeredAt <= this.#parts.replica.standing.heartbeatMs;
     if (due !== undefined && isFresh && this.#transfer === undefined) this.#handOver(due.id, now);
   }
 
   /** `rank` is the number of fit candidates before this one. */
-  #waitMs({ id, goodSince, fitSince }: Candidate, rank: number, now: number): number {
+  #waitMs({ id, following: { answer } }: Follower, rank: number, now: number): number {
+    const { at = now, mayLeadSince = now, report } = answer ?? {};
+    const fitSince = at - (report?.fitForMs ?? Number.POSITIVE_INFINITY);
     const afterSetbacksMs = this.#setbacks.waitMs(id, now, now - fitSince);
     if (this.#parts.priorities.own.priority === 0) return afterSetbacksMs;
     // Of two that came up together the better one goes first, so that one transfer is enough.
-    const dueAt = Math.max(goodSince, fitSince) + this.#stableMs + 2 * rank * this.#timeoutMs;
+    const dueAt = Math.max(mayLeadSince, fitSince) + this.#stableMs + 2 * rank * this.#timeoutMs;
     return Math.max(afterSetbacksMs, dueAt - now);
   }
 
@@ -124,20 +132,37 @@ export class PreferredLeader {
     this.#observe({ kind: "priority", subject: `${numberOf(to)}`, text });
   }
 
-  #delayFor(best: Candidate, now: number): string {
+  #delayFor(best: Follower, now: number): string {
     const seconds = Math.max(1, Math.ceil(this.#waitMs(best, 0, now) / 1000));
-    const why = best.flaw ?? `must stay healthy for another ${seconds} s`;
+    const why = flawOf(best) ?? `must stay healthy for another ${seconds} s`;
     return `leads in place of ${listed([best.id])}, which has a higher priority but ${why}`;
   }
 
   /** For a leader that leaves anyway, and has no time to ask. Undefined lets the core choose. */
   #successor(): NodeId | undefined {
-    const { replica, priorities, clock } = this.#parts;
-    if (priorities.areEqual) return undefined;
-    const isGood = (id: NodeId): boolean =>
-      this.#setbacks.waitMs(id, clock.now()) === 0 && this.#candidates?.isFlawed(id) !== true;
-    return rankedVoters(this.#parts, replica.status()).find(
-      ({ peer }) => lagOf(this.#parts, peer) === undefined && isGood(peer.id),
-    )?.peer.id;
+    if (this.priorities.areEqual) return undefined;
+    this.peers.update();
+    const now = this.#parts.clock.now();
+    return this.#rankedVoters().find((one) => {
+      const { objection } = recentAnswer(one, { now, timeoutMs: this.#timeoutMs }) ?? {};
+      return !(one.following.lag ?? objection) && this.#setbacks.waitMs(one.id, now) === 0;
+    })?.id;
   }
+
+  /** The peers that vote and will go on voting: by priority, then by length of log. */
+  #rankedVoters(): readonly Follower[] {
+    const matchOf = ({ following }: Follower): number => following.progress.match;
+    return this.peers.followers
+      .filter(({ id }) => partOf(this.#parts.replica.members, id) === "voter")
+      .sort((a, b) => this.#priorityOf(b) - this.#priorityOf(a) || matchOf(b) - matchOf(a));
+  }
+
+  #priorityOf({ id }: Follower): number {
+    return this.priorities.of(id) ?? 0;
+  }
+}
+
+/** Why this peer can't lead now, as the predicate of a sentence. */
+function flawOf({ following: { lag, laggedAt, answer } }: Follower): string | undefined {
+  return lag ?? (answer && answer.at >= laggedAt ? answer.objection : "hasn't answered yet");
 }

@@ -4,21 +4,21 @@
  * nothing from the old one.
  */
 
-import type { Observe, OperatorRequest } from "@holdfast/cluster/internal";
-import type { Index, Members, NodeId, NodeRecord } from "@holdfast/raft";
+import type { Observe, OperatorRequest, Release } from "@holdfast/cluster/internal";
+import type { Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";
 import { assert, isVoter, receiversOf } from "@holdfast/raft/internal";
-import type { Clock, Replica, ReplicaStatus } from "@holdfast/replica";
-import { Alarm, drawId, joinedId, nameOf } from "@holdfast/replica/internal";
+import type { Clock, Replica } from "@holdfast/replica";
+import { Alarm, type CoreStatus, drawId, joinedId, nameOf } from "@holdfast/replica/internal";
+import { decodeCapabilities } from "../capabilities.ts";
 import type { Survey } from "../discovery/survey.ts";
 import { guard, guardTask } from "../guard.ts";
 import { isDifference } from "../health.ts";
+import type { VoteReport } from "../priorities/exchange.ts";
 import { type PreferredLeader, STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import { Setbacks } from "../priorities/setbacks.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type ClosingAnswer, giveHeadStart, untilReleased } from "./closing.ts";
 import { KEPT_VOTE, lineOf, neededLine, replacementLines, wantedText } from "./lines.ts";
-import { LongRuns } from "./long-runs.ts";
-import { type ObservationParts, Observations, type VoteReport } from "./observations.ts";
 import {
   type ClusterView,
   closesLast,
@@ -27,14 +27,24 @@ import {
   type MemberView,
   mayLeave,
 } from "./policy.ts";
+import {
+  fitMsOf,
+  heardIn,
+  isComplete,
+  isDiffering,
+  isMixed,
+  isNeeded,
+  type Outlook,
+  viewOf,
+} from "./views.ts";
 
 export interface VotesParts {
   readonly replica: Replica<unknown>;
   readonly clock: Clock;
   /** Returns 32 random bits. */
   readonly random: () => number;
-  readonly machine: Pick<MemberMachine, "date" | "observe" | "problems">;
-  readonly preferred: Pick<PreferredLeader, "exchange" | "priorities">;
+  readonly machine: Pick<MemberMachine, "application" | "date" | "observe" | "problems">;
+  readonly preferred: Pick<PreferredLeader, "exchange" | "peers" | "priorities">;
   readonly survey: Survey;
   /** See `MemberView.createdAt`. */
   readonly createdAtOf: (id: NodeId) => number | undefined;
@@ -48,11 +58,12 @@ export class Votes {
   readonly #parts: VotesParts;
   readonly #observe: Observe;
   readonly #setbacks: Setbacks;
-  readonly #longRuns: LongRuns;
   readonly #alarm: Alarm;
   readonly #timeoutMs: number;
   /** Only while this member leads. */
-  #observations: Observations | undefined;
+  #term: Term | undefined;
+  /** The members that have asked in that term whether they may leave, in that order. */
+  #leaving: { readonly id: NodeId; readonly start: number }[] = [];
   #members: Members;
   /** A leader knows that `#members` is committed once this index is. */
   #committedBy: Index = 0;
@@ -69,7 +80,6 @@ export class Votes {
     this.#observe = parts.machine.observe;
     this.#timeoutMs = replica.standing.electionTimeoutMs;
     this.#setbacks = new Setbacks(preferred.priorities, STABLE_TIMEOUTS * this.#timeoutMs);
-    this.#longRuns = new LongRuns(replica);
     this.#members = replica.members;
     this.#wanted = wantedText(replica.members);
     this.#alarm = new Alarm(clock, () => this.#look());
@@ -89,16 +99,14 @@ export class Votes {
       if (typeof from === "number" && typeof start === "number") this.#noteLeaving(from, start);
       return this.#doWhatIsDue();
     });
-    const { term, commit } = replica.status();
-    const observations = this.#observations;
-    if (cluster === undefined || observations === undefined || commit < this.#committedBy) {
-      return { term, mayLeave: false };
-    }
-    if (observations.isMixed) return { term, mayLeave: true };
+    const { term, commit } = replica.coreStatus();
+    if (cluster === undefined || commit < this.#committedBy) return { term, mayLeave: false };
+    const [outlook, order] = [this.#outlook(), this.#leaving.map(({ id }) => id)];
+    if (isMixed(outlook)) return { term, mayLeave: true };
     if (!mayLeave(cluster, Number(from))) return { term, mayLeave: false };
-    if (!observations.isNeeded(Number(from))) return { term, mayLeave: true };
-    observations.ask(() => this.#look());
-    return { term, mayLeave: false, isNeeded: observations.areComplete };
+    if (!isNeeded(Number(from), order, cluster.members, outlook)) return { term, mayLeave: true };
+    this.#poll(outlook);
+    return { term, mayLeave: false, isNeeded: isComplete(outlook) };
   }
 
   /**
@@ -140,20 +148,27 @@ export class Votes {
   }
 
   #noteLeaving(id: NodeId, start: number): void {
-    this.#update()?.noteLeaving(id, start);
+    if (!this.#update()) return;
+    this.#parts.preferred.peers.noteClosing(id, start);
+    if (this.#leaving.every((one) => one.id !== id)) this.#leaving.push({ id, start });
+  }
+
+  /** The leader asks only when it would act if all the answers were good. */
+  #poll(outlook: Outlook): void {
+    for (const one of heardIn(outlook)) this.#parts.preferred.peers.poll(one, () => this.#look());
   }
 
   /** Returns the cluster as this member sees it, unless it doesn't lead or has just changed it. */
   #doWhatIsDue(): ClusterView | undefined {
-    const observations = this.#update();
-    if (observations === undefined) return undefined;
-    const cluster = this.#viewOf(observations);
+    if (!this.#update()) return undefined;
+    const outlook = this.#outlook();
+    const cluster = this.#viewOf(outlook);
     const decision = decide(cluster);
     if (decision === undefined) return cluster;
-    observations.ask(() => this.#look());
+    this.#poll(outlook);
     // A withdrawal takes no vote, and can't wait for members that are slow to answer.
-    const isInformed = observations.areComplete || decision.kind === "withdraw";
-    if (!isInformed || observations.isMixed) return cluster;
+    const isInformed = isComplete(outlook) || decision.kind === "withdraw";
+    if (!isInformed || isMixed(outlook)) return cluster;
     const { voters, version } = cluster.members;
     assert(decision.request.voters.length >= voters.length, "votes: fewer voters are requested");
     const change = { kind: "change-members", ...decision.request, ifVersion: version } as const;
@@ -167,25 +182,26 @@ export class Votes {
     return undefined;
   }
 
-  /** Returns what this member knows as the leader. */
-  #update(): Observations | undefined {
-    const { replica, clock } = this.#parts;
-    const status = replica.status();
-    if (this.#isClosed || status.state !== "running") return undefined;
+  /** Returns whether this member leads. */
+  #update(): boolean {
+    const { replica, clock, preferred } = this.#parts;
+    const status = replica.coreStatus();
+    if (this.#isClosed || status.state !== "running") return false;
     this.#alarm.by(clock.now() + this.#timeoutMs / 2);
     if (replica.members !== this.#members) this.#followMembers(status);
-    if (status.role !== "leader") this.#observations = undefined;
-    else if (this.#observations?.term !== status.term) {
-      this.#observations = new Observations(this.#observationParts());
-      this.#committedBy = status.lastIndex;
-    }
-    this.#observations?.update(status);
-    this.#longRuns.update(status, clock.now());
-    return this.#observations;
+    const isNewTerm = this.#term !== status.term;
+    this.#term = status.role === "leader" ? status.term : undefined;
+    if (this.#term === undefined) return false;
+    if (isNewTerm) this.#committedBy = status.lastIndex;
+    this.#leaving = (isNewTerm ? [] : this.#leaving).filter(({ id, start }) => {
+      return receiversOf(replica.members).includes(id) && start >= (replica.startOf(id) ?? 0);
+    });
+    preferred.peers.update();
+    return true;
   }
 
   /** Followers count setbacks too, because any of them may be the next leader. */
-  #followMembers({ lastIndex, role }: ReplicaStatus): void {
+  #followMembers({ lastIndex, role }: CoreStatus): void {
     const { replica, clock } = this.#parts;
     const [before, after] = [this.#members, replica.members];
     this.#members = after;
@@ -197,22 +213,25 @@ export class Votes {
     if (role === "leader") for (const line of replacementLines(before, after)) this.#log(line);
     const wanted = wantedText(after);
     // A leader that removes itself may have handed over since it last looked.
-    const hasLed = this.#observations !== undefined;
+    const hasLed = this.#term !== undefined;
     if (hasLed && wanted !== this.#wanted) this.#log(`changes the members to ${wanted}`);
     this.#wanted = wanted;
   }
 
-  #observationParts(): ObservationParts {
-    const { replica, clock, preferred, forgetAfterMs = FORGET_AFTER_MS } = this.#parts;
-    const { exchange, priorities } = preferred;
+  #outlook(): Outlook {
+    const { replica, clock, machine, preferred, forgetAfterMs = FORGET_AFTER_MS } = this.#parts;
+    const { release, agreed = { version: 0, commands: new Set<string>() } } = machine.application;
+    const releases = new Map<NodeId, Release | undefined>([[replica.coreStatus().id, release]]);
+    for (const [id, bytes] of replica.releases) releases.set(id, decodeCapabilities(bytes));
     return {
-      ...{ replica, clock, exchange, priorities, setbacks: this.#setbacks },
+      followers: preferred.peers.followers,
+      ...{ now: clock.now(), timeoutMs: this.#timeoutMs, releases, agreed },
       ...{ replaceAfterMs: replica.replaceAfterMs, forgetAfterMs },
       mayBeInDns: (id) => this.#mayBeInDns(id),
     };
   }
 
-  #viewOf(observations: Observations): ClusterView {
+  #viewOf(outlook: Outlook): ClusterView {
     const { replica, machine, preferred } = this.#parts;
     const { id, clusterId } = replica.status();
     const own: MemberView = {
@@ -223,9 +242,11 @@ export class Votes {
       isLoading: false,
       hasSetback: false,
     };
-    const others = observations
-      .views()
-      .map((one) => ({ hasLongRun: this.#longRuns.has(one.id), ...one }));
+    const others = outlook.followers.map((one) => ({
+      priority: preferred.priorities.of(one.id) ?? 0,
+      hasSetback: this.#setbacks.waitMs(one.id, outlook.now, fitMsOf(one, outlook.now)) > 0,
+      ...viewOf(one, outlook),
+    }));
     return {
       members: replica.members,
       leader: id,
@@ -234,7 +255,7 @@ export class Votes {
         ...one,
       })),
       neighbors: this.#neighbors(clusterId),
-      isDiffering: observations.isDiffering || machine.problems.some(isDifference),
+      isDiffering: isDiffering(outlook) || machine.problems.some(isDifference),
     };
   }
 

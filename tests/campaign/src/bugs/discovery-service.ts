@@ -60,6 +60,16 @@ const OWN: readonly PlantedBug[] = [
     [RELEASES, "agreed.version && hasMore ?", "agreed.version && false ?"],
   ),
   bug(
+    ["departed-learner-awaited", "votes-7", "A release waits for a learner that was scaled away"],
+    ["deploy", "deploy: the new command runs"],
+    ["member/peers/peer.js", " || holdsBackRelease(peer, around)", ""],
+  ),
+  bug(
+    ["restart-forgets-formats", "identity-17", "An absent member counts as the oldest release"],
+    ["deploy", "format:"],
+    ["replica/identity/handshakes.js", "file?.newestOf(id) ?? ", ""],
+  ),
+  bug(
     ["release-ignores-learners", "application-2", "A release doesn't wait for the learners"],
     [
       "deploy",

@@ -6,7 +6,8 @@ const FOUNDER = "member/discovery/founder.js";
 const OBSTACLES = "member/discovery/obstacles.js";
 const SURVEY = "member/discovery/survey.js";
 const POLICY = "member/votes/policy.js";
-const OBSERVATIONS = "member/votes/observations.js";
+const PEER = "member/peers/peer.js";
+const VIEWS = "member/votes/views.js";
 const VOTES = "member/votes/votes.js";
 
 type Entry = Pick<PlantedBug, "name" | "title" | "expect" | "recipe"> & {
@@ -150,13 +151,13 @@ const ENTRIES: readonly Entry[] = [
       "votes: a working voter",
     ],
     recipe: "outage",
-    changes: [[OBSERVATIONS, "if (one.silentMs < replaceAfterMs)", "if (false)"]],
+    changes: [[PEER, "if (silentMsOf(peer) < around.replaceAfterMs)", "if (false)"]],
   },
   {
     name: "vote-for-fresh-learner",
     title: "A learner gets a vote as soon as it has caught up",
     expect: ["votes: only a fit learner"],
-    changes: [[OBSERVATIONS, "STABLE_TIMEOUTS * this.#timeoutMs", "0"]],
+    changes: [[VIEWS, "STABLE_TIMEOUTS * outlook.timeoutMs", "0"]],
   },
   {
     name: "vote-for-closing-learner",
@@ -177,7 +178,7 @@ const ENTRIES: readonly Entry[] = [
     title: "A voter closes at once although another one is down or closing",
     expect: ["votes: restarts that overlap"],
     recipe: "roll",
-    changes: [[OBSERVATIONS, "return !isMajority(members, stays);", "return false;"]],
+    changes: [[VIEWS, "return !isMajority(members, stays);", "return false;"]],
   },
   {
     name: "vote-never-returns",
@@ -212,14 +213,14 @@ const ENTRIES: readonly Entry[] = [
     title: "A learner is forgotten as soon as DNS drops it and its vote could move",
     expect: ["forgetting: only a learner"],
     recipe: "outage",
-    changes: [[OBSERVATIONS, "one.silentMs < forgetAfterMs || ", ""]],
+    changes: [[PEER, "silentMsOf(peer) >= around.forgetAfterMs", "true"]],
   },
   {
     name: "forgets-listed-learner",
     title: "A silent learner is forgotten although DNS has its address",
     expect: ["forgetting: not while"],
     recipe: "outage",
-    changes: [[OBSERVATIONS, " || mayBeInDns(one.peer.id)", ""]],
+    changes: [[PEER, "around.mayBeInDns(peer.id)", "false"]],
   },
   {
     name: "forgets-during-transfer",
@@ -239,14 +240,14 @@ const ENTRIES: readonly Entry[] = [
     name: "pause-counts-as-silence",
     title: "Members count as silent for the time in which the leader stood still",
     expect: ["forgetting"],
-    changes: [[OBSERVATIONS, "Math.min(peer.heardMsAgo, one.silentMs + ranMs)", "peer.heardMsAgo"]],
+    changes: [[PEER, "Math.min(moment.sinceLastMs, timeoutMs)", "moment.sinceLastMs"]],
     test: "votes-4 the time in which the leader stands still doesn't count as silence",
   },
   {
     name: "policy-ignores-lists",
     title: "The leader changes members while one of them has a list or an earlier release",
     expect: ["joining"],
-    changes: [[VOTES, "!isInformed || observations.isMixed", "!isInformed"]],
+    changes: [[VOTES, "!isInformed || isMixed(outlook)", "!isInformed"]],
     test: "votes-9 nothing changes until the last member with a list has moved to discovery",
   },
 ];

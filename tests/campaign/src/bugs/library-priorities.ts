@@ -15,7 +15,7 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     expect: ["priority: 0 hands over at once"],
   }),
   bug("equal-priority-takes-over", "A leader hands over to a member of its own priority", {
-    change: ["candidates", "priority > own)", "priority >= own)"],
+    change: ["preferred-leader", "(one) > own)", "(one) >= own)"],
     expect: ["priority: only to a better, stable member", "priority: the best member stays"],
   }),
   bug("failed-transfer-forgotten", "A transfer that fails is repeated without a longer wait", {
@@ -30,7 +30,7 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     "preferred-misses-member",
     "A member takes over that doesn't reach all that the leader does",
     {
-      change: ["candidates", "return lost.length === 0 ?", "return true ?"],
+      change: ["peers/peer-table", "return lost.length === 0 ?", "return true ?"],
       expect: FLAPS,
     },
   ),
@@ -45,14 +45,15 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
 ];
 
 interface Mistake {
-  /** The file in the member's folder `priorities`, the text to find, and what to put there. */
+  /** The file, by default in the folder `priorities`, the text to find, and what to put there. */
   readonly change: readonly [string, string, string];
   readonly expect: readonly string[];
 }
 
 function bug(name: string, title: string, { change, expect }: Mistake): PlantedBug {
   const [file, find, put] = change;
-  const changes: Change[] = [{ file: `member/priorities/${file}.js`, find, put }];
+  const path = file.includes("/") ? file : `priorities/${file}`;
+  const changes: Change[] = [{ file: `member/${path}.js`, find, put }];
   const cites = ["docs/guide/priorities.md"];
   return { name, title, cites, changes, ...inLibrary("priorities", expect) };
 }

@@ -43,6 +43,8 @@ export class PodNetwork implements Network {
   /** The time that each chunk of a snapshot takes to get here. */
   chunkMs = 0;
   readonly sent: { packets: number; bytes: number } = { packets: 0, bytes: 0 };
+  /** When a connection to each peer was last alive. */
+  readonly reachedAt: Map<NodeId, number> = new Map();
   readonly #scheduler: Scheduler;
   readonly #own: Endpoint;
   readonly #links = new Map<NodeId, Link>();
@@ -172,6 +174,7 @@ export class PodNetwork implements Network {
       const { isAlive, isPaused } = target.#own.process;
       if (isAlive && !isPaused && this.#reaches(target)) {
         link.acknowledgedAt = now;
+        this.reachedAt.set(id, now);
         target.#heardAt.set(from, now);
       } else if (!isAlive || now - link.acknowledgedAt > TIMEOUT_MS) this.#fail(id, link, 0);
     }

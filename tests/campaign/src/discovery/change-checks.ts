@@ -50,7 +50,7 @@ export function checkChange(fleet: CheckedFleet, leader: Instance, line: string)
   else if (/^(moves|returns|promotes)/.test(line)) checkVotes(change);
 }
 
-function checkAdmission({ fleet, peers, number, expect }: Change, line: string): void {
+function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: string): void {
   const address = / at (\S+)/.exec(line)?.[1];
   const isOwn = fleet.instances.some(
     (one) => one.address === address && one.volume.number === number,
@@ -62,14 +62,28 @@ function checkAdmission({ fleet, peers, number, expect }: Change, line: string):
   expect("joining: one transfer at a time", !peers.some(isLoading));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
   if (displaced === undefined) return;
-  const isGone = ({ id, heardMsAgo }: PeerStatus): boolean =>
-    numberOf(id) === Number(displaced) && heardMsAgo >= fleet.site.replaceAfterMs;
+  const isGone = (peer: PeerStatus): boolean =>
+    numberOf(peer.id) === Number(displaced) &&
+    missedMs(fleet, leader, peer) >= fleet.site.replaceAfterMs;
   expect("forgetting: only a learner that has long been silent", peers.some(isGone));
 }
 
+/** For how long the leader has had no answer in its term, or no connection in any role. */
+function missedMs({ site }: CheckedFleet, leader: Instance, peer: PeerStatus): number {
+  const reachedAt = leader.pod.network.reachedAt.get(peer.id) ?? leader.startedAt;
+  return Math.max(peer.heardMsAgo, site.clock.now() - reachedAt);
+}
+
 function checkForgetting({ fleet, leader, peers, number, expect }: Change): void {
-  const isSilent = ({ id, heardMsAgo }: PeerStatus): boolean =>
-    numberOf(id) === number && heardMsAgo >= fleet.site.forgetAfterMs;
+  const { replica, machine } = leader.pod.parts?.member ?? {};
+  const isFirstRelease =
+    !machine?.application.agreed?.version && !!machine?.application.release.version;
+  const holdsBack = (id: NodeId): boolean =>
+    fleet.hasNewRelease || isFirstRelease || replica?.startOf(id) === undefined;
+  const isSilent = (peer: PeerStatus): boolean =>
+    numberOf(peer.id) === number &&
+    missedMs(fleet, leader, peer) >=
+      (holdsBack(peer.id) ? fleet.site.replaceAfterMs : fleet.site.forgetAfterMs);
   expect("forgetting: only a learner that has long been silent", peers.some(isSilent));
   // After a start since the last lookup, the leader can't know better.
   const since = fleet.site.clock.now() - fleet.site.forgetAfterMs;
@@ -131,7 +145,9 @@ function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
     (numberOf(id) >= DRAWN_MIN && createdAt(fleet, id) < createdAt(fleet, giver));
   const isReturn =
     numberOf(giver) > 3 && after.some((id) => isPreferred(id) && !before.includes(id));
-  const isGone = silenceOf(giver) >= fleet.site.replaceAfterMs;
+  const isGone = peers.some(
+    (one) => one.id === giver && missedMs(fleet, leader, one) >= fleet.site.replaceAfterMs,
+  );
   expect("votes: a voter is swapped only after replaceAfterMs", isGone || isReturn);
   const stays = (id: NodeId): boolean => id !== giver && hasWorked(id);
   const check = "votes: a working voter leaves only a majority behind";

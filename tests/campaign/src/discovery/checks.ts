@@ -53,6 +53,7 @@ export interface CheckedFleet {
     readonly forgetAfterMs: number;
   };
   readonly dns: Dns;
+  readonly hasNewRelease: boolean;
   readonly all: readonly Instance[];
   readonly instances: readonly Instance[];
   readonly committed: { readonly members: Members } | undefined;

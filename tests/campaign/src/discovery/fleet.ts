@@ -51,6 +51,8 @@ export class Fleet {
   readonly changes: { all: number; votes: number } = { all: 0, votes: 0 };
   /** For the processes that start from now on. Pods of two namespaces may have the same name. */
   dnsName = "visits:1";
+  /** A rollout of other code has begun. */
+  hasNewRelease = false;
   backupsOf: ((index: number, pod: Pod) => HostedBackups) | undefined;
   programOf: ((index: number, pod: Pod, own: () => Instance) => PodProgram) | undefined;
   /** Whether a replica may stop with this error. */
@@ -230,7 +232,8 @@ export class Fleet {
       name: this.dnsName,
       clock: program.clock,
       random: () => random.word(),
-      forgetAfterMs: this.site.forgetAfterMs,
+      // A short time would hide that a release waits for a replica that was scaled away.
+      forgetAfterMs: this.site.forgetAfterMs + (this.hasNewRelease ? 25_000 : 0),
       lookUp: async () => {
         own().answer = await this.dns.lookUp((ms) => program.sleep(ms));
         return own().answer;

@@ -32,6 +32,7 @@ export const SERVICE_CHECKS = [
   "deploy: a new command waits for all members",
   "deploy: the new command runs",
   "deploy: the state is upgraded once",
+  "format: a member that is away doesn't lower it",
   "overload: a lease outlasts it",
   "overload: moves no vote",
   "priority: the best member leads",

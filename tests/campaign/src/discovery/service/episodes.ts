@@ -1,9 +1,7 @@
 /** What happens to the program of the replicas. Each episode begins with a healthy cluster. */
 
 import { NotDone } from "@holdfast/cluster";
-import { OLD_MEMBERS } from "@holdfast/cluster/internal";
 import type { Dice } from "@holdfast/sim/internal";
-import type { Fleet } from "../fleet.ts";
 import type { Instance } from "../instance.ts";
 import type { State } from "./machine.ts";
 import type { ServiceEpisode } from "./plan.ts";
@@ -26,7 +24,9 @@ export async function playServiceEpisode(service: Service, episode: ServiceEpiso
 async function deploy(service: Service, dice: Dice): Promise<void> {
   const { operator, judge, journal } = service;
   const { fleet } = operator;
+  await scaleDown(service, dice.fork("scale"));
   const order = dice.shuffled([...fleet.wanted]);
+  fleet.hasNewRelease = true;
   service.release = service.plan.change;
   for (const index of order) {
     if (dice.chance(70)) await fleet.close(index);
@@ -49,6 +49,21 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
   await checkRelease(service);
 }
 
+/** Before half of the rollouts, a learner leaves with the old code and never returns. */
+async function scaleDown(service: Service, dice: Dice): Promise<void> {
+  const { operator } = service;
+  const { fleet } = operator;
+  if (fleet.wanted.size < 3 || dice.chance(50)) return;
+  if (fleet.wanted.size === 3) {
+    fleet.wanted.add(Math.max(...fleet.wanted) + 1);
+    await operator.heal();
+    await service.check();
+  }
+  const index = Math.max(...[...fleet.wanted].filter((one) => !fleet.voters.includes(one)));
+  fleet.wanted.delete(index);
+  await (dice.chance(70) ? fleet.close(index) : fleet.crash(index));
+}
+
 /**
  * The number of voters never falls, so a deployment of two replicas may still have a third voter.
  * The release waits for that member, and the operator follows the advice to start it.
@@ -62,16 +77,11 @@ async function startMissingVoters({ operator }: Service): Promise<void> {
 }
 
 async function checkRelease({ operator, judge, journal, callers, plan }: Service): Promise<void> {
-  const { fleet } = operator;
+  // A learner has departed once the leader has missed it for `replaceAfterMs`.
+  const limitMs = operator.fleet.site.replaceAfterMs + 12_000;
   const check = "deploy: the new command runs";
   for (const caller of callers) {
-    const wasHeldBack = hasDeparted(fleet);
-    let error = await journal.do(caller, "note", wasHeldBack ? 3000 : CALL_MS);
-    const isWaiting = error instanceof NotDone && error.reason === OLD_MEMBERS;
-    if (isWaiting && judge.excuses("departed-learner", wasHeldBack)) {
-      await operator.until(check, 2 * READY_MS, () => !hasDeparted(fleet));
-    }
-    if (error && wasHeldBack) error = await journal.do(caller, "note", CALL_MS);
+    const error = await journal.do(caller, "note", limitMs);
     judge.expect(check, error === undefined, caller.program, () => `${error}`);
     const { upgrades } = caller.member.machine.application.state as State;
     const isRight = upgrades === (plan.change === "version" ? 1 : 0);
@@ -82,12 +92,6 @@ async function checkRelease({ operator, judge, journal, callers, plan }: Service
       () => `${upgrades}`,
     );
   }
-}
-
-/** Whether a replica that was scaled away or replaced is still a member. */
-function hasDeparted(fleet: Fleet): boolean {
-  const learners = fleet.committed?.members.learners ?? [];
-  return learners.some((id) => fleet.instanceOf(id)?.isWorking !== true);
 }
 
 /** Tasks are short, so a fault at a random time rarely interrupts one. */

@@ -13,6 +13,7 @@ import type { Instance } from "../instance.ts";
 import type { Operator } from "../operator.ts";
 import type { Caller, ServiceJudge } from "./context.ts";
 import { EtcdClient } from "./etcd-client.ts";
+import { FormatWatch } from "./formats.ts";
 import { Journal } from "./journal.ts";
 import { type Handle, machineOf, type Release } from "./machine.ts";
 import { Names } from "./names.ts";
@@ -42,6 +43,7 @@ export class Service {
   /** The CPU time that each command takes. */
   commandMs = 0;
   readonly #diskPlan: DiskPlan;
+  readonly #formats = new FormatWatch();
   readonly #callers = new Map<Instance, Caller>();
   readonly #clients = new Map<Caller, EtcdClient>();
   /** The last cluster in which auth was enabled. */
@@ -76,6 +78,7 @@ export class Service {
         (await journal.do(caller, "write", CALL_MS)) ?? (await journal.ask(other, CALL_MS));
       judge.expect("call: succeeds while all is well", !error, program, () => `${error}`);
       journal.checkOrigin(caller);
+      this.#formats.note(caller);
       if (member.machine.store.store.onDiskBytes > 0) judge.uses("values on disk");
       const client = this.#clients.get(caller);
       if (plan.etcd === "auth" && instance.clusterId !== this.#securedId)
@@ -164,6 +167,7 @@ export class Service {
     const { journal, names, judge } = this;
     const { instance, dice, member, program } = caller;
     this.#callers.set(instance, caller);
+    this.#formats.start(caller, judge);
     names.schedule(caller);
     if (index < KEEPERS) this.#repeat(caller, 300, () => names.keep(caller));
     this.#repeat(caller, 4000, () => names.contend(caller));

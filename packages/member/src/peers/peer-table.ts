@@ -1,0 +1,133 @@
+/**
+ * Keeps the rows that `peer.ts` describes, and polls the peers with the call `candidacy`. Silence
+ * and lag show without a call, so a cluster in which nothing needs to change makes none.
+ */
+
+import { NO_NODE, type NodeId } from "@holdfast/raft";
+import type { PeerStatus } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
+import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
+import { type Answer, type Following, observe, type Peer, recentAnswer } from "./peer.ts";
+
+/** A peer of a leader. */
+export type Follower = Peer & { readonly following: Following };
+
+export class PeerTable {
+  readonly #parts: ExchangeParts;
+  readonly #exchange: Pick<Exchange, "ask">;
+  readonly #timeoutMs: number;
+  /** The peers with a poll in flight. */
+  readonly #asked = new Set<NodeId>();
+  #rows = new Map<NodeId, Peer>();
+  #now: number;
+
+  constructor(parts: ExchangeParts, exchange: Pick<Exchange, "ask">) {
+    this.#parts = parts;
+    this.#exchange = exchange;
+    this.#timeoutMs = parts.replica.standing.electionTimeoutMs;
+    this.#now = parts.clock.now();
+  }
+
+  /** As of the last update. Empty unless this member leads. */
+  get followers(): readonly Follower[] {
+    return [...this.#rows.values()].filter((one): one is Follower => one.following !== undefined);
+  }
+
+  /** Call this at least once per election timeout, and before reading the rows. */
+  update(): void {
+    const { replica, clock } = this.#parts;
+    const { term, leader, peers } = replica.coreStatus();
+    const [now, timeoutMs] = [clock.now(), this.#timeoutMs];
+    const moment = { now, timeoutMs, sinceLastMs: now - this.#now, hasLeader: leader !== NO_NODE };
+    const rows = new Map<NodeId, Peer>();
+    for (const id of replica.releases.keys()) {
+      const progress = peers.find((one) => one.id === id);
+      const replication = progress && { term, progress, lag: this.#lagOf(progress) };
+      const seen = {
+        id,
+        start: replica.startOf(id),
+        isConnected: replica.reaches(id),
+        replication,
+      };
+      rows.set(id, observe(this.#rows.get(id), seen, moment));
+    }
+    this.#rows = rows;
+    this.#now = now;
+  }
+
+  noteClosing(id: NodeId, start: number): void {
+    const peer = this.#rows.get(id);
+    const closingStart = Math.max(start, peer?.closingStart ?? 0);
+    if (peer !== undefined) this.#rows.set(id, { ...peer, closingStart });
+  }
+
+  /** Asks this peer, at most once per election timeout. */
+  poll(peer: Follower, onAnswer: () => void): void {
+    const ageMs = this.#now - (peer.following.answer?.at ?? Number.NEGATIVE_INFINITY);
+    if (ageMs >= this.#timeoutMs && !this.#asked.has(peer.id)) void this.#ask(peer).then(onAnswer);
+  }
+
+  async #ask(asked: Follower): Promise<void> {
+    const { id, start = 0 } = asked;
+    const recent = recentAnswer(asked, { now: this.#now, timeoutMs: this.#timeoutMs });
+    this.#asked.add(id);
+    const report = await this.#exchange.ask(id);
+    this.#asked.delete(id);
+    this.update();
+    if (report.isClosing) this.noteClosing(id, start);
+    const peer = this.followers.find((one) => one.id === id);
+    if (peer?.following.term !== asked.following.term) return;
+    const answer = { start: asked.start, ...this.#judge(peer, report, recent) };
+    this.#rows.set(id, { ...peer, following: { ...peer.following, answer } });
+  }
+
+  #judge(peer: Follower, report: Candidacy, recent: Answer | undefined): Omit<Answer, "start"> {
+    const { answer: last, laggedAt } = peer.following;
+    const { fitForMs, isOld, usesDiscovery } = report;
+    const at = this.#now;
+    const hasList = fitForMs !== undefined || isOld ? !usesDiscovery : last?.hasList === true;
+    const mayVote = report.flaw === undefined && !this.#missesVoter(peer, report);
+    const fitSince = mayVote ? at - (fitForMs ?? 0) : at;
+    const mayVoteSince = Math.max(last?.mayVoteSince ?? fitSince, fitSince);
+    const objection = report.flaw ?? this.#objectionTo(peer, report);
+    const isUnbroken = recent && (objection ?? recent.objection) === undefined;
+    const mayLeadSince = isUnbroken && recent.at >= laggedAt ? recent.mayLeadSince : at;
+    return { report, at, hasList, mayVote, mayVoteSince, objection, mayLeadSince };
+  }
+
+  /** A voter that reaches only the leader couldn't take part in the next election. */
+  #missesVoter(peer: Peer, { reaches = [] }: Candidacy): boolean {
+    const { voters } = this.#parts.replica.members;
+    return this.#missedBy(peer, reaches).some(
+      ({ id, following }) => voters.includes(id) && following.lag === undefined,
+    );
+  }
+
+  #objectionTo(peer: Peer, { applied, reaches }: Candidacy): string | undefined {
+    if (applied === undefined || reaches === undefined) return undefined;
+    const { ms } = this.#parts.replica.lagAfter(applied);
+    if (ms > this.#timeoutMs) return "applies entries too slowly";
+    // A majority would elect it, but the rest and their callers would have no leader.
+    const lost = this.#missedBy(peer, reaches).map(({ id }) => id);
+    return lost.length === 0 ? undefined : `doesn't reach ${listed(lost)}`;
+  }
+
+  /** The members that this leader serves, and that the peer isn't connected to. */
+  #missedBy(peer: Peer, reaches: readonly NodeId[]): readonly Follower[] {
+    return this.followers.filter(({ id, following: { progress } }) => {
+      const isServed = progress.match > 0 && this.#answers(progress);
+      return isServed && id !== peer.id && !reaches.includes(id);
+    });
+  }
+
+  #lagOf(progress: PeerStatus): string | undefined {
+    const { match, flow } = progress;
+    if (!this.#answers(progress)) return "doesn't answer";
+    const isClose = match > 0 && this.#parts.replica.lagAfter(match).ms <= this.#timeoutMs / 2;
+    return flow === "stream" && isClose ? undefined : "hasn't caught up";
+  }
+
+  #answers({ heardMsAgo }: PeerStatus): boolean {
+    return heardMsAgo <= this.#parts.replica.standing.heartbeatMs + this.#timeoutMs / 2;
+  }
+}
