@@ -70,6 +70,12 @@ export const EXEMPTIONS = {
     page: "reference/locks.md",
     sentence: "that depends on the election succeeding in its first round",
   },
+  "newer-replicas-close-late": {
+    check: "votes: a deployment that also scales down keeps a majority",
+    condition: "the replicas that won't return begin to close after the others have gone",
+    page: "guide/containers.md",
+    sentence: "or stops the newer ones several seconds late.",
+  },
   "difference-across-versions": {
     check: "members: a difference is noticed",
     condition: "members run different versions of a machine without `previous`",

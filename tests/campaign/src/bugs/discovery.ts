@@ -188,6 +188,20 @@ const ENTRIES: readonly Entry[] = [
     changes: [[POLICY, "returnToSeat(cluster) ??", ""]],
   },
   {
+    name: "vote-stays-with-newer",
+    title: "An old replica without a seat never gets its vote back",
+    expect: ["healing: three fit members"],
+    recipe: "outage",
+    changes: [[POLICY, "returnToOldest(cluster) ??", ""]],
+  },
+  {
+    name: "oldest-close-first",
+    title: "When all replicas close, the votes stay with those that won't return",
+    expect: ["votes: a deployment that also"],
+    recipe: "redeploy",
+    changes: [[POLICY, "others.length < VOTERS", "true"]],
+  },
+  {
     name: "vote-returns-amid-outage",
     title: "A working voter gives its vote to a seat while another voter is down",
     expect: ["votes: a working voter leaves"],

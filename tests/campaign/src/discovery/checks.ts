@@ -33,6 +33,7 @@ export const DISCOVERY_CHECKS = [
   "votes: a change that waits for a silent member is withdrawn",
   "votes: an orderly scale-down to three keeps a majority",
   "votes: a deployment that also scales down keeps a majority",
+  "votes: members without a majority say whom they miss",
   "votes: a rolling restart of numbered replicas changes none",
   "votes: restarts that overlap keep a majority",
   "forgetting: only a learner that has long been silent",

@@ -7,6 +7,8 @@ import type { Operator } from "./operator.ts";
 import type { DiscoveryPlan, Episode } from "./plan.ts";
 
 const SIZES = [0, 0, 1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7, 8, 9];
+/** Longer than a closing replica waits. */
+const TOO_LATE_MS = 6000;
 const CROWD = 16;
 
 export class Episodes {
@@ -194,17 +196,36 @@ export class Episodes {
       await this.#untilAllAreHeard();
     }
     await clock.sleep(dice.pick([1000, 3000, 8000]));
-    const lateMs = dice.pick([0, 0, 500]);
+    const lateMs = dice.pick([0, 0, 500, 500, TOO_LATE_MS]);
     const close = async (index: number): Promise<void> => {
       await clock.sleep(dice.between(0, 20) + (first.includes(index) ? 0 : lateMs));
       await fleet.close(index);
     };
     await Promise.all([...fleet.wanted].map(close));
     for (const index of added()) fleet.wanted.delete(index);
-    fleet.loseVolumes(added());
     fleet.complete();
+    if (lateMs === TOO_LATE_MS) await this.#bringBack(added());
+    fleet.loseVolumes(added());
     const check = "votes: a deployment that also scales down keeps a majority";
     await operator.until(check, this.#swapMs, () => fleet.all.every((one) => one.isReady));
+  }
+
+  /** If the majority has left with these replicas, the operator does what the others advise. */
+  async #bringBack(indexes: readonly number[]): Promise<void> {
+    const fleet = this.#fleet;
+    await this.#site.clock.sleep(10_000);
+    if (!this.#site.judge.excuses("newer-replicas-close-late", fleet.leader === undefined)) return;
+    await this.#operator.until(
+      "votes: members without a majority say whom they miss",
+      this.#swapMs,
+      () =>
+        fleet.all.some(({ trouble = "" }) =>
+          /misses member.* back with their volumes/.test(trouble),
+        ),
+    );
+    for (const index of indexes) fleet.start(index);
+    await this.#operator.heal();
+    await this.#closeAll(indexes, true);
   }
 
   /** At about the time when a vote returns, another voter is down for a moment. */
