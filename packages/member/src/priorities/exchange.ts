@@ -47,12 +47,12 @@ export class Exchange {
     this.#fitness = fitness;
   }
 
-  answer({ from, claim }: OperatorRequest): FitnessReport & { readonly claim: Claim } {
+  answer({ from, claim }: OperatorRequest): FitnessReport & { claim: Claim; isNoted: boolean } {
     const { priorities } = this.#parts;
-    priorities.note(from, claim);
+    const isNoted = priorities.note(from, claim);
     const report = this.#fitness.report();
     const flaw = this.#closed.aborted ? "is closing" : report.flaw;
-    return { claim: priorities.own, ...report, flaw };
+    return { claim: priorities.own, isNoted, ...report, flaw };
   }
 
   /** Never rejects: a member that can't be asked has that as its flaw. */
@@ -116,8 +116,11 @@ export class Exchange {
       if (error instanceof CallError && error.reason === "unknown-call") return undefined;
       throw error;
     });
-    this.#confirmed.set(id, claim.changes);
-    this.#askedAt.delete(id);
+    // A member that is joining may not know this one yet, and has to be told again.
+    if (Object(answer).isNoted !== false) {
+      this.#confirmed.set(id, claim.changes);
+      this.#askedAt.delete(id);
+    }
     if (answer !== undefined) {
       priorities.note(id, Object(answer).claim);
       return answer as FitnessReport;

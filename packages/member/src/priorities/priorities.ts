@@ -71,11 +71,12 @@ export class Priorities {
     this.#observe({ kind: "priority", subject: "", text: `has priority ${priority}${until}` });
   }
 
-  /** Both come from the network, and may be any value. */
-  note(id: unknown, claim: unknown): void {
-    if (typeof id !== "number" || !this.#replica.releases.has(id) || !isClaim(claim)) return;
+  /** Both come from the network, and may be any value. False unless `id` is a known member. */
+  note(id: unknown, claim: unknown): boolean {
+    if (typeof id !== "number" || !this.#replica.releases.has(id) || !isClaim(claim)) return false;
     const known = this.claimOf(id);
     if (known === undefined || isLater(claim, known)) this.#told.set(id, claim);
+    return true;
   }
 }
 
