@@ -101,6 +101,8 @@ export class DiskPlan {
     for (const [name, { size }] of disk.state.visibleNames()) {
       const isSetAside = name.endsWith(".lost") || name.endsWith(".damaged");
       if (isSetAside || (this.#wastesSegments && name.endsWith(".log"))) bytes += size;
+      // The guide's figure for the log also covers a member's saved state and its replacement.
+      if (name === "state.dat") bytes += 2 * size;
     }
     return bytes;
   }

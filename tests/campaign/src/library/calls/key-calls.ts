@@ -79,7 +79,9 @@ export async function list(scene: Scene, program: Program, name: string): Promis
   // The revision decides, because another draw would change the calls of all recorded seeds.
   const before = scene.truth.revision;
   const present = typeof keys === "string" ? [] : scene.viewOf(keys).since(before)[0]?.items;
-  const after = before % 3 === 0 ? present?.[before % present.length]?.key : undefined;
+  const last = before % 3 === 0 ? present?.[before % present.length] : undefined;
+  // The checks know long keys by their beginnings, but the store needs the whole key.
+  const after = last && Buffer.from(last.keyBytes).toString("latin1");
   const spec = { ...limits, text: `kv.list ${JSON.stringify(keys)}`, fails: ["not-done"] as const };
   const ending = await scene.calls.make(program, spec, async () =>
     typeof keys === "string"
