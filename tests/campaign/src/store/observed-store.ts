@@ -49,7 +49,9 @@ export class ObservedStore implements SimulatedMachine {
   readonly #replay: Replay;
 
   constructor(node: number, run: Run, replay: Replay, packs: ObservedPacks, cache?: ObservedCache) {
-    const pause = (): Promise<void> => this.#wait(PAUSE_MS);
+    // A checkpoint pauses after each tiny pack, so long pauses end with the faults.
+    const pause = (): Promise<void> =>
+      this.#wait(run.scheduler.now < run.plan.safetyMs ? PAUSE_MS : 1);
     this.isPatient = node % 2 === 1;
     const lagBytesMax = (): number => (this.isPatient ? Number.POSITIVE_INFINITY : 0);
     this.#machine = new StoreMachine({
