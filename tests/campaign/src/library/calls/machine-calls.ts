@@ -94,14 +94,25 @@ async function note(scene: Scene, program: Program): Promise<void> {
 /** Sets a timer, replaces it, or cancels it. */
 async function arm(scene: Scene, program: Program): Promise<void> {
   const { dice } = program;
-  const { differences, realism } = scene.world.plan;
-  // Timers need all members to have met. Only the clusters of plain plans can begin before that.
-  if (realism === undefined && differences !== undefined && !scene.truth.hasLedger) return;
+  const { world, truth, judge } = scene;
+  const isUnmet = (): boolean =>
+    !truth.hasLedger &&
+    world.members.some(({ member }) =>
+      [...(member.parts?.replica.releases.values() ?? [])].includes(undefined),
+    );
+  const wasUnmet = isUnmet();
   const id = scene.nextId();
   const afterMs = dice.chance(20) ? undefined : dice.pick([0, 10, 500, 2000, 4000]);
   const input = { id, key: dice.pick(["a", "b", "c"]), afterMs };
-  const spec = { text: `do.arm ${id} ${input.key} ${afterMs}`, fails: FAILS.slice(1) };
-  await command(scene, program, id, spec, () => program.cluster.do.arm(input));
+  const spec = {
+    text: `do.arm ${id} ${input.key} ${afterMs}`,
+    fails: [...FAILS.slice(1), "threw"] as const,
+  };
+  const ending = await command(scene, program, id, spec, () => program.cluster.do.arm(input));
+  if (ending.kind !== "threw") return;
+  const isEarly = ending.error.message.includes("Timers need") && (wasUnmet || isUnmet());
+  const isKept = judge.excuses("unmet-founder", isEarly);
+  judge.expect("call: fails only as promised", isKept, program, () => `${id}: ${ending.error}`);
 }
 
 async function checked(scene: Scene, program: Program): Promise<void> {
