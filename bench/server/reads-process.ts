@@ -58,7 +58,8 @@ const LOADS: Readonly<Record<string, () => Promise<unknown>>> = {
   async connections() {
     const connecting = Array.from({ length: 20 }, () => connect({ members: members.slice(0, 1) }));
     const clients = await Promise.all(connecting);
-    const gets = atOnce(1280, async (nth) => clients[nth % 20]?.kv.get(keyAt(nth), PATIENT));
+    const get = async (nth: number) => clients[nth % 20]?.kv.get(keyAt(nth), PATIENT);
+    const gets = atOnce(1280, get, /disk is too slow/);
     await sleep(100);
     // This process stands still, so the answers pile up in the member.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
