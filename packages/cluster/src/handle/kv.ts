@@ -77,8 +77,8 @@ export class Kv {
 
   /**
    * The items in the order of their keys; at most `limit`, unless that is 0. With `after`, only
-   * those after that key: pass the last key of one page to get the next. Rejects with `NotDone` if
-   * the items don't fit the memory of this process.
+   * those after that key: pass the last `keyBytes` of one page to get the next. Rejects with
+   * `NotDone` if the items don't fit the memory of this process.
    *
    * @example
    * ```ts

@@ -79,9 +79,7 @@ export async function list(scene: Scene, program: Program, name: string): Promis
   // The revision decides, because another draw would change the calls of all recorded seeds.
   const before = scene.truth.revision;
   const present = typeof keys === "string" ? [] : scene.viewOf(keys).since(before)[0]?.items;
-  const last = before % 3 === 0 ? present?.[before % present.length] : undefined;
-  // The checks know long keys by their beginnings, but the store needs the whole key.
-  const after = last && Buffer.from(last.keyBytes).toString("latin1");
+  const after = before % 3 === 0 ? present?.[before % present.length]?.keyBytes : undefined;
   const spec = { ...limits, text: `kv.list ${JSON.stringify(keys)}`, fails: ["not-done"] as const };
   const ending = await scene.calls.make(program, spec, async () =>
     typeof keys === "string"
@@ -94,8 +92,8 @@ export async function list(scene: Scene, program: Program, name: string): Promis
     scene.truth.changesAt(revision).some(({ lease }) => key.endsWith(`/${lease.toString(16)}`));
   const got = after === undefined && ending.value.every(isQueued) ? "" : itemsText(ending.value);
   const states = scene.viewOf(keys).since(before);
-  const isAfter = ({ key }: Change): boolean =>
-    Buffer.compare(Buffer.from(key), Buffer.from(after ?? "")) > 0;
+  const isAfter = ({ keyBytes }: Change): boolean =>
+    after === undefined || Buffer.compare(keyBytes, after) > 0;
   const isRight = states.some(
     ({ items }) => itemsText(items.filter(isAfter).slice(0, limit)) === got,
   );
