@@ -13,6 +13,8 @@ export class AuthChanges {
   readonly #clock: Clock;
   #revision = DISABLED;
   #timer: Timer | undefined;
+  /** A closing member still applies entries, and its clients may still open watches. */
+  #isClosed = false;
 
   constructor(store: Store, clock: Clock) {
     this.#store = store;
@@ -25,7 +27,7 @@ export class AuthChanges {
     const revision = auth.isEnabled ? auth.revision : DISABLED;
     if (revision === this.#revision) return;
     this.#revision = revision;
-    if (this.#timer !== undefined || this.listeners.size === 0) return;
+    if (this.#timer !== undefined || this.listeners.size === 0 || this.#isClosed) return;
     this.#timer = this.#clock.setTimer(DELAY_MS, () => {
       this.#timer = undefined;
       for (const listener of [...this.listeners]) listener();
@@ -33,6 +35,7 @@ export class AuthChanges {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#timer?.cancel();
     this.listeners.clear();
   }
