@@ -97,6 +97,8 @@ export class SavedState {
     if (saved !== undefined) this.#differs(saved, place, differing.length > 0);
     if (!this.#isAlone) return;
     if (this.take()) observe(codeChanged(place.commands));
+    // If the rest of the replay differs too, the saved state is no remedy for that.
+    this.reserveAt = 0;
     record.restore(results);
     reached(at.index);
   }
