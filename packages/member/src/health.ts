@@ -11,6 +11,7 @@
  * - `fit`: it is.
  * - `waits`: not while the condition lasts. At each failover, all members have one of these.
  * - `unfit`: nor for ten election timeouts afterwards, as after a start or a pause of the process.
+ * - `resigns`: like `unfit`, and if it leads, it hands over to a healthy voter of any priority.
  */
 
 import type { Replica, ReplicaStatus } from "@holdfast/replica";
@@ -35,7 +36,7 @@ export const CONDITIONS = {
   "disk-silent": ["unready", "unfit", "Check the disk, and what else writes to it."],
   "disk-low": ["ready", "unfit", "Free enough space for a snapshot, or enlarge the disk."],
   "disk-slow": ["ready", "unfit", "Use a faster disk, or a longer election timeout."],
-  "directory-lost": ["unready", "unfit", "Put it back, or restart this member only."],
+  "directory-lost": ["unready", "resigns", "Put it back, or restart this member only."],
   "peer-unreachable": ["ready", "fit", "Start that member, or check its address and firewall."],
   certificate: ["ready", "fit", "Renew or correct the TLS files."],
   // It lasts until the next snapshot, which may never come, so it must not bar leadership.

@@ -252,6 +252,28 @@ test("a member whose state differs gets no leadership", () =>
     );
   }));
 
+for (const priority of [1, 5]) {
+  test(`a leader with priority ${priority} that loses its directory resigns, to a healthy voter`, () =>
+    withPriorities([1, 1, 1], async (cluster, { clock }) => {
+      const { leader = 0, term } = cluster;
+      const lost = new Set<number>(IDS);
+      for (const id of IDS) {
+        cluster.at(id).member.port.health.ofHost = () =>
+          raise("directory-lost", lost.has(id) && "lost");
+      }
+      await cluster.at(leader).members.setPriority(leader, priority);
+      await clock.sleep(5000);
+      assert.equal(cluster.term, term, "no other member is better");
+
+      const healthy = IDS.findLast((id) => id !== leader) ?? 0;
+      lost.delete(healthy);
+      await cluster.untilLeads(healthy, 3000);
+      await clock.sleep(30_000);
+
+      assert.equal(cluster.term, term + 1);
+    }));
+}
+
 test("a learner doesn't lead, whatever its priority, until it is promoted", () =>
   withPriorities([1, 1, 1], async (cluster, { clock }) => {
     const { leader = 0, term } = cluster;

@@ -23,6 +23,8 @@ export const DIFFERING = "differs from other members";
 const PAUSE_SHARE = 0.5;
 
 export class Fitness {
+  /** Whether any healthy voter would be a better leader, as of the last sample. */
+  mustResign = false;
   readonly #replica: Replica<unknown>;
   readonly #health: Health;
   readonly #clock: Clock;
@@ -55,6 +57,7 @@ export class Fitness {
   #flawIn(conditions: readonly Condition[]): string | undefined {
     const now = this.#clock.now();
     const flaws = conditions.filter((one) => leadershipWith(one) !== "fit");
+    this.mustResign = flaws.some((one) => leadershipWith(one) === "resigns");
     const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
     if (lasting === undefined && !wasPaused) return flaws[0]?.text;

@@ -96,8 +96,13 @@ export class PreferredLeader {
     if (leader !== to) this.#setbacks.noteFailedTransfer(to, now);
   }
 
+  /** A leader that must resign ranks below all others. */
+  get #ownPriority(): number {
+    return this.#fitness.mustResign ? -1 : this.priorities.own.priority;
+  }
+
   #lead(now: number): void {
-    const own = this.priorities.own.priority;
+    const own = this.#ownPriority;
     const candidates = this.#rankedVoters().filter((one) => this.#priorityOf(one) > own);
     for (const one of candidates) {
       if (one.following.lag === undefined) this.peers.poll(one, () => this.look());
@@ -105,7 +110,7 @@ export class PreferredLeader {
     const fit = candidates.filter((one) => flawOf(one) === undefined);
     const due = fit.find((one, rank) => this.#waitMs(one, rank, now) === 0);
     const [best] = candidates;
-    if (best !== undefined) this.delay = this.#delayFor(best, now);
+    if (best !== undefined && own >= 0) this.delay = this.#delayFor(best, now);
     // Only on a fresh answer: each failed transfer pauses writes for an election timeout.
     const answeredAt = due?.following.answer?.at ?? 0;
     const isFresh = now - answeredAt <= this.#parts.replica.standing.heartbeatMs;
@@ -117,7 +122,7 @@ export class PreferredLeader {
     const { at = now, mayLeadSince = now, report } = answer ?? {};
     const fitSince = at - (report?.fitForMs ?? Number.POSITIVE_INFINITY);
     const afterSetbacksMs = this.#setbacks.waitMs(id, now, now - fitSince);
-    if (this.#parts.priorities.own.priority === 0) return afterSetbacksMs;
+    if (this.#ownPriority <= 0) return afterSetbacksMs;
     // Of two that came up together the better one goes first, so that one transfer is enough.
     const dueAt = Math.max(mayLeadSince, fitSince) + this.#stableMs + 2 * rank * this.#timeoutMs;
     return Math.max(afterSetbacksMs, dueAt - now);
@@ -125,10 +130,11 @@ export class PreferredLeader {
 
   #handOver(to: NodeId, now: number): void {
     const { priorities } = this.#parts;
-    assert((priorities.of(to) ?? 0) >= priorities.own.priority, "priorities: hands over downward");
+    assert((priorities.of(to) ?? 0) >= this.#ownPriority, "priorities: hands over downward");
     if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return;
     this.#transfer = { to, until: now + TRANSFER_TIMEOUTS * this.#timeoutMs };
-    const text = `hands over to ${listed([to])}, which has a higher priority`;
+    const why = this.#fitness.mustResign ? "is healthy" : "has a higher priority";
+    const text = `hands over to ${listed([to])}, which ${why}`;
     this.#observe({ kind: "priority", subject: `${numberOf(to)}`, text });
   }
 

@@ -11,7 +11,7 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     expect: ["priority: only to a better, stable member", ...FLAPS],
   }),
   bug("priority-0-waits", "A leader with priority 0 waits like any other", {
-    change: ["preferred-leader", "priorities.own.priority === 0)", "priorities.own.priority < 0)"],
+    change: ["preferred-leader", "this.#ownPriority <= 0)", "this.#ownPriority < 0)"],
     expect: ["priority: 0 hands over at once"],
   }),
   bug("equal-priority-takes-over", "A leader hands over to a member of its own priority", {
