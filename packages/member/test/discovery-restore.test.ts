@@ -111,6 +111,21 @@ test("restore-3 restored replicas that can't reach each other don't serve, and t
     await assertBack(scene, [second, ...(await scene.startAll(1, 3))], 8);
   }));
 
+test("restore-3 a restored replica names each lost one in DNS, and serves if its advice is followed", () =>
+  withDiscovery(async (scene) => {
+    const [folder = newFolder()] = await lose(scene, 7);
+    scene.answers.set(1, [1, 2, 9]);
+    const pod = await scene.start(1, 1, { disk: await restored(scene, folder, 1) });
+    await scene.clock.sleep(20_000);
+    assert.match(troubleOf(pod), /are empty.* 10.0.0.2:7101.* start that replica/);
+
+    const others = await scene.startAll(2, 3);
+    await scene.until(() => /10.0.0.9:7101.* take it out of DNS/.test(troubleOf(pod)));
+    scene.answers.clear();
+
+    await assertBack(scene, [pod, ...others], 7);
+  }));
+
 test("restore-3 of two that have served while DNS hid them, one stops and says so", () =>
   withDiscovery(async (scene) => {
     const [folder = newFolder()] = await lose(scene, 7);

@@ -10,7 +10,7 @@ export { messageOf } from "./errors.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { MARK_LIMIT } from "./identity/founding-mark.ts";
-export { PRESENT_MS } from "./identity/founding-meeting.ts";
+export type { Finder, Finding } from "./identity/founding-meeting.ts";
 export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./identity/identity.ts";
 export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
 export { listed } from "./identity/identity-errors.ts";
@@ -25,6 +25,7 @@ export {
   numberOf,
   numbersOf,
 } from "./identity/node-id.ts";
+export { acceptsInit } from "./identity/phase.ts";
 export type { RestoredNode } from "./identity/restored-founder.ts";
 export { areOtherNames, isSameAddress } from "./identity/same-address.ts";
 export { NOT_YET } from "./identity/verdict.ts";

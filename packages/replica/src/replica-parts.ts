@@ -186,9 +186,10 @@ export class ReplicaParts<R> {
       housekeeper: this.housekeeper,
     };
     const { driver, pump, handshakes } = this;
-    const { disk, foundingMark, restoring } = this.#options;
-    const { joining } = handshakes;
-    restoring?.attach({ disk, store: this.#store, driver, pump, joining, foundingMark, probe });
+    const { disk, foundingMark, restoring, neighborhood } = this.#options;
+    const { entrance, meeting } = handshakes;
+    const entering = { entrance, finder: neighborhood?.finder ?? meeting, foundingMark };
+    restoring?.attach({ disk, store: this.#store, driver, pump, probe, ...entering });
     this.driver.start(parts, this.receiver);
     this.scrubber.start();
     if (raft.commit > raft.applied) this.driver.requestTurn();

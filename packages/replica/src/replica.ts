@@ -104,15 +104,14 @@ export class Replica<R> {
     const { clock, network, onListening, neighborhood, firstAnswersMs = 0 } = this.#options;
     const { handshakes } = this.#parts;
     const end = clock.now() + firstAnswersMs;
-    const { restored } = handshakes;
-    // As a leader it would take in empty members. Discovery holds and releases it by itself.
-    const holds = watchOrigin !== undefined && neighborhood === undefined;
-    if (holds) restored.hold();
+    const { restored, entrance, meeting } = handshakes;
     await this.#parts.localState.replayed;
     const asking =
       watchOrigin && restored.watch(() => watchOrigin(this as Replica<unknown>, restored));
     if (asking !== undefined) await asking;
-    if (holds && restored.isHeld && this.#state === "running") restored.release();
+    // Discovery makes the next move by itself, after each round of its survey.
+    const isHeld = entrance.is("held") && neighborhood === undefined;
+    if (isHeld && this.#state === "running") entrance.advance(meeting.find());
     while (handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
     // Here, so that it takes nothing from the time limits of calls, and no caller sees the state.
     const isListening = (): boolean => this.#state === "running" && handshakes.isListening;

@@ -10,11 +10,11 @@ import { assert } from "@holdfast/raft/internal";
 import { type Clock, DiskError, type Replica } from "@holdfast/replica";
 import {
   Backoff,
+  type Finder,
   isNumber,
   isPlausibleDate,
   listed,
   messageOf,
-  PRESENT_MS,
   type Restoring,
   type RestoringNode,
   restoreInPlace,
@@ -48,24 +48,16 @@ export interface RestorerParts {
   readonly call: (address: string, request: OperatorRequest) => Promise<unknown>;
 }
 
-/** The rules of founding (restore-5). */
-interface Rules {
-  /** The addresses of the other founders; undefined while no cluster may be founded. */
-  readonly others: () => readonly string[] | undefined;
-  /** An operator has chosen this node, so no other will restore its backup. */
-  readonly isChosen?: boolean;
-}
+type Outcome = "founded" | "waiting" | "failed";
 
 const DISK_MS = 10_000;
 const POLL_MS = 200;
 const RETRY_MS_MAX = 2000;
 /** A copy that has failed may have been large. */
 const COPY_RETRY_MS_MAX = 60_000;
-/** By then no founder relies on what this node has said before its veto. Clocks may drift. */
-const VETO_MS = 1.1 * PRESENT_MS;
 
 export class Restorer implements Restoring {
-  veto: string | undefined;
+  readonly firstVeto: string | undefined;
   readonly #clock: Clock;
   readonly #mayRestore: boolean;
   readonly #pathOf: HostedBackups["pathOf"];
@@ -77,11 +69,9 @@ export class Restorer implements Restoring {
   #attached: RestoringNode | undefined;
   #started: RestorerParts | undefined;
   #running: Promise<void> = Promise.resolve();
-  #attempting: Promise<boolean> = Promise.resolve(true);
+  #attempting: Promise<Outcome> = Promise.resolve("waiting");
   #reading: Promise<FolderContent> | undefined;
-  #vetoedAt = 0;
   #isRestoring = false;
-  #hasFoundedAlone = false;
 
   /** It closes `target`, so that must not be the one for writing backups. */
   constructor({ target, pathOf, restore = false }: HostedBackups, clock: Clock) {
@@ -90,12 +80,11 @@ export class Restorer implements Restoring {
     this.#pathOf = pathOf;
     this.#target = new TimedDisk(target, clock, DISK_MS, this.#stopped);
     this.#folder = new BackupFolder(this.#target);
-    if (restore) this.veto = `has yet to read the backups in ${pathOf("")}`;
+    if (restore) this.firstVeto = `has yet to read the backups in ${pathOf("")}`;
   }
 
   attach(node: RestoringNode): void {
     this.#attached = node;
-    this.#vetoedAt = this.#clock.now();
   }
 
   /** Resolves after the first attempt, so a member that is alone has its cluster then. */
@@ -105,8 +94,6 @@ export class Restorer implements Restoring {
       this.#running = this.#run(resolve)
         .catch((error: unknown) => void stopIfBug(parts.replica, error))
         .finally(() => {
-          // A member that is closing still answers the others for a moment.
-          if (!this.#isEmpty) this.veto = undefined;
           this.#stopped.fire();
           resolve();
         });
@@ -119,14 +106,14 @@ export class Restorer implements Restoring {
     if (!this.#isEmpty) throw new CallError("CALL_REFUSED", "It belongs to a cluster");
     if (this.#mayRestore && typeof restorer === "number" && isNumber(restorer)) {
       this.#restorers.add(restorer);
-      this.#setVeto(this.veto);
+      this.#setVeto(this.#node.entrance.veto);
     }
     return this.#offerOf(holdings);
   }
 
-  /** For `holdfast init`. If this node is still empty afterwards, `veto` says why. */
-  async restoreHere(others: Rules["others"]): Promise<void> {
-    if (this.#mayRestore) await this.#attempt({ others, isChosen: true });
+  /** For `holdfast init`. If this node is still empty afterwards, its veto says why. */
+  async restoreHere(finder: Finder): Promise<void> {
+    if (this.#mayRestore) await this.#attempt(finder);
   }
 
   /** Doesn't wait for a folder that hangs. */
@@ -146,8 +133,7 @@ export class Restorer implements Restoring {
   }
 
   get #isEmpty(): boolean {
-    const { store, joining } = this.#node;
-    return store.identity.clusterId === 0 && !joining.isDone;
+    return this.#node.entrance.isEmpty;
   }
 
   get #isRunning(): boolean {
@@ -158,8 +144,7 @@ export class Restorer implements Restoring {
     const { replica, calls } = this.#parts;
     const { identity } = this.#node.store;
     if (!this.#isEmpty && identity.start.number > 1) return;
-    if (this.#mayRestore) await this.#restoreOrYield(onAttempt);
-    if (this.#hasFoundedAlone) {
+    if (this.#mayRestore && (await this.#restoreOrYield(onAttempt))) {
       await calls.read(() => {}, { signal: this.#stopped }).catch(() => {});
     }
     onAttempt();
@@ -167,57 +152,66 @@ export class Restorer implements Restoring {
     if (this.#isRunning) await this.#warnOfEarlier();
   }
 
-  /** Goes on until this node has a cluster, because the files in the folder may change. */
-  async #restoreOrYield(onAttempt: () => void): Promise<void> {
-    const rules = { others: () => this.#node.joining.otherFounders };
+  /**
+   * Goes on until this node has a cluster, because the files in the folder may change. Resolves
+   * with whether an attempt has founded that cluster.
+   */
+  async #restoreOrYield(onAttempt: () => void): Promise<boolean> {
     const waiting = new Backoff(this.#clock, POLL_MS, RETRY_MS_MAX);
     const failing = new Backoff(this.#clock, RETRY_MS_MAX, COPY_RETRY_MS_MAX);
     while (this.#isRunning && this.#isEmpty) {
-      const backoff = (await this.#attempt(rules)) ? waiting : failing;
-      if (!this.#isEmpty) return;
+      const outcome = await this.#attempt(this.#node.finder);
+      if (!this.#isEmpty) return outcome === "founded";
       onAttempt();
+      const backoff = outcome === "failed" ? failing : waiting;
       await this.#parts.replica.pause(backoff.next(), this.#stopped);
     }
+    return false;
   }
 
-  /** One at a time. Resolves with false if a copy has failed. */
-  #attempt(rules: Rules): Promise<boolean> {
-    const attempt = async (): Promise<boolean> => {
-      const decision = await this.#compare(rules).catch((error: unknown) => this.#failure(error));
-      if (typeof decision === "object") return await this.#tryToRestore(decision.backup, rules);
+  /** Attempts run one at a time. */
+  #attempt(finder: Finder): Promise<Outcome> {
+    const attempt = async (): Promise<Outcome> => {
+      const decision = await this.#compare(finder).catch((error: unknown) => this.#failure(error));
+      if (typeof decision === "object") return await this.#tryToRestore(decision.backup, finder);
       this.#setVeto(decision);
-      if (decision === undefined) this.#hasFoundedAlone = this.#node.joining.foundIfAlone();
-      return true;
+      // A node that lists only itself gets no hello that would make it act on the end of its veto.
+      const finding = finder.find();
+      const isAlone = finding.by === "list" && finding.isAlone;
+      return isAlone && this.#node.entrance.advance(finding) === "found" ? "founded" : "waiting";
     };
     this.#attempting = this.#attempting.then(attempt);
     return this.#attempting;
   }
 
-  async #tryToRestore({ name }: Verified, rules: Rules): Promise<boolean> {
+  async #tryToRestore({ name }: Verified, finder: Finder): Promise<Outcome> {
     this.#setVeto(`is restoring ${this.#pathOf(name)}`);
     this.#isRestoring = true;
     try {
-      await this.#restore(name, rules);
-      return true;
+      return await this.#restore(name, finder);
     } catch (error) {
       stopIfBug(this.#parts.replica, error);
       this.#setVeto(`can't restore ${this.#pathOf(name)}: ${messageOf(error)}`);
-      return false;
+      return "failed";
     } finally {
       this.#isRestoring = false;
     }
   }
 
   /** The backup that this node must restore now, or why it waits. Undefined if it has none. */
-  async #compare(rules: Rules): Promise<Decision | undefined> {
+  async #compare(finder: Finder): Promise<Decision | undefined> {
     const folder = this.#pathOf("");
     const { holdings, unusable } = await this.#read();
     const hasFiles = holdings.length + unusable.length > 0;
     if (!this.#isEmpty || (!hasFiles && this.#restorers.size === 0)) return undefined;
-    const others = this.#othersUnder(rules);
-    if (others === undefined) return "waits for the other founders to compare their backups";
+    const finding = finder.find();
+    if (!this.#node.entrance.mayRestore(finding)) {
+      return "waits for the other founders to compare their backups";
+    }
+    // If an operator has chosen this node, no other will restore its backup.
+    const isChosen = finding.by === "dns" && finding.isChosen;
     const own = this.#offerOf(holdings);
-    const offers = await this.#offersAt(others, own.isRestoring && !rules.isChosen);
+    const offers = await this.#offersAt(finding.others, own.isRestoring && !isChosen);
     if (typeof offers === "string") return offers;
     const busy = restoreInProgress(own, offers);
     if (busy !== undefined) return busy;
@@ -227,10 +221,10 @@ export class Restorer implements Restoring {
       return undefined;
     }
     const all = [own, ...offers];
-    const decision = decide(rules.isChosen ? all : all.sort((a, b) => a.number - b.number), folder);
+    const decision = decide(isChosen ? all : all.sort((a, b) => a.number - b.number), folder);
     if (typeof decision === "string" || decision.by === own) return decision;
     const [who, name] = [listed([decision.by.number]), decision.backup.name];
-    if (!rules.isChosen) return `waits for ${who} to restore ${name}`;
+    if (!isChosen) return `waits for ${who} to restore ${name}`;
     return `lacks the newest backup: copy ${name} from ${who} to ${folder}, and try again`;
   }
 
@@ -238,12 +232,6 @@ export class Restorer implements Restoring {
     const { number } = this.#node.store.identity;
     const state = { mayRestore: this.#mayRestore, isRestoring: this.#isRestoring };
     return { number, holdings, restorers: [...this.#restorers], ...state };
-  }
-
-  #othersUnder({ others }: Rules): readonly string[] | undefined {
-    const addresses = others();
-    const isKnown = this.veto !== undefined && this.#clock.now() - this.#vetoedAt > VETO_MS;
-    return isKnown || addresses?.length === 0 ? addresses : undefined;
   }
 
   /** A file that can't be read now may be the newest, so it isn't passed over. */
@@ -279,36 +267,38 @@ export class Restorer implements Restoring {
     return hasEnded ? await asked : new Error("This member is closing");
   }
 
-  async #restore(name: string, rules: Rules): Promise<void> {
+  async #restore(name: string, finder: Finder): Promise<Outcome> {
     const { replica, machine, deployment } = this.#parts;
     const date = machine.date();
     if (!isPlausibleDate(date)) {
       throw new Error(`new revisions are derived from the clock, which says ${timeOf(date)}`);
     }
     const { unusable } = await this.#read();
-    await this.#folder.open(name, async (header, chunks) => {
+    const { entrance } = this.#node;
+    return await this.#folder.open(name, async (header, chunks): Promise<Outcome> => {
       const own = replica.announcedBy(this.#node.store.identity.nodeId);
       const clusterAt = async (address: string): Promise<unknown> =>
         Object(await this.#ask(address, { call: "roster" })).clusterId;
-      const addresses = [own, ...(rules.others() ?? [])];
+      const finding = finder.find();
+      const addresses = [own, ...(entrance.mayRestore(finding) ? finding.others : [])];
       await checkOwner(name, header, { deployment, addresses, clusterAt });
       const isStillRight = async (): Promise<boolean> => {
-        const again = await this.#compare(rules);
+        const again = await this.#compare(finder);
         const isSame = typeof again === "object" && again.backup.name === name;
-        return isSame && rules.others() !== undefined;
+        return isSame && entrance.mayRestore(finder.find());
       };
-      if (!(await restoreInPlace(this.#node, { ...header, chunks }, date, isStillRight))) return;
-      this.#hasFoundedAlone = true;
+      const backup = { ...header, chunks };
+      if (!(await restoreInPlace(this.#node, backup, date, isStillRight))) return "waiting";
       const passed = unusable.map((one) => `; it has passed over ${one.name}, which is damaged`);
       const text = `has restored ${this.#pathOf(name)}, and lacks later writes${passed.join("")}`;
       if (this.#isRunning) machine.observe({ kind: "restored", subject: name, text });
+      return "founded";
     });
   }
 
   #setVeto(reason: string | undefined): void {
     const [restorer] = this.#restorers;
-    if (this.veto === undefined) this.#vetoedAt = this.#clock.now();
-    this.veto = reason ?? (restorer === undefined ? undefined : waitsFor(restorer));
+    this.#node.entrance.veto = reason ?? (restorer === undefined ? undefined : waitsFor(restorer));
   }
 
   #failure(error: unknown): string {

@@ -9,28 +9,31 @@ import type { Replica } from "@holdfast/replica";
 import {
   crc32,
   type DiscoveringNode,
+  listed,
   type Neighborhood,
   numberOf,
 } from "@holdfast/replica/internal";
 import type { Restorer } from "../backups/restorer.ts";
 import { guardTask } from "../guard.ts";
 import { parseAddress } from "../membership/address.ts";
-import { MEMBERS_MAX } from "../votes/policy.ts";
 import { Votes, type VotesParts } from "../votes/votes.ts";
-import { missedVoters } from "./advice.ts";
+import { foundingAdvice, missedVoters } from "./advice.ts";
 import { creationDateOf } from "./created-file.ts";
-import { Founder, type FounderOptions } from "./founder.ts";
+import { DnsFinder } from "./dns-finder.ts";
 import { giveHints } from "./hints.ts";
+import { initCluster } from "./init.ts";
 import { DRAWN_MIN, numberTaken } from "./numbers.ts";
-import { ANSWER_MS } from "./obstacles.ts";
-import { reasonToHold, restoredOf, restoredTwice } from "./restored-twice.ts";
+import { heldAdvice, restoredTwice } from "./restored-twice.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
 import type { Who } from "./who.ts";
 
-export interface DiscoveryOptions
-  extends SurveyOptions,
-    FounderOptions,
-    Pick<VotesParts, "forgetAfterMs"> {
+export interface DiscoveryOptions extends SurveyOptions, Pick<VotesParts, "forgetAfterMs"> {
+  /** The name that has an address for each replica, as `host:port`. */
+  readonly name: string;
+  /** The command that makes the replica at this address found a cluster. */
+  readonly initCommand?: (address: string) => string;
+  /** Gets a line for the log, as the predicate of a sentence about this replica. */
+  readonly report?: (text: string) => void;
   /** Returns 32 random bits. */
   readonly random: () => number;
 }
@@ -42,12 +45,6 @@ interface DiscoveryParts extends Pick<VotesParts, "machine" | "preferred"> {
   readonly restorer?: Restorer | undefined;
 }
 
-/**
- * By then, nothing counts any more that an earlier directory of this replica has answered. The
- * margin is for clocks that run at different rates.
- */
-const STARTING_MS = 1.1 * ANSWER_MS;
-
 export class Discovery implements Neighborhood {
   readonly survey: Survey;
   /** A checksum of the name, by which backups show whose they are (restore-7). */
@@ -56,8 +53,8 @@ export class Discovery implements Neighborhood {
   votes: Votes | undefined;
   readonly #options: DiscoveryOptions;
   readonly #token: number;
-  #attached: { node: DiscoveringNode; founder: Founder; at: number } | undefined;
-  #replica: Replica<unknown> | undefined;
+  #attached: { node: DiscoveringNode; finder: DnsFinder } | undefined;
+  #started: Pick<DiscoveryParts, "replica" | "restorer"> | undefined;
   #createdAt: number | undefined;
   /** The other cluster that it has last warned of. */
   #warnedOf = 0;
@@ -71,9 +68,12 @@ export class Discovery implements Neighborhood {
   }
 
   get trouble(): string {
-    const { node, founder } = this.#parts;
-    if (!node.restored.isHeld) return founder.trouble;
-    return this.#reasonToHold ?? "was restored, and is about to serve";
+    const [{ entrance }, { obstacle }] = [this.#parts.node, this.finder];
+    if (entrance.is("held")) return heldAdvice(this.survey, obstacle);
+    if (obstacle !== undefined && obstacle.kind !== "brief") return obstacle.text;
+    const [own, { answers, neighbors }] = [this.who(), this.survey];
+    const hasBackups = [own, ...answers].some((one) => one.hasBackups);
+    return foundingAdvice({ own, neighbors, hasBackups, veto: entrance.veto, ...this.#options });
   }
 
   get otherCluster(): string | undefined {
@@ -87,14 +87,14 @@ export class Discovery implements Neighborhood {
       : `${has} instead of ${clusterId}: if that is the right one, ${remedy}`;
   }
 
-  get otherFounders(): readonly string[] | undefined {
-    return this.#parts.founder.otherFounders;
+  get finder(): DnsFinder {
+    return this.#parts.finder;
   }
 
   attach(node: DiscoveringNode): void {
     const { survey } = this;
-    const founder = new Founder(this.#options, { node, survey, who: () => this.who() });
-    this.#attached = { node, founder, at: this.#options.clock.now() };
+    const finder = new DnsFinder({ node, survey, token: this.#token, ...this.#options });
+    this.#attached = { node, finder };
     giveHints(node, survey);
   }
 
@@ -109,9 +109,8 @@ export class Discovery implements Neighborhood {
 
   /** Call it once the replica is open. */
   async start({ replica, call, machine, preferred, restorer }: DiscoveryParts): Promise<void> {
-    const { node, founder } = this.#parts;
-    this.#replica = replica;
-    founder.restorer = restorer;
+    const { node } = this.#parts;
+    this.#started = { replica, restorer };
     if (node.identity.number >= DRAWN_MIN)
       this.#createdAt = await creationDateOf(replica, machine.date());
     const found = { survey: this.survey, createdAtOf: (id: NodeId) => this.#createdAtOf(id) };
@@ -129,7 +128,6 @@ export class Discovery implements Neighborhood {
         guardTask(replica, () => {
           if (replica.status().state !== "running") return this.survey.close();
           giveHints(node, this.survey, replica);
-          founder.foundWithSeats();
           this.#meetNeighbors(machine);
         }),
     });
@@ -137,24 +135,7 @@ export class Discovery implements Neighborhood {
 
   /** The answer to the call `who`. */
   who(): Who {
-    const { node, founder } = this.#parts;
-    const { identity } = node;
-    const { number, clusterId } = identity;
-    return {
-      number,
-      id: clusterId === 0 ? identity.joinedId : identity.nodeId,
-      clusterId,
-      storeId: clusterId === 0 ? identity.storeId : 0,
-      start: identity.start.number,
-      token: this.#token,
-      state: this.#state,
-      address: this.survey.address,
-      answer: this.survey.answer,
-      isFull: (this.#replica?.releases.size ?? 0) + 1 >= MEMBERS_MAX,
-      hasBackups: founder.restorer?.veto !== undefined,
-      createdAt: this.#createdAt,
-      ...restoredOf(node),
-    };
+    return { createdAt: this.#createdAt, ...this.finder.who() };
   }
 
   /**
@@ -162,9 +143,9 @@ export class Discovery implements Neighborhood {
    * Rejects with `MembersError` if nothing was changed.
    */
   async init(): Promise<{ readonly restoredFrom: number | undefined }> {
-    assert(this.#replica !== undefined, "discovery: a call before the start");
-    await this.#parts.founder.init(this.#replica);
-    return { restoredFrom: this.#replica.origin?.clusterId };
+    assert(this.#started !== undefined, "discovery: a call before the start");
+    await initCluster({ survey: this.survey, ...this.#options, ...this.#parts, ...this.#started });
+    return { restoredFrom: this.#started.replica.origin?.clusterId };
   }
 
   close(): void {
@@ -172,17 +153,21 @@ export class Discovery implements Neighborhood {
     this.survey.close();
   }
 
-  /** Deals with neighbors that have this replica's number, or another cluster. */
+  /** Makes the next move, unless a neighbor has this replica's number or was restored too. */
   #meetNeighbors(machine: DiscoveryParts["machine"]): void {
     const { node } = this.#parts;
     const [own, { neighbors }] = [this.who(), this.survey];
     const error = numberTaken(own, neighbors) ?? restoredTwice(own, neighbors);
     if (error !== undefined) node.fail(error);
-    else if (!node.restored.isHeld) this.#warnOfOtherCluster(own, machine);
-    // After the loss of a majority, silent addresses are to be expected.
-    else if (node.identity.founding?.origin?.isRecovered || this.#reasonToHold === undefined) {
-      node.restored.release();
-    }
+    else if (node.entrance.isEmpty || node.entrance.is("held")) this.#advance();
+    else this.#warnOfOtherCluster(own, machine);
+  }
+
+  #advance(): void {
+    const [{ entrance, identity }, finding] = [this.#parts.node, this.finder.find()];
+    if (entrance.advance(finding) !== "found") return;
+    const others = finding.founders.map(({ id }) => id).filter((id) => id !== identity.number);
+    this.#options.report?.(`founds a new cluster with ${listed(others)}`);
   }
 
   #warnOfOtherCluster(own: Who, machine: DiscoveryParts["machine"]): void {
@@ -209,7 +194,7 @@ export class Discovery implements Neighborhood {
     const { identity, raft } = this.#parts.node;
     const ids = [identity.nodeId, ...this.survey.answers.map(({ id }) => id)];
     const isThere = (id: NodeId): boolean =>
-      ids.includes(id) || this.#replica?.reaches(id) === true;
+      ids.includes(id) || this.#started?.replica.reaches(id) === true;
     return this.survey.round && missedVoters(raft.log.members, isThere);
   }
 
@@ -220,21 +205,8 @@ export class Discovery implements Neighborhood {
     );
   }
 
-  get #reasonToHold(): string | undefined {
-    const { name, clock } = this.#options;
-    return reasonToHold(this.who(), this.survey, name, clock.now());
-  }
-
-  get #parts(): { node: DiscoveringNode; founder: Founder; at: number } {
+  get #parts(): { node: DiscoveringNode; finder: DnsFinder } {
     assert(this.#attached !== undefined, "discovery: no replica is attached");
     return this.#attached;
-  }
-
-  get #state(): Who["state"] {
-    const { node, founder, at } = this.#parts;
-    if (node.identity.clusterId !== 0) return "member";
-    if (node.joining.isDone) return "founding";
-    if (this.#options.clock.now() - at <= STARTING_MS) return "starting";
-    return founder.isInitializing ? "founding" : "empty";
   }
 }

@@ -7,20 +7,18 @@
  * the later answer also finds the other. Only an answer that omits a replica can let both serve.
  */
 
-import { receiversOf } from "@holdfast/raft/internal";
 import { RestoredTwiceError } from "@holdfast/replica";
 import { type DiscoveringNode, listed } from "@holdfast/replica/internal";
-import { obstacleTo } from "./obstacles.ts";
+import type { Obstacle } from "./obstacles.ts";
 import type { Survey } from "./survey.ts";
 import { type Restored, STAGES, type Who } from "./who.ts";
 
 /** For the answer to `who`. */
-export function restoredOf({ identity, raft, restored }: DiscoveringNode): Pick<Who, "restored"> {
+export function restoredOf({ identity, entrance }: DiscoveringNode): Pick<Who, "restored"> {
   const origin = identity.founding?.origin;
   if (origin === undefined) return {};
-  const isAlone = identity.nodeId === identity.number && receiversOf(raft.log.members).length <= 1;
-  const serving = isAlone ? "alone" : "grown";
-  const stage = restored.isHeld ? "held" : serving;
+  const serving = entrance.isLoneFounder ? "alone" : "grown";
+  const stage = entrance.is("held") ? "held" : serving;
   return { restored: { from: origin.clusterId, index: origin.index, stage } };
 }
 
@@ -40,13 +38,8 @@ export function restoredTwice(own: Who, neighbors: readonly Who[]): Error | unde
   return new RestoredTwiceError(best.number, remedy);
 }
 
-/** Why a replica that is held must not serve yet, as the predicate of a sentence. */
-export function reasonToHold(
-  own: Who,
-  survey: Survey,
-  name: string,
-  now: number,
-): string | undefined {
+/** What a replica that is held waits for, as the predicate of a sentence. */
+export function heldAdvice(survey: Survey, obstacle: Obstacle | undefined): string {
   const { answers, neighbors } = survey;
   const holder = answers.find(({ clusterId }) => clusterId !== 0);
   const taken = holder ? survey.sourceOf(holder) : survey.refusing[0];
@@ -57,13 +50,11 @@ export function reasonToHold(
     );
   }
   const waits = "was restored, and serves once it knows that all other replicas are empty";
-  const obstacle = obstacleTo(own, survey, name, now);
   if (obstacle !== undefined) return `${waits}; it ${obstacle.text}`;
   // Seats that don't find this replica in DNS may be about to found a cluster.
   const unaware = answers.find((one) => !neighbors.includes(one));
-  return (
-    unaware && `${waits}; DNS has yet to give its address to the one at ${survey.sourceOf(unaware)}`
-  );
+  if (unaware === undefined) return "was restored, and is about to serve";
+  return `${waits}; DNS has yet to give its address to the one at ${survey.sourceOf(unaware)}`;
 }
 
 type Claim = Restored & Pick<Who, "clusterId">;

@@ -6,11 +6,11 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "../ports.ts";
-import type { Founder, Founding } from "./founding.ts";
-import { markedId } from "./founding-mark.ts";
+import type { Founder } from "./founding.ts";
 import type { Hello, Memory } from "./hello.ts";
 import type { Identity } from "./identity.ts";
-import type { Neighborhood } from "./neighborhood.ts";
+import type { Listening } from "./listening.ts";
+import type { Facts } from "./phase.ts";
 
 /**
  * A node counts as gone after this time without a hello. Nodes that can't connect repeat their
@@ -33,21 +33,35 @@ export interface MeetingOptions {
   readonly clock: Clock;
   /** See `ReplicaOptions`. */
   readonly foundingMark?: number | undefined;
-  readonly neighborhood?: Neighborhood | undefined;
   /** See `Restoring`. */
-  readonly restoring?: { readonly veto: string | undefined } | undefined;
+  readonly restoring?: { readonly firstVeto: string | undefined } | undefined;
 }
 
-export class FoundingMeeting {
+export type Finding = Facts & {
+  /** Those of an empty cluster, including this node. Valid if the next move is to found it. */
+  readonly founders: readonly Founder[];
+  /** The addresses of all nodes with which a restore compares its backups. */
+  readonly others: readonly string[];
+};
+
+/** Reports what the others have answered, and decides nothing. One is for lists, one for DNS. */
+export interface Finder {
+  find(): Finding;
+}
+
+export class FoundingMeeting implements Finder {
   readonly #identity: Identity;
   readonly #addresses: MeetingOptions["addresses"];
   readonly #others: readonly NodeId[];
   readonly #clock: Clock;
-  readonly #mark: number | undefined;
+  readonly #listening: Pick<Listening, "isOver">;
   readonly #present = new Map<NodeId, Present>();
 
-  constructor({ identity, members, addresses, clock, foundingMark }: MeetingOptions) {
-    this.#mark = foundingMark;
+  constructor(
+    { identity, members, addresses, clock }: MeetingOptions,
+    listening: Pick<Listening, "isOver">,
+  ) {
+    this.#listening = listening;
     this.#identity = identity;
     this.#addresses = addresses;
     this.#others = members.filter((id) => id !== identity.nodeId);
@@ -55,16 +69,16 @@ export class FoundingMeeting {
   }
 
   memoryOf(id: NodeId): Memory | undefined {
-    return this.#find(id)?.memory;
+    return this.#heard(id)?.memory;
   }
 
   missing(): readonly NodeId[] {
-    return this.#others.filter((id) => this.#find(id) === undefined);
+    return this.#others.filter((id) => this.#heard(id) === undefined);
   }
 
   /** False if the sender, or this node, is present with another directory. */
   fits({ from, storeId, memory }: Hello): boolean {
-    const known = this.#find(from);
+    const known = this.#heard(from);
     if (known !== undefined && known.memory.storeId !== storeId) return false;
     return memory === undefined || memory.storeId === this.#identity.storeId;
   }
@@ -81,26 +95,29 @@ export class FoundingMeeting {
     });
   }
 
-  /**
-   * Returns the founding record once all founders are present. Only the founder with the lowest id
-   * writes one.
-   */
-  conclude(): Founding | undefined {
+  find(): Finding {
     const { nodeId, storeId } = this.#identity;
-    const founders = [this.#founder(nodeId, storeId)];
-    for (const id of this.#others) {
-      const present = this.#find(id);
-      if (id < nodeId || present === undefined || !present.knowsMe) return undefined;
-      founders.push(this.#founder(id, present.memory.storeId));
-    }
-    return { clusterId: markedId(this.#identity.newId(), this.#mark), founders };
+    const others = this.#others.map((id) => ({ id, present: this.#heard(id) }));
+    const met = others.flatMap(({ id, present }) =>
+      present ? this.#founder(id, present.memory.storeId) : [],
+    );
+    return {
+      by: "list",
+      hasListened: this.#listening.isOver,
+      isAlone: others.length === 0,
+      areAllEmpty: met.length === others.length,
+      areAllWilling: others.every(({ present }) => present?.knowsMe),
+      isFirst: others.every(({ id }) => id > nodeId),
+      founders: [this.#founder(nodeId, storeId), ...met],
+      others: others.map(({ id }) => this.#addresses[id] ?? ""),
+    };
   }
 
   #founder(id: NodeId, storeId: number): Founder {
     return { id, storeId, address: this.#addresses[id] ?? "" };
   }
 
-  #find(id: NodeId): Present | undefined {
+  #heard(id: NodeId): Present | undefined {
     const present = this.#present.get(id);
     if (present === undefined) return undefined;
     return this.#clock.now() - present.heardAt <= PRESENT_MS ? present : undefined;

@@ -18,10 +18,11 @@ import type { Greeting, Network, Receiver } from "../ports.ts";
 import type { FormatsFile } from "../store/formats-file.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
+import { Entrance } from "./entrance.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
-import { foundingMembers } from "./founding.ts";
+import { isFounder } from "./founding.ts";
 import { markedList } from "./founding-mark.ts";
-import type { MeetingOptions } from "./founding-meeting.ts";
+import { FoundingMeeting } from "./founding-meeting.ts";
 import {
   type Answer,
   decodeAnswer,
@@ -32,7 +33,7 @@ import {
 } from "./hello.ts";
 import type { Start } from "./identity.ts";
 import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
-import { Joining } from "./joining.ts";
+import { Joining, type JoiningOptions } from "./joining.ts";
 import { Listening } from "./listening.ts";
 import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
@@ -44,7 +45,7 @@ import type { Verdict } from "./verdict.ts";
 import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
-export interface HandshakeOptions extends MeetingOptions, ContactOptions {
+export interface HandshakeOptions extends JoiningOptions, ContactOptions {
   readonly network: ContactOptions["network"] & Pick<Network, "isHeard">;
   /** After a start, how long to wait for the hellos of all peers, in milliseconds. */
   readonly peerWaitMs: number;
@@ -60,7 +61,7 @@ export interface HandshakeOptions extends MeetingOptions, ContactOptions {
 }
 
 /** The parts of the core that handshakes use. */
-export type HandshakeCore = Pick<Core, "raft" | "now" | "step" | "fail" | "diskFailed">;
+export type HandshakeCore = Pick<Core, "raft" | "now" | "step" | "fail" | "diskFailed" | "broken">;
 
 /** What this node remembers of a peer, updated with each message. */
 interface KnownPeer {
@@ -94,6 +95,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** For the hellos from now on. */
   release: Uint8Array | undefined;
   readonly sightings: Sightings;
+  readonly entrance: Entrance;
+  readonly meeting: FoundingMeeting;
   readonly #options: HandshakeOptions;
   readonly #formats: Formats;
   readonly #core: HandshakeCore;
@@ -120,24 +123,26 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#options = options;
     this.#formats = formats;
     this.#core = core;
-    this.#listening = new Listening(clock, listenMs, () => this.#onListened());
+    const start = { hasDiscovery: options.neighborhood !== undefined, mustListen: listenMs > 0 };
+    const entrance = new Entrance(options, core, start);
+    this.entrance = entrance;
+    this.#listening = new Listening(clock, listenMs, () => {
+      // A lone founder gets its members now. Several found their cluster at their next hello.
+      if (entrance.is("listening")) entrance.becomeMember();
+    });
+    this.meeting = new FoundingMeeting(options, this.#listening);
     this.#listings = new Listings(core);
     this.#contacts = new Contacts(options);
-    this.#joining = new Joining(options, core, this.#listening, this.#contacts);
-    this.#restored = new RestoredFounder(options, core);
+    this.#joining = new Joining(options, entrance, this.meeting, this.#contacts);
+    this.#restored = new RestoredFounder(options, core, entrance);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
     this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
     const members = receiversOf(core.raft.log.members);
     this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
     this.#startedAt = clock.now();
-    const parts = { contacts: this.#contacts, records: this.#records, joining: this.#joining };
+    const parts = { contacts: this.#contacts, records: this.#records, entrance };
     const fail = (error: Error): void => this.#refuse(error);
-    const restored = this.#restored;
-    options.neighborhood?.attach({ identity, raft: core.raft, restored, fail, ...parts });
-  }
-
-  get joining(): Joining {
-    return this.#joining;
+    options.neighborhood?.attach({ identity, raft: core.raft, fail, ...parts });
   }
 
   get restored(): RestoredFounder {
@@ -146,7 +151,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
   get trouble(): string | undefined {
-    if (this.#restored.isHeld) return this.#options.neighborhood?.trouble;
+    if (this.entrance.is("held")) return this.#options.neighborhood?.trouble;
     return this.#options.identity.founding === undefined ? this.#joining.trouble : undefined;
   }
 
@@ -157,20 +162,24 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** Whether this directory has joined a cluster that others have founded, or waits to. */
   get isNewcomer(): boolean {
-    const { founding, clusterId, nodeId, number } = this.#options.identity;
+    const { founding, storeId, nodeId, number } = this.#options.identity;
     if (founding !== undefined) return nodeId !== number;
-    return clusterId !== 0 || this.#joining.isLate || this.#joining.veto !== undefined;
+    const { phase, veto } = this.entrance;
+    if (veto !== undefined) return true;
+    if (phase.kind === "entering") return !isFounder(phase.founding, { id: number, storeId });
+    return phase.kind !== "new";
   }
 
   /** Whether an empty or a restored directory has yet to hear if the others have a cluster. */
   get isAsking(): boolean {
-    const isEmpty = this.#options.identity.clusterId === 0 && !this.#joining.isLate;
-    return (isEmpty || this.#restored.isAlone) && this.#joining.unasked.size > 0;
+    return (this.entrance.is("new") || this.#restored.isAlone) && this.#joining.unasked.size > 0;
   }
 
   /** Whether it may become a founder, and still waits for members that may know it. */
   get isListening(): boolean {
-    return this.#joining.isListening;
+    // A founder that leaves must not open in the moment before it stops.
+    const { kind } = this.entrance.phase;
+    return !this.#listening.isOver && ["new", "listening", "leaving"].includes(kind);
   }
 
   /** The newest version of the formats that all members can read, as far as this node knows. */
@@ -301,13 +310,6 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.#unheard.size === 0 || clock.now() >= this.#startedAt + peerWaitMs;
   }
 
-  /** A lone founder gets its members now. Several found their cluster at their next hello. */
-  #onListened(): void {
-    const { founding, nodeId: id } = this.#options.identity;
-    if (founding === undefined || this.#joining.isDone) return;
-    this.#core.step({ kind: "founded", id, members: foundingMembers(founding) });
-  }
-
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
     const { identity, members, foundingMark } = this.#options;
     const { nodeId: from, founding, storeId, start } = identity;
@@ -367,6 +369,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const callee = this.isListening ? calleeOf(hello, called) : "another";
     if (this.isListening ? callee === "another" : !isSecondCluster(hello, called)) return;
     this.#listening.stop();
+    this.entrance.moveTo({ kind: "leaving" });
     if (callee === "perhaps") {
       // In doubt, it neither serves a second cluster nor enters a foreign one.
       this.#refuse(new SecondClusterError(hello, hello.place?.address ?? "another address"));

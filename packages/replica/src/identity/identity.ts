@@ -5,6 +5,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import { refuseUnconverted } from "../legacy/unconverted.ts";
 import type { Disk } from "../ports.ts";
 import { isDataFile } from "../store/data-files.ts";
@@ -214,6 +215,9 @@ export class Identity {
 
   /** Writes the founding record to disk. */
   saveFounding(founding: Founding): Promise<void> {
+    assert(founding.clusterId !== 0, "identity: a record without a cluster");
+    assert([0, founding.clusterId].includes(this.clusterId), "identity: enters a second cluster");
+    assert(this.leaving === undefined, "identity: enters a cluster while it leaves");
     return this.#change({ founding });
   }
 
@@ -222,6 +226,7 @@ export class Identity {
    * disk fails, that start runs as before until it is called again.
    */
   leaveFor(clusterId: number, number: NodeId): void {
+    assert(clusterId !== this.clusterId, "identity: leaves for its own cluster");
     if (this.leaving !== undefined) return;
     const founding = { clusterId, founders: [] };
     const next = { number, storeId: this.newId(), founding, starts: 0, words: [] };
@@ -251,6 +256,8 @@ export class Identity {
   async #change(parts: Partial<IdentityContent>): Promise<void> {
     const next = { ...this.#content, ...parts };
     await writeIdentity(this.#disk, next);
+    const isKept = this.clusterId === 0 || next.founding?.clusterId === this.clusterId;
+    assert(isKept, "identity: a concurrent write has replaced the founding record");
     this.#content = next;
   }
 }

@@ -1,7 +1,7 @@
 /**
- * A node that doesn't know its cluster yet. With an empty directory it either founds a cluster
- * together with the other founders, or finds out that there is one, and waits until a member takes
- * it in (identity-2, identity-7).
+ * The handshakes of a node that doesn't know its cluster yet. With an empty directory it either
+ * meets the other founders, or finds out that there is a cluster, and waits until a member takes it
+ * in (identity-2, identity-7).
  *
  * It may have inherited its IP address from a member of another deployment, whose peers still call
  * there. So a call never makes it enter a cluster. Only the answer to a call of its own does
@@ -9,22 +9,25 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Core } from "../driver/core.ts";
 import type { Contacts } from "./contacts.ts";
-import { type Founder, type Founding, foundingMembers, isFounder, isSameList } from "./founding.ts";
+import type { Entrance } from "./entrance.ts";
+import { type Founding, isFounder, isSameList } from "./founding.ts";
 import { markedId, markedList } from "./founding-mark.ts";
-import { FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
+import { type FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { listed } from "./identity-errors.ts";
-import { FOUNDERS_MAX, type Listening } from "./listening.ts";
+import { FOUNDERS_MAX } from "./listening.ts";
 import type { Neighborhood } from "./neighborhood.ts";
 import { numberOf } from "./node-id.ts";
+import { isWilling } from "./phase.ts";
 import { isSameAddress } from "./same-address.ts";
 import { calleeOf } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 import { isWait, type Reply, waitText, weightiest } from "./waits.ts";
 
-type JoiningCore = Pick<Core, "step" | "diskFailed">;
+export interface JoiningOptions extends MeetingOptions {
+  readonly neighborhood?: Neighborhood | undefined;
+}
 
 /** A cluster that has had no leader for this long isn't just restarting. */
 const LEADERLESS_MS = 60_000;
@@ -41,8 +44,8 @@ const ONLY_CALLED =
   "address in its own list";
 
 export class Joining {
-  readonly #options: MeetingOptions;
-  readonly #core: JoiningCore;
+  readonly #options: JoiningOptions;
+  readonly #entrance: Entrance;
   readonly #meeting: FoundingMeeting;
   /** The last answers of nodes that belong to a cluster, and when they came. */
   readonly #answers = new Map<NodeId, Reply & { readonly at: number }>();
@@ -50,38 +53,24 @@ export class Joining {
   #ledAt: number;
   /** The other nodes in the options that have neither answered nor turned out to be unreachable. */
   readonly unasked: Set<NodeId>;
-  /** The cluster exists without this directory, as a node has shown. With discovery, it may. */
-  isLate: boolean;
-  /** It has found its cluster. */
-  isDone = false;
-  readonly #listening: Pick<Listening, "isOver">;
   readonly #contacts: Pick<Contacts, "callBack" | "ownAddress">;
-  /** A member outside the list that takes this node for another. Then it founds nothing. */
-  #caller: NodeId | undefined;
   /** When a cluster with another mark has last called. */
   #otherMarkAt = Number.NEGATIVE_INFINITY;
   /** When a cluster that may be its own has last called. */
   #calledAt = Number.NEGATIVE_INFINITY;
 
   constructor(
-    options: MeetingOptions,
-    core: JoiningCore,
-    listening: Pick<Listening, "isOver">,
+    options: JoiningOptions,
+    entrance: Entrance,
+    meeting: FoundingMeeting,
     contacts: Pick<Contacts, "callBack" | "ownAddress">,
   ) {
     this.#contacts = contacts;
-    this.#listening = listening;
     this.#options = options;
-    this.#core = core;
+    this.#entrance = entrance;
     this.#ledAt = options.clock.now();
-    this.isLate = options.neighborhood !== undefined;
-    this.#meeting = new FoundingMeeting(options);
+    this.#meeting = meeting;
     this.unasked = new Set(options.members.filter((id) => id !== options.identity.number));
-  }
-
-  /** Whether it has yet to listen, and nothing has shown that its cluster exists. */
-  get isListening(): boolean {
-    return !this.#listening.isOver && !this.isDone && !this.isLate;
   }
 
   /** What this node waits for, as the predicate of a sentence. */
@@ -100,35 +89,19 @@ export class Joining {
       const mayBeAnswered = why !== undefined || this.unasked.size > 0;
       return mayBeAnswered ? SET_ASIDE : `${SET_ASIDE}${IF_NO_MAJORITY}`;
     }
-    if (this.#caller !== undefined) {
+    const { phase, veto } = this.#entrance;
+    if (phase.kind === "called") {
       return (
-        `is new, but ${listed([this.#caller])} has called it as a member of a cluster: to join ` +
+        `is new, but ${listed([phase.by])} has called it as a member of a cluster: to join ` +
         "that one, list a member of it; to found another one instead, stop all members of that " +
         "cluster, and restart this one"
       );
     }
     const missing = this.#meeting.missing();
-    if (missing.length === 0 && this.veto !== undefined) return this.veto;
+    if (missing.length === 0 && veto !== undefined) return veto;
     const who = missing.length === 0 ? "the other members" : listed(missing);
     const waiting = `is waiting for ${who}: a new cluster starts once all its members are running`;
     return this.#calledAt >= since ? `${waiting}${ONLY_CALLED}` : waiting;
-  }
-
-  /** See `Restoring`. */
-  get veto(): string | undefined {
-    return this.#options.restoring?.veto;
-  }
-
-  /**
-   * The addresses of the other founders, while the rules of founding allow a new cluster, apart
-   * from a veto and from who writes the record (restore-5).
-   */
-  get otherFounders(): readonly string[] | undefined {
-    const { identity, members, addresses, neighborhood } = this.#options;
-    if (neighborhood !== undefined) return neighborhood.otherFounders;
-    const isUncalled = this.#listening.isOver && this.#caller === undefined;
-    if (!isUncalled || this.#meeting.missing().length > 0) return undefined;
-    return members.filter((id) => id !== identity.number).map((id) => addresses[id] ?? "");
   }
 
   /** What members of a cluster have recently answered to this node's own calls. */
@@ -146,8 +119,8 @@ export class Joining {
 
   /** Without it in this node's hello, no other founder founds a cluster with it. */
   memoryOf(id: NodeId): Memory | undefined {
-    const isWilling = this.#caller === undefined && this.veto === undefined;
-    return isWilling ? this.#meeting.memoryOf(id) : undefined;
+    const { phase, veto } = this.#entrance;
+    return isWilling(phase, veto !== undefined) ? this.#meeting.memoryOf(id) : undefined;
   }
 
   judge(hello: Hello): Verdict {
@@ -158,7 +131,7 @@ export class Joining {
     // The record has this directory only if this node has called the founder that wrote it, or is
     // its neighbor.
     if (this.#isFounderOf(founding)) {
-      this.#join(founding);
+      this.#entrance.join(founding);
       return "founding";
     }
     if (neighborhood !== undefined) return this.#judgeNeighbor(hello, founding, neighborhood);
@@ -171,7 +144,7 @@ export class Joining {
     const isInvited = to === identity.joinedId;
     // After the answer `newcomer`, a leader begins to replace its member with this node.
     if (!isInvited && !this.#mayBeMeant(hello)) return "other-cluster";
-    this.isLate = true;
+    this.#noteCluster();
     this.#calledAt = clock.now();
     return isInvited ? "founding" : "newcomer";
   }
@@ -180,26 +153,19 @@ export class Joining {
     if (verdict === "founding") return this.#meet(hello);
     if (verdict === "founded" && hello.founding !== undefined) {
       if (!this.#mayEnter(hello.founding)) return "other-cluster";
-      this.#join(hello.founding);
+      this.#entrance.join(hello.founding);
       return verdict;
     }
     const at = this.#options.clock.now();
     if (listing?.isCurrent === true) this.#ledAt = at;
-    this.isLate ||= isWait(verdict);
+    if (isWait(verdict)) this.#noteCluster();
     if (isWait(verdict)) this.#answers.set(peer, { verdict, listing, at });
     else this.#answers.delete(peer);
     return verdict;
   }
 
-  /** Founds a cluster without a meeting, when the rules of discovery allow it. */
-  found(founders: readonly Founder[]): void {
-    this.#join({ clusterId: this.#options.identity.newId(), founders });
-  }
-
-  /** For the end of a veto: a node that is alone in its list gets no hello that would do it. */
-  foundIfAlone(): boolean {
-    const { identity, members, neighborhood } = this.#options;
-    return members.length === 1 && !neighborhood && identity.clusterId === 0 && this.#conclude();
+  #noteCluster(): void {
+    if (this.#entrance.is("new")) this.#entrance.moveTo({ kind: "empty" });
   }
 
   /** Without a list, this node calls back only a neighbor, or its own cluster (discovery-2). */
@@ -250,8 +216,7 @@ export class Joining {
       const callee = this.#calleeOf(hello);
       const isOwn = callee === "this" && founders.some(({ address }) => this.#isListed(address));
       if (!isOwn && (callee === "another" || members.length > FOUNDERS_MAX)) return;
-      this.#caller = hello.from;
-      this.isLate = true;
+      if (this.#entrance.isEmpty) this.#entrance.moveTo({ kind: "called", by: hello.from });
       if (!isOwn) return;
     }
     this.#contacts.callBack(hello.from, hello.address);
@@ -276,27 +241,7 @@ export class Joining {
     const verdict = this.#compare(hello);
     if (verdict !== "founding") return verdict;
     this.#meeting.meet(hello);
-    this.#conclude();
+    this.#entrance.advance(this.#meeting.find());
     return "founding";
-  }
-
-  #conclude(): boolean {
-    const mayFound = this.#listening.isOver && this.#caller === undefined;
-    const founding = mayFound && this.veto === undefined ? this.#meeting.conclude() : undefined;
-    if (founding !== undefined) this.#join(founding);
-    return founding !== undefined;
-  }
-
-  #join(founding: Founding): void {
-    if (this.isDone) return;
-    this.isDone = true;
-    const { identity } = this.#options;
-    identity.saveFounding(founding).then(
-      () => {
-        const members = foundingMembers(founding);
-        this.#core.step({ kind: "founded", id: identity.nodeId, members });
-      },
-      (error: unknown) => this.#core.diskFailed("writing the founding record", error),
-    );
   }
 }

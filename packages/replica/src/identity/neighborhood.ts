@@ -5,7 +5,8 @@
 
 import type { NodeId, Raft } from "@holdfast/raft";
 import type { Contacts } from "./contacts.ts";
-import type { Founder } from "./founding.ts";
+import type { Entrance } from "./entrance.ts";
+import type { Finder } from "./founding-meeting.ts";
 import type { Identity } from "./identity.ts";
 import type { MemberRecords } from "./member-records.ts";
 
@@ -16,8 +17,7 @@ export interface Neighborhood {
   readonly trouble: string;
   /** A clause about a neighbor that serves another cluster, with the remedy for this replica. */
   readonly otherCluster: string | undefined;
-  /** See `Joining.otherFounders`. */
-  readonly otherFounders: readonly string[] | undefined;
+  readonly finder: Finder;
   /** Where this member of that cluster is; undefined unless it is a neighbor (discovery-2). */
   addressOf(id: NodeId, clusterId: number): string | undefined;
   /** The address of a replica that has this IP address. All replicas have the same port. */
@@ -32,10 +32,7 @@ export interface DiscoveringNode {
   readonly raft: Pick<Raft, "log">;
   readonly contacts: Pick<Contacts, "relist" | "heard" | "announcedBy">;
   readonly records: Pick<MemberRecords, "recheck">;
-  /** See `Joining`. */
-  readonly joining: { readonly isDone: boolean; found(founders: readonly Founder[]): void };
-  /** See `RestoredFounder`. */
-  readonly restored: { readonly isHeld: boolean; release(): void };
+  readonly entrance: Entrance;
   /** Stops the replica. */
   fail(error: Error): void;
 }

@@ -1,23 +1,22 @@
 /**
  * The first node of a restored cluster, while it is still the only member. If it was started with a
  * list, it calls the other nodes in it, and adds them when they turn out to be empty (restore-2).
- * It stops if one of them was restored too, as each would be a cluster of its own (restore-3). With
- * discovery, it holds no election until the survey has shown that no other cluster is there.
+ * It stops if one of them was restored too, as each would be a cluster of its own (restore-3).
  *
  * Every node of a restored cluster also watches for the cluster that its data came from
  * (restore-11). That rule is in `member/src/origin`, and gets its facts from here.
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { holdElectionUntil, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
+import type { Entrance } from "./entrance.ts";
 import type { MeetingOptions } from "./founding-meeting.ts";
 import type { Answer, Hello } from "./hello.ts";
 import { RestoredTwiceError } from "./identity-errors.ts";
 import { isNumber, joinedId, nameOf } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 
-type RestoredCore = Pick<Core, "raft" | "now" | "step" | "fail">;
+type RestoredCore = Pick<Core, "raft" | "step" | "fail">;
 
 /** What the watch for the earlier cluster needs of a node. */
 export interface RestoredNode {
@@ -36,23 +35,20 @@ const KEEP_ONE =
   "has served calls already, keep that one";
 
 export class RestoredFounder {
-  /** It has never led its cluster, and waits for `release`. */
-  isHeld = false;
+  readonly #entrance: Entrance;
   readonly #options: MeetingOptions;
   readonly #core: RestoredCore;
   readonly #others: readonly NodeId[];
-  /** It stops, or its cluster has had other members. If those are removed, they must stay out. */
-  #isOver = false;
   /** The addresses of members of other clusters that expect a member here, the latest last. */
   #callers: readonly string[] = [];
   #onFounded: (() => void) | undefined;
 
-  constructor(options: MeetingOptions, core: RestoredCore) {
-    const { identity, members, neighborhood } = options;
+  constructor(options: MeetingOptions, core: RestoredCore, entrance: Entrance) {
+    const { identity, members } = options;
     this.#options = options;
     this.#core = core;
     this.#others = members.filter((id) => id !== identity.number && isNumber(id));
-    if (neighborhood !== undefined) this.hold();
+    this.#entrance = entrance;
   }
 
   /**
@@ -62,16 +58,11 @@ export class RestoredFounder {
   get isRestored(): boolean {
     const { origin, founders = [] } = this.#options.identity.founding ?? {};
     if (origin !== undefined) return true;
-    const isSingle = founders.length === 1 && receiversOf(this.#core.raft.log.members).length === 1;
-    return isSingle && founders[0]?.address === "" && this.#isFounder;
+    return founders.length === 1 && founders[0]?.address === "" && this.#entrance.isLoneFounder;
   }
 
-  /** Whether this node was restored and has never led, so that it has acknowledged nothing. */
   get isUnused(): boolean {
-    const origin = this.#options.identity.founding?.origin;
-    if (origin === undefined || !this.#isFounder) return false;
-    // A restore appends one entry to the earlier state, and each leader appends another.
-    return this.#core.raft.log.lastIndex <= origin.index + 1;
+    return this.#entrance.isUnused;
   }
 
   /** Where a node with a list may meet members of the earlier cluster. */
@@ -100,6 +91,9 @@ export class RestoredFounder {
 
   /** Called at the end of each turn. */
   follow(): void {
+    const entrance = this.#entrance;
+    // If the other members are removed again, they must stay out.
+    if (entrance.is("restored") && !entrance.isLoneFounder) entrance.moveTo({ kind: "member" });
     const onFounded = this.#onFounded;
     if (onFounded === undefined || this.#options.identity.founding === undefined) return;
     this.#onFounded = undefined;
@@ -112,26 +106,10 @@ export class RestoredFounder {
     this.#callers = [...new Set([...this.#callers, address])].slice(-CALLERS_MAX);
   }
 
-  /** Puts off the first election of a restored cluster. Call it before the first turn. */
-  hold(): void {
-    this.isHeld = this.isUnused;
-    if (this.isHeld) holdElectionUntil(this.#core.raft, Number.POSITIVE_INFINITY);
-  }
-
-  release(): void {
-    this.isHeld = false;
-    holdElectionUntil(this.#core.raft, this.#core.now());
-    this.#core.step({ kind: "tick" });
-  }
-
   /** Whether this is such a node, and its list has others. */
   get isAlone(): boolean {
-    const { founding } = this.#options.identity;
-    if (this.#isOver || founding?.origin === undefined) return false;
-    // Only now, because each turn of the driver asks, and the id takes a search.
-    const { nodeId } = this.#options.identity;
-    this.#isOver = receiversOf(this.#core.raft.log.members).some((id) => id !== nodeId);
-    return !this.#isOver && this.#others.length > 0 && this.#isFounder;
+    const isRestored = this.#entrance.is("held") || this.#entrance.is("restored");
+    return isRestored && this.#others.length > 0 && this.#entrance.isLoneFounder;
   }
 
   /** Whether the sender is an empty directory that this node will add. */
@@ -150,14 +128,9 @@ export class RestoredFounder {
   answered(peer: NodeId, { verdict, hello }: Answer, haveAllAnswered: boolean): void {
     if (!this.isAlone) return;
     if (verdict === "restored-too") {
-      this.#isOver = true;
+      this.#entrance.moveTo({ kind: "leaving" });
       this.#options.clock.soon(() => this.#core.fail(new RestoredTwiceError(peer, KEEP_ONE)));
     } else if (verdict === "newcomer" && this.awaits(hello) && haveAllAnswered) this.#addOthers();
-  }
-
-  get #isFounder(): boolean {
-    const { founding, nodeId } = this.#options.identity;
-    return founding?.founders[0]?.id === nodeId;
   }
 
   /**

@@ -11,6 +11,7 @@ import { markedId } from "../identity/founding-mark.ts";
 import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
 import type { Neighborhood } from "../identity/neighborhood.ts";
+import { foundsAtStart } from "../identity/phase.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
@@ -31,7 +32,7 @@ export interface StoreOptions {
   readonly founding?: Founding;
   readonly foundingMark?: number | undefined;
   readonly neighborhood?: Neighborhood | undefined;
-  readonly restoring?: { readonly veto: string | undefined } | undefined;
+  readonly restoring?: { readonly firstVeto: string | undefined } | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
   /** Limits the entries that are restored to memory. Default: all that the disk has. */
@@ -169,7 +170,8 @@ async function openMember(disk: Disk, options: StoreOptions): Promise<Identity> 
   const { config, founding, random } = options;
   const mayRenumber = options.neighborhood !== undefined;
   const identity = await openIdentity(disk, { number: config.id, founding, random, mayRenumber });
-  if (identity.clusterId === 0 && isAlone(options) && options.restoring?.veto === undefined) {
+  const hasVeto = options.restoring?.firstVeto !== undefined;
+  if (foundsAtStart(identity.clusterId, isAlone(options), hasVeto)) {
     const address = options.addresses[config.id] ?? "";
     const founders = [{ id: config.id, storeId: identity.storeId, address }];
     const clusterId = markedId(identity.newId(), options.foundingMark);

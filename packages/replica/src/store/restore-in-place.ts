@@ -7,9 +7,11 @@
 import type { SnapshotMeta } from "@holdfast/raft";
 import { assert, beginFromSnapshot } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
+import type { Entrance } from "../identity/entrance.ts";
 import { type Founding, foundingMembers } from "../identity/founding.ts";
 import { markedId } from "../identity/founding-mark.ts";
-import type { Joining } from "../identity/joining.ts";
+import type { Finder } from "../identity/founding-meeting.ts";
+import { mayFound } from "../identity/phase.ts";
 import type { Disk } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import { RESTORING_NAME } from "./finish-restore.ts";
@@ -21,11 +23,8 @@ import { writeImage } from "./snapshots/image.ts";
 export interface Restoring {
   /** Called once, before the replica connects to any node. */
   attach(node: RestoringNode): void;
-  /**
-   * Why no empty cluster may be founded with this node, as the predicate of a sentence. Undefined
-   * if it has no objection.
-   */
-  readonly veto: string | undefined;
+  /** `Entrance.veto` at the start. */
+  readonly firstVeto: string | undefined;
 }
 
 export interface RestoringNode {
@@ -33,7 +32,8 @@ export interface RestoringNode {
   readonly store: OpenStore;
   readonly driver: Core & { readonly isRunning: boolean };
   readonly pump: { restore(meta: SnapshotMeta): void };
-  readonly joining: Pick<Joining, "isDone" | "otherFounders" | "foundIfAlone">;
+  readonly entrance: Entrance;
+  readonly finder: Finder;
   readonly foundingMark: number | undefined;
   readonly probe: Probe | undefined;
 }
@@ -55,7 +55,7 @@ export async function restoreInPlace(
   date: number,
   isStillRight: () => Promise<boolean>,
 ): Promise<boolean> {
-  const { disk, driver, joining } = node;
+  const { disk, driver, entrance } = node;
   const { identity } = node.store;
   const origin = { clusterId: backup.clusterId, index: backup.meta.index, date };
   const founder = { id: identity.number, storeId: identity.storeId };
@@ -67,13 +67,12 @@ export async function restoreInPlace(
     const file = await disk.create(RESTORING_NAME);
     const image = await writeImage(file, founding, meta, backup.chunks).finally(() => file.close());
     await disk.syncDirectory();
-    if ((await isStillRight()) && !joining.isDone && driver.isRunning) bytes = image.bytes;
+    if ((await isStillRight()) && mayFound(entrance.phase) && driver.isRunning) bytes = image.bytes;
   } finally {
     // If this fails, the next start removes the file.
     if (bytes === undefined) await disk.remove(RESTORING_NAME).catch(() => {});
   }
   if (bytes === undefined) return false;
-  joining.isDone = true;
   await begin(node, founding, meta, bytes).catch((error: unknown) => {
     driver.diskFailed("restoring a backup", error);
   });
@@ -81,7 +80,7 @@ export async function restoreInPlace(
 }
 
 async function begin(
-  { store, driver, pump, probe }: RestoringNode,
+  { store, driver, entrance, pump, probe }: RestoringNode,
   founding: Founding,
   meta: SnapshotMeta,
   bytes: number,
@@ -89,7 +88,7 @@ async function begin(
   const { raft } = driver;
   const { log, term, vote } = raft;
   assert(term === 0 && log.lastIndex === 0, "restore: the node has taken part in a cluster");
-  await store.identity.saveFounding(founding);
+  await entrance.commitRestore(founding);
   await store.snapshots.adopt(meta, bytes, RESTORING_NAME);
   const empty = { hardState: { term, vote }, start: { index: 0, term: 0 }, entries: [] };
   const restored = await reconcile(store, empty, store.identity.newId());

@@ -3,7 +3,7 @@
 import type { Disaster } from "../discovery/restore-plan.ts";
 import type { Change, PlantedBug } from "./bug.ts";
 
-const FOUNDER = "member/discovery/founder.js";
+const PHASE = "replica/identity/phase.js";
 const TWICE = "member/discovery/restored-twice.js";
 const OWNER = "member/backups/backup-owner.js";
 const SECOND = "founding: no second cluster";
@@ -24,17 +24,21 @@ export const DISCOVERY_RESTORE_BUGS: readonly PlantedBug[] = [
   bug(
     ["restores-beside-silence", "restore-5", "Replicas restore although an address is silent"],
     ["survivor", SECOND],
-    [FOUNDER, "if (this.#obstacle !== undefined)\n            return undefined;", ""],
+    [PHASE, "!facts.areAllEmpty", '(!facts.areAllEmpty && veto === "none")'],
   ),
   bug(
     ["restores-without-seats", "restore-5", "Replicas restore although a seat is missing"],
-    ["survivor", SECOND],
-    [FOUNDER, "return hasSeats ?", "return true ?"],
+    ["survivor", SECOND, NEWEST],
+    [PHASE, "!hasFounders(facts)", '(!hasFounders(facts) && veto === "none")'],
   ),
   bug(
     ["seats-ignore-backups", "restore-5", "The seats found an empty cluster beside backups"],
     ["automatic", NEWEST],
-    [FOUNDER, " && !this.#holder)", ")"],
+    [
+      "replica/identity/entrance.js",
+      'finding, this.#veto ? this.#vetoAge : "none"',
+      '{ ...finding, areAllWilling: true }, "none"',
+    ],
   ),
   bug(
     ["replica-restores-its-own", "restore-6", "The lowest replica restores, whoever is ahead"],
@@ -68,12 +72,12 @@ export const DISCOVERY_RESTORE_BUGS: readonly PlantedBug[] = [
   bug(
     ["restored-serves-at-once", "restore-3", "A restored replica serves before its survey"],
     ["on-several", SECOND, "restore: of several"],
-    ["replica/identity/restored-founder.js", "if (neighborhood !== undefined)", "if (false)"],
+    [PHASE, "if (!isUnused)", "if (true)"],
   ),
   bug(
     ["restored-serves-beside-silence", "restore-3", "A restored replica overlooks a silent one"],
     ["survivor", SECOND],
-    [TWICE, "if (obstacle !== undefined)", "if (false)"],
+    [PHASE, "facts.areAllEmpty && facts.areAllNeighbors", "facts.areAllNeighbors"],
   ),
   bug(
     ["older-restored-stays", "restore-3", "The replica with the older backup is kept"],

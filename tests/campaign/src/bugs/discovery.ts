@@ -2,7 +2,7 @@
 
 import type { Change, PlantedBug } from "./bug.ts";
 
-const FOUNDER = "member/discovery/founder.js";
+const FINDER = "member/discovery/dns-finder.js";
 const OBSTACLES = "member/discovery/obstacles.js";
 const SURVEY = "member/discovery/survey.js";
 const POLICY = "member/votes/policy.js";
@@ -23,12 +23,9 @@ const ENTRIES: readonly Entry[] = [
     expect: ["founding: is by the three seats"],
     recipe: "volumes",
     changes: [
-      [
-        FOUNDER,
-        "own.number !== 1 ||",
-        "survey.neighbors.some((one) => one.number < own.number) ||",
-      ],
-      [FOUNDER, "filter(({ number }) => SEATS.includes(number))", "slice(0, 2)"],
+      [FINDER, "own.number === 1", "neighbors.every((one) => one.number > own.number)"],
+      [FINDER, "filter(({ number }) => SEATS.includes(number))", "slice(0, 3)"],
+      [FINDER, "hasSeats: ", "hasSeats: seats.length === 3 || "],
     ],
   },
   {
@@ -63,14 +60,14 @@ const ENTRIES: readonly Entry[] = [
     name: "empty-at-once",
     title: "A new directory says that it is empty as soon as it runs",
     expect: ["founding: each empty replica"],
-    changes: [["member/discovery/discovery.js", "1.1 * ANSWER_MS", "0"]],
+    changes: [[FINDER, "1.1 * ANSWER_MS", "0"]],
   },
   {
     name: "init-in-any-replica",
     title: "Any numbered replica accepts holdfast init",
     expect: ["founding: init works only"],
     recipe: "roll",
-    changes: [[FOUNDER, "number === 1 || numbers", "true || numbers"]],
+    changes: [["replica/identity/phase.js", "isFirst || !isNumbered", "true"]],
   },
   {
     name: "any-address-is-neighbor",

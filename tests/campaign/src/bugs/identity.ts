@@ -61,15 +61,8 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     title: "A cluster is founded without the members that are missing",
     cites: ["fault:directory-lost"],
     changes: [
-      {
-        file: MEETING,
-        find: `if (id < nodeId || present === undefined || !present.knowsMe)
-                return undefined;`,
-        put: `if (id < nodeId)
-                return undefined;
-            if (present === undefined || !present.knowsMe)
-                continue;`,
-      },
+      { file: MEETING, find: "met.length === others.length", put: "true" },
+      { file: MEETING, find: "present?.knowsMe", put: "present?.knowsMe !== false" },
     ],
     expect: ALL,
     seedsMax: 100,
@@ -78,7 +71,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     name: "every-founder-founds",
     title: "Every member founds the cluster, not only the one with the lowest id",
     cites: ["fault:directory-lost"],
-    changes: [{ file: MEETING, find: "id < nodeId || ", put: "" }],
+    changes: [{ file: MEETING, find: "id > nodeId", put: "true" }],
     expect: ALL,
     seedsMax: 200,
   },

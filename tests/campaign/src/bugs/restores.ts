@@ -85,8 +85,12 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
   }),
   bug(
     ["restores-without-all", "restore-5", "The founders that answer restore a backup"],
-    [ONE],
-    { file: JOINING, find: " || this.#meeting.missing().length > 0", put: "" },
+    [ONE, NEWEST],
+    {
+      file: "replica/identity/founding-meeting.js",
+      find: "met.length === others.length",
+      put: "true",
+    },
     { file: RESTORER, find: "if (at === -1)", put: "if (true)" },
   ),
   bug(
@@ -94,8 +98,8 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
     [NEWEST, ASKS],
     {
       file: JOINING,
-      find: "const isWilling = this.#caller === undefined && this.veto === undefined;",
-      put: "const isWilling = this.#caller === undefined;",
+      find: "isWilling(phase, veto !== undefined)",
+      put: "isWilling(phase, false)",
     },
   ),
   bug(["unread-folder-is-empty", "restore-5", "A missing folder counts as empty"], [NEWEST], {
@@ -112,7 +116,11 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
     ["two-founders-restore", "restore-6", "A founder restores although another has begun to"],
     [ONE],
     { file: RESTORER, find: "if (busy !== undefined)", put: "if (false)" },
-    { file: RESTORER, find: "return isSame && rules.others() !== undefined;", put: "return true;" },
+    {
+      file: RESTORER,
+      find: "return isSame && entrance.mayRestore(finder.find());",
+      put: "return true;",
+    },
   ),
   bug(["living-cluster-is-copied", "restore-7", "No member of the backup is asked"], [ASKS], {
     file: "member/backups/backup-owner.js",
