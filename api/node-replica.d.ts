@@ -62,7 +62,7 @@ export class DirectoryInUseError extends Error {
     });
 }
 
-export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems" | "backup">;
+export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "conditions" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems" | "backup">;
 
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
     #private;
@@ -251,6 +251,7 @@ export interface NodeOptions<M> {
 }
 
 export interface NodeStatus extends ReplicaStatus {
+    readonly conditions?: readonly Condition[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -565,6 +566,7 @@ interface StatusPage {
     readonly trouble?: string;
     readonly snapshotFailure?: string;
     readonly explanation: readonly string[];
+    readonly conditions?: readonly Condition[];
     readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
     readonly priority?: number;
     readonly handOver?: string;

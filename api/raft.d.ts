@@ -554,6 +554,8 @@ class Log {
     push(entry: Entry): void;
     pack(index: Index, entriesMin: number): void;
     unload(index: Index): void;
+    setLoaded(runs: Log["loaded"]): void;
+    markUnreadable(index: Index): void;
     truncateFrom(from: Index): void;
     compactTo(index: Index): void;
     reset({ index, term, time, members }: LogStart): void;

@@ -235,7 +235,7 @@ export class Replica<R> {
     snapshot(): Promise<Index>;
     compact(index: Index, chunks: Iterable<Uint8Array>): Promise<void>;
     backup(): AsyncGenerator<Uint8Array, void, undefined>;
-    holdSnapshot(options: CallOptions): Promise<HeldSnapshot>;
+    holdSnapshot(reason: "backup" | "scheduled-backup", options: CallOptions): Promise<HeldSnapshot>;
     get disk(): Disk;
     get space(): {
         readonly reserve: {
@@ -262,6 +262,7 @@ export class Replica<R> {
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
+    coreStatus(): CoreStatus;
     status(): ReplicaStatus;
     lagAfter(index: Index): Lag;
     termRuns(): readonly TermRun[];
@@ -308,6 +309,7 @@ export interface ReplicaStatus {
     readonly format: number;
     readonly failure?: string;
     readonly trouble?: string;
+    readonly troubleCode?: ("stopped" | "closed" | "disk-full" | "disk-silent" | "busy" | "behind") | ("no-cluster" | "no-leader" | "no-quorum" | "not-a-member" | "joining" | "replacing");
     readonly role: Role["kind"];
     readonly term: Term;
     readonly leader: NodeId;
@@ -746,6 +748,7 @@ export interface WalOptions {
     readonly preallocate: boolean;
     readonly clock?: Pick<Clock, "soon">;
     readonly pauseWhenFull?: () => Promise<void>;
+    readonly mayKeepInPlace?: boolean;
 }
 
 export interface WalRecord {
@@ -1114,6 +1117,8 @@ type Answer<R> = (Position & {
  | {
     readonly kind: "outside";
 };
+
+type CoreStatus = Pick<ReplicaStatus, "id" | "state" | "isDiskFull" | "role" | "term" | "leader" | "commit" | "applied" | "lastIndex" | "durable" | "diskWaitMs" | "refusedBy" | "peers">;
 
 type Image = ReadableFile & Pick<DiskFile, "close">;
 

@@ -63,7 +63,11 @@ const LOADS: Readonly<Record<string, () => Promise<unknown>>> = {
     await sleep(100);
     // This process stands still, so the answers pile up in the member.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
-    return await gets.finally(() => Promise.all(clients.map((client) => client.close())));
+    try {
+      return await gets;
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+    }
   },
   async watches() {
     const last = await kv.get(keyAt(KEYS - 1), PATIENT);

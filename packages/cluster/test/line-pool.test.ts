@@ -1,3 +1,5 @@
+/** Calls of members borrow their connections from a pool. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "@holdfast/replica";

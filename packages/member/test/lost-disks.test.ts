@@ -1,4 +1,4 @@
-/** Members that lose their disks, and list no member with data: see docs/reference/guarantees.md. */
+/** Members that lose their disks and list no member with data: docs/reference/guarantees.md. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

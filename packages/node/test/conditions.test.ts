@@ -1,4 +1,4 @@
-/** The whole table of conditions: each code is raised, and all readers must agree with the manual. */
+/** Each code in the table of conditions is raised, and all readers must agree with the manual. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -215,7 +215,7 @@ export class Replica<R> {
     this.#isBackingUp = true;
     let held: HeldSnapshot | undefined;
     try {
-      held = await this.holdSnapshot("backup", {});
+      held = await this.holdSnapshot({});
       yield* held.file();
     } finally {
       held?.release();
@@ -225,8 +225,8 @@ export class Replica<R> {
 
   /** @internal Takes a snapshot as `backup` does, and keeps it on disk until it is released. */
   async holdSnapshot(
-    reason: "backup" | "scheduled-backup",
     options: CallOptions,
+    reason: "backup" | "scheduled-backup" = "backup",
   ): Promise<HeldSnapshot> {
     await this.read(() => {}, options);
     // Its packs, or without new entries the snapshot itself, may have been on disk for long.

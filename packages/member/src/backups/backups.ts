@@ -170,7 +170,7 @@ export class Backups {
     await this.#state.beforeSnapshot();
     const last = await this.#files.find(replica.status().clusterId);
     const [date, currentAt] = [machine.date(), calls.clock.now()];
-    const held = await replica.holdSnapshot("scheduled-backup", { signal: this.#stopped });
+    const held = await replica.holdSnapshot({ signal: this.#stopped }, "scheduled-backup");
     const name = await this.#store(held, last, date).finally(() => held.release());
     const isNews = name !== last?.name || this.#failure !== undefined;
     if (last === undefined && this.#last !== undefined) {

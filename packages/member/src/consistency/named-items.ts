@@ -34,7 +34,7 @@ export class NamedItems {
   /** Only listing a plain object shows that it is a table, so each table is listed just once. */
   #tableSizes: WeakMap<object, number> | undefined;
   #keys: readonly Key[] = [];
-  /** The same keys as texts. A small object looks its names up here, however many keys there are. */
+  /** The same keys as texts. A small object looks its names up here, however many there are. */
   #names: ReadonlySet<string> | undefined;
   #items: unknown[] = [];
   #values = 0;

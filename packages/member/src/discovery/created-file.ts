@@ -1,6 +1,6 @@
 /**
- * The file `created.dat`: when a replica that has drawn its number first started. Such a number says
- * nothing about which replicas a platform keeps, but their age does (votes-12). The date only
+ * The file `created.dat`: when a replica that has drawn its number first started. Such a number
+ * says nothing about which replicas a platform keeps, but their age does (votes-12). The date only
  * orders candidates for a vote, so a wrong clock or a lost file can't harm the data.
  */
 

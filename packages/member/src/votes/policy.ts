@@ -5,7 +5,7 @@
  *
  * The numbers 1 to 3 are the seats. A StatefulSet removes its highest pods first, so the seats are
  * the members that stay, and they are preferred as voters. Replicas that have drawn their numbers
- * have no seats. Their platforms tend to remove the newest first, so the three oldest are preferred.
+ * have no seats. Platforms tend to remove the newest first, so the three oldest are preferred.
  * But a platform may remove any of them, so even the oldest hands over its vote when it closes.
  */
 

@@ -25,8 +25,8 @@ export function discoverIn(given: unknown, refuse: Refuse): string {
 }
 
 /**
- * Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1). Undefined
- * if there is no name, or if it only spells out an IP address.
+ * Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1).
+ * Undefined if there is no name, or if it only spells out an IP address.
  */
 export function replicaNumberIn(text: string | undefined, refuse: Refuse): number | undefined {
   if (text === undefined) return undefined;

@@ -135,8 +135,8 @@ export class LocalSnapshots<R> implements SnapshotRequests {
   }
 
   /**
-   * Called between two applies. Starts a snapshot if one is due or requested, and the machine allows
-   * it. Then no entry may be applied until the promise resolves.
+   * Called between two applies. Starts a snapshot if one is due or requested, and the machine
+   * allows it. Then no entry may be applied until the promise resolves.
    */
   takeIfDue(at: Moment): Promise<void> | undefined {
     if (this.taking !== undefined || this.#isStopped) return undefined;

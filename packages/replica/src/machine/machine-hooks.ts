@@ -16,7 +16,7 @@ export interface MachineHooks extends PackingMachine {
   loadTranslator?(): Promise<Translator>;
   /** Its `restore` keeps no chunk after it has asked for the next, so they can share memory. */
   readonly restoresFromViews?: boolean;
-  /** Called at the start, before any entry is applied, with the last one that was applied before. */
+  /** Called at the start, before any entry is applied, with the last one applied in the past. */
   replaysUpTo?(index: Index): void;
   /** Called after that. The replay waits for it. */
   beforeReplay?(start: MachineStart): Promise<void>;
