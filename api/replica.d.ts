@@ -235,7 +235,7 @@ export class Replica<R> {
     snapshot(): Promise<Index>;
     compact(index: Index, chunks: Iterable<Uint8Array>): Promise<void>;
     backup(): AsyncGenerator<Uint8Array, void, undefined>;
-    holdSnapshot(reason: "backup" | "scheduled-backup", options: CallOptions): Promise<HeldSnapshot>;
+    holdSnapshot(options: CallOptions, reason?: "backup" | "scheduled-backup"): Promise<HeldSnapshot>;
     get disk(): Disk;
     get space(): {
         readonly reserve: {
