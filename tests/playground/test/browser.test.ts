@@ -54,9 +54,9 @@ function answersDrawn(page: Page): Promise<{ answers: string[]; clipped: string[
   });
 }
 
-test("the file has less than 165 KB with gzip", () => {
+test("the file has less than 160 KB with gzip", () => {
   const bytes = gzipSync(html).length;
-  assert.ok(bytes < 165_000, `${bytes} bytes`);
+  assert.ok(bytes < 160_000, `${bytes} bytes`);
 });
 
 describe("the playground in a browser", { skip: withoutBrowser }, () => {
