@@ -80,9 +80,28 @@ export async function buildWorkers(): Promise<Workers> {
 }
 
 /** With the planted bug of this name, if one is given. */
-export function bundleWorker(bug?: string): Promise<string> {
+export async function bundleWorker(bug?: string): Promise<string> {
   const plants = bug === undefined ? [] : [planting(bug)];
-  return bundle(new URL("../worker.js", import.meta.url), [...plants, WITHOUT_UNUSED, SHORT_NAMES]);
+  const entry = new URL("../worker.js", import.meta.url);
+  return await withAliases(await bundle(entry, [...plants, WITHOUT_UNUSED, SHORT_NAMES]));
+}
+
+const LONG_NAME = /(?<![\w$#\\])[A-Za-z]\w{7,}(?![\w$])/g;
+const aliases = new Map<string, string>();
+
+/**
+ * Shortens the names that modules share, in the same way in all bundles. A word that is gone after
+ * full minification names only variables, and no property or text, so it is safe to replace.
+ */
+async function withAliases(code: string): Promise<string> {
+  const minified = await transform(code, { minifyIdentifiers: true, charset: "utf8" });
+  const kept = new Set(minified.code.match(LONG_NAME));
+  return code.replaceAll(LONG_NAME, (name) => {
+    if (kept.has(name)) return name;
+    const alias = aliases.get(name) ?? `$$${aliases.size.toString(36)}`;
+    aliases.set(name, alias);
+    return alias;
+  });
 }
 
 export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string> {
