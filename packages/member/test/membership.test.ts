@@ -231,6 +231,18 @@ test("a transfer waits for a successor that has missed a few heartbeats, but not
   await assert.rejects(scene({}, silent).membership.change(change), { reason: "unreachable" });
 });
 
+test("a transfer that is requested during an election ends when its target leads", async () => {
+  for (const winner of [1, 3]) {
+    const request = () => ({ ok: false, reason: "no-successor", detail: "No such voter" });
+    const { membership, status } = scene({ request });
+    status.leader = 0;
+    const transfer = membership.change({ do: "lead", id: 3 });
+    Object.assign(status, { leader: winner, role: winner === 3 ? "leader" : "follower" });
+    if (winner === 3) await transfer;
+    else await assert.rejects(transfer, /Member 1 still leads/);
+  }
+});
+
 test("a removal that a leader of version 0.4 has only recorded doesn't resolve", async () => {
   const { membership, replica } = scene({}, async () => [{ id: 2, part: "leaving" }]);
   await assert.rejects(membership.change({ do: "remove", id: 2 }), {

@@ -211,10 +211,15 @@ export class Membership {
 
   /** Resolves when this node knows the next leader, so that `list` is right afterwards. */
   async #lead(change: MemberChange, check: Check): Promise<void> {
-    const from = this.#leader;
+    let from = this.#leader;
     if (change.id === from) return;
     this.#checkMayLead(change.id);
-    await this.#requestTransfer(change, check);
+    // An election may end between two attempts, and the wanted member may even win it.
+    await this.#requestTransfer(change, () => {
+      check?.();
+      from = this.#leader;
+    });
+    if (change.id === from) return;
     const deadline = new Deadline(this.#parts.clock, { timeoutMs: TAKE_OVER_MS_MAX });
     while (this.#leader === NO_NODE || this.#leader === from) {
       if (deadline.timeoutMs === 0) {
@@ -315,6 +320,7 @@ export class Membership {
       check?.();
     }
     const { role, leader } = this.#replica.status();
+    if (change.do === "lead" && leader !== NO_NODE && change.id === this.#leader) return undefined;
     if (role === "leader") return await this.#changeHere(change);
     const address = this.addressOf(leader);
     if (address === "") return notYet("no-leader", "there is no leader");
