@@ -16,7 +16,8 @@ export function drawWholePlan(seed: number, { isPlain, ...profile }: Profile): L
   const isFree = Object.keys(profile).length === 0;
   const fills = isFree && new Dice(new Random(seed).fork("fills")).chance(2);
   const plan = drawLibraryPlan(seed, fills ? { recipe: "space" } : profile);
-  const hasOwnScript = (plan.overload ?? plan.deploys ?? plan.badDisks ?? plan.space) !== undefined;
+  const hasOwnScript =
+    (plan.overload ?? plan.deploys ?? plan.badDisks ?? plan.space ?? plan.script) !== undefined;
   // A profile that names faults gets no others, and a recipe only if it has crashes anyway.
   const hasStrikes =
     profile.faults === undefined &&

@@ -132,7 +132,12 @@ export interface LibraryPlan {
   readonly overload?: Overload;
   /** The run fills the disks or the memory instead. */
   readonly space?: Space;
+  /** The run plays this script instead, which makes its own calls and faults: see scripts.ts. */
+  readonly script?: string;
 }
+
+/** For runs that make their own calls and faults. */
+const SCRIPTED = { families: [], features: [], faults: [], upgrade: "none" } as const;
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
 const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
@@ -205,7 +210,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   disks: { badDisks: 3, features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   priorities: {},
   overload: {},
-  space: { families: [], features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
+  space: { ...SCRIPTED, snapshotEvery: 0 },
   clients: {
     families: ["machine"],
     features: ["aborts"],

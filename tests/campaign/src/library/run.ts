@@ -31,6 +31,7 @@ import { type Disaster, type Family, hasDisasters, type LibraryPlan } from "./pl
 import { Leaders } from "./priorities/leaders.ts";
 import { Ordeal } from "./priorities/ordeal.ts";
 import { Scene, type Sequel } from "./scene.ts";
+import { scriptOf } from "./scripts.ts";
 import { ServerCalls } from "./server/server-calls.ts";
 import { SpaceRun } from "./space/run.ts";
 import { featuresOf } from "./used-features.ts";
@@ -58,7 +59,7 @@ export async function runLibrary(
   const deploys = plan.deploys === undefined ? undefined : new Deploys(plan, scheduler, judge);
   const disks = plan.badDisks === undefined ? undefined : new BadDisks(plan, scheduler, judge);
   const space = plan.space && new SpaceRun(plan, plan.space, scheduler, judge);
-  const special = space ?? overload ?? deploys ?? disks;
+  const special = space ?? overload ?? deploys ?? disks ?? scriptOf(plan, scheduler, judge);
   const play = async (): Promise<void> => {
     if (special !== undefined) return await special.play();
     const operator = new Operator(plan.seed);
