@@ -7,7 +7,7 @@ import type { Restorer } from "./backups/restorer.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
-import type { Exchange } from "./priorities/exchange.ts";
+import type { PreferredLeader } from "./priorities/preferred-leader.ts";
 import { valueNamesIn } from "./state/other-copies.ts";
 import type { MemberStore } from "./store/member-store.ts";
 
@@ -31,7 +31,7 @@ interface CallContext extends HostAnswers {
   readonly replica: Pick<Replica<unknown>, "backup">;
   readonly membership: Membership;
   /** A bare node has none. */
-  readonly exchange: Pick<Exchange, "answer"> | undefined;
+  readonly preferred: Pick<PreferredLeader, "answer"> | undefined;
   /** A member with a list has none. */
   readonly discovery: Discovery | undefined;
   /** A member without the option `backup` has none. */
@@ -144,8 +144,8 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   },
   candidacy: {
     access: "root",
-    answer: (request, { exchange, discovery }) =>
-      exchange ? { ...exchange.answer(request), ...discovery?.votes?.report } : unknown(request),
+    answer: (request, { preferred, discovery }) =>
+      preferred ? { ...preferred.answer(request), ...discovery?.votes?.report } : unknown(request),
   },
   space: {
     access: "root",

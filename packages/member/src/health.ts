@@ -12,6 +12,7 @@
  * - `waits`: not while the condition lasts. At each failover, all members have one of these.
  * - `unfit`: nor for ten election timeouts afterwards, as after a start or a pause of the process.
  * - `resigns`: like `unfit`, and if it leads, it hands over to a healthy voter of any priority.
+ *   No member counts it in `spareVoters`.
  */
 
 import type { Replica, ReplicaStatus } from "@holdfast/replica";

@@ -274,6 +274,22 @@ for (const priority of [1, 5]) {
     }));
 }
 
+test("no member counts a voter without its directory as spare, until that is back", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    const { health } = cluster.at(IDS.find((id) => id !== cluster.leader) ?? 0).member.port;
+    const spares = () => IDS.map((id) => cluster.at(id).member.replica.status().spareVoters);
+
+    health.ofHost = () => raise("directory-lost", "lost");
+    for (let second = 0; second < 15; second++) {
+      await clock.sleep(1000);
+      assert.deepEqual(spares(), [0, 0, 0]);
+    }
+    health.ofHost = () => [];
+    await clock.sleep(8000);
+
+    assert.deepEqual(spares(), [1, 1, 1]);
+  }));
+
 test("a learner doesn't lead, whatever its priority, until it is promoted", () =>
   withPriorities([1, 1, 1], async (cluster, { clock }) => {
     const { leader = 0, term } = cluster;

@@ -59,6 +59,8 @@ export class Replica<R> {
   readonly backlog: Backlog;
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => undefined;
+  /** @internal False for a member that is known to lose its data at its next start. */
+  isDurable: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
   readonly #files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
@@ -384,7 +386,7 @@ export class Replica<R> {
     };
     if (this.#failure !== undefined) status.failure = this.#failure.message;
     if (catchUp.ledAt !== undefined) status.leaderHeardMsAgo = now - catchUp.ledAt;
-    const spare = spareVotersOf(raft, (id) => this.reaches(id));
+    const spare = spareVotersOf(raft, (id) => this.reaches(id), this.isDurable);
     if (spare !== undefined && this.#state === "running") status.spareVoters = spare;
     if (progress !== undefined) status.snapshotProgress = progress;
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;

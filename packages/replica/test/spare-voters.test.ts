@@ -13,7 +13,11 @@ import { bytes } from "./journal.ts";
 function onFollower(lists: object, ...down: number[]): number | undefined {
   const log = { members: { ...membersOf([]), ...lists }, membersIndex: 1 };
   const raft = { role: { kind: "follower", leader: 2 }, config: { id: 1 }, log, removedAt: 0 };
-  return spareVotersOf(raft as Raft, (id) => !down.includes(id));
+  return spareVotersOf(
+    raft as Raft,
+    (id) => !down.includes(id),
+    () => true,
+  );
 }
 
 test("a whole cluster can spare the voters beyond its majority, and every member says so", async () => {

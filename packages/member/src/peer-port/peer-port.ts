@@ -102,9 +102,8 @@ export class PeerPort implements ClientHost {
     }
     const { membership, preferred } = this.#administration;
     const context = { replica: this.#replica, membership, isTrusted, check };
-    const exchange = preferred?.exchange;
     const { discovery, restorer } = this.cluster ?? {};
-    const parts = { exchange, discovery, restorer, store: this.cluster?.store };
+    const parts = { preferred, discovery, restorer, store: this.cluster?.store };
     return await call.answer(request, { ...parts, ...context, ...this.#answers });
   }
 }

@@ -61,6 +61,15 @@ export class PeerTable {
     if (peer !== undefined) this.#rows.set(id, { ...peer, closingStart });
   }
 
+  noteResigned(id: NodeId): void {
+    const peer = this.#rows.get(id);
+    if (peer !== undefined) this.#rows.set(id, { ...peer, resignedAt: this.#now });
+  }
+
+  hasResigned(id: NodeId, withinMs: number): boolean {
+    return this.#now - (this.#rows.get(id)?.resignedAt ?? Number.NEGATIVE_INFINITY) <= withinMs;
+  }
+
   /** Asks this peer, at most once per election timeout. */
   poll(peer: Follower, onAnswer: () => void): void {
     const ageMs = this.#now - (peer.following.answer?.at ?? Number.NEGATIVE_INFINITY);

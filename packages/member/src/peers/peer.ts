@@ -9,6 +9,7 @@
  * | its version and commands     | its hello             | kept              | unknown         |
  * | how long it is away, or up   | the connection to it  | kept              | counted from 0  |
  * | that it is closing           | its calls and answers | kept              | unknown         |
+ * | that its directory is lost   | its repeated calls    | kept              | told again      |
  * | its lag, flaws and fitness   | replication and polls | unknown           | unknown         |
  *
  * The replica keeps the hellos. A peer whose formats are unknown counts as the oldest release of
@@ -31,6 +32,8 @@ export interface Peer {
   readonly upSince: number;
   /** The number of the start in which it has said that it closes. */
   readonly closingStart: number | undefined;
+  /** When its process has last said that it has lost its directory. It is no spare voter then. */
+  readonly resignedAt: number | undefined;
   /** Undefined unless this member leads. */
   readonly following: Following | undefined;
 }
@@ -121,7 +124,8 @@ export function observe(last: Peer | undefined, seen: Sighting, moment: Moment):
   const awayMs = isThere ? undefined : missedMs;
   const stalledMs = Math.max(awayMs ?? 0, heardMsAgo);
   const upSince = isSameProcess && stalledMs <= STALL_TIMEOUTS * timeoutMs ? last.upSince : now;
-  return { id, start, awayMs, upSince, closingStart: last?.closingStart, following };
+  const resignedAt = isSameProcess && isThere ? last.resignedAt : undefined;
+  return { id, start, awayMs, upSince, closingStart: last?.closingStart, resignedAt, following };
 }
 
 export function presenceOf(peer: Peer, around: Surroundings): Presence {

@@ -64,15 +64,19 @@ export class Exchange {
     }
   }
 
-  /** Reports a change of this member's priority to those that haven't confirmed it. Call often. */
+  /**
+   * Reports a change of this member's priority to those that haven't confirmed it. A member that
+   * must resign keeps calling all others, because an idle leader doesn't poll. Call this often.
+   */
   spread(): void {
     const { replica, priorities, clock } = this.#parts;
     const { changes } = priorities.own;
-    if (changes === 0) return;
+    const { mustResign } = this.#fitness;
+    if (changes === 0 && !mustResign) return;
     for (const id of replica.releases.keys()) {
-      const isKnown = this.#confirmed.get(id) === changes;
+      const isKnown = this.#confirmed.get(id) === changes && !mustResign;
       const isDue =
-        clock.now() >= (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) + this.#limitMs;
+        clock.now() >= (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) + this.limitMs;
       if (isKnown || !isDue || !replica.reaches(id)) continue;
       this.#askedAt.set(id, clock.now());
       void this.ask(id);
@@ -87,12 +91,12 @@ export class Exchange {
     const signal = new JoinedSignal(this.#closed);
     const { clock } = this.#parts;
     const askedAt = clock.now();
-    const limitMs = (this.#slow.has(id) ? SLOW_FACTOR : 1) * this.#limitMs;
+    const limitMs = (this.#slow.has(id) ? SLOW_FACTOR : 1) * this.limitMs;
     const limit = clock.setTimer(Math.max(limitMs, limitMsMin), () => signal.fire());
     try {
       return await this.#parts.call(id, { ...request, to: id, signal });
     } finally {
-      if (signal.aborted || clock.now() - askedAt > this.#limitMs) this.#slow.add(id);
+      if (signal.aborted || clock.now() - askedAt > this.limitMs) this.#slow.add(id);
       else this.#slow.delete(id);
       limit.cancel();
       signal.fire();
@@ -104,20 +108,21 @@ export class Exchange {
     this.#closed.fire();
   }
 
-  get #limitMs(): number {
+  get limitMs(): number {
     return Math.max(CALL_MS_MIN, CALL_TIMEOUTS * this.#parts.replica.standing.electionTimeoutMs);
   }
 
   async #candidacyOf(id: NodeId): Promise<Candidacy> {
     const { replica, priorities } = this.#parts;
     const claim = priorities.own;
-    const request = { call: "candidacy", from: replica.status().id, claim };
+    const [from, { mustResign }] = [replica.status().id, this.#fitness];
+    const request = { call: "candidacy", from, claim, ...(mustResign && { mustResign }) };
     const answer = await this.call(id, request).catch((error: unknown) => {
       if (error instanceof CallError && error.reason === "unknown-call") return undefined;
       throw error;
     });
     // A member that is joining may not know this one yet, and has to be told again.
-    if (Object(answer).isNoted !== false) {
+    if (Object(answer).isNoted !== false && !mustResign) {
       this.#confirmed.set(id, claim.changes);
       this.#askedAt.delete(id);
     }

@@ -4,7 +4,7 @@
  * without a leader.
  */
 
-import type { Observe } from "@holdfast/cluster/internal";
+import type { Observe, OperatorRequest } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
@@ -56,7 +56,18 @@ export class PreferredLeader {
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);
     this.#alarm = new Alarm(clock, () => this.look());
     replica.chooseSuccessor = () => this.#successor();
+    replica.isDurable = (id) =>
+      id === replica.coreStatus().id
+        ? !this.#fitness.mustResign
+        : !this.peers.hasResigned(id, 3 * this.exchange.limitMs);
     this.#alarm.by(clock.now());
+  }
+
+  /** Answers the call `candidacy`. */
+  answer(request: OperatorRequest): object {
+    const { from, mustResign } = request;
+    if (mustResign === true && typeof from === "number") this.peers.noteResigned(from);
+    return this.exchange.answer(request);
   }
 
   /** Does what is due. It is called by a timer, and after a change. */
