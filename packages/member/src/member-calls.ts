@@ -34,6 +34,7 @@ export type MemberReplica = Pick<
   | "clients"
   | "backlog"
   | "releases"
+  | "files"
   | "status"
   | "coreStatus"
   | "standing"

@@ -9,6 +9,27 @@ import { withMembers } from "./member-scene.ts";
 const VALUE = "x".repeat(934);
 const NO_SPACE = { name: "NotDone", reason: "no-space" };
 
+test("the lowest quota outlasts a restart while its member is away, until that one raises it", () =>
+  withMembers(async (stage) => {
+    stage.quotas.set(3, 10_000);
+    const [{ cluster }] = await stage.startAll();
+    await stage.clock.sleep(3000);
+    await cluster.kv.put("a", VALUE);
+    await stage.crash(3);
+    await stage.crash(1);
+    const { kv } = (await stage.start(1)).cluster;
+
+    await assert.rejects(kv.put("b", "x".repeat(20_000)), { reason: "no-space" });
+
+    stage.quotas.delete(3);
+    await stage.start(3);
+    await stage.clock.sleep(3000);
+    await kv.put("b", "x".repeat(20_000));
+    await stage.crash(3);
+    await stage.crash(1);
+    assert.equal((await stage.start(1)).parts.quota.bytes, Number.POSITIVE_INFINITY);
+  }));
+
 test("members warn before the lowest quota, then refuse only what grows the store", () =>
   withMembers(async (stage) => {
     stage.quotas.set(1, 1e9).set(3, 10_000);

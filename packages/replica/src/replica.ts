@@ -57,13 +57,14 @@ export class Replica<R> {
   readonly clients: ClientCommands<R>;
   /** @internal */
   readonly backlog: Backlog;
+  /** @internal */
+  readonly files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => undefined;
   /** @internal False for a member that is known to lose its data at its next start. */
   isDurable: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
-  readonly #files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
   readonly #parts: ReplicaParts<R>;
   /** Until then a failure is reported by `opened`. */
   #isOpen = false;
@@ -78,7 +79,7 @@ export class Replica<R> {
   constructor(options: FilledOptions<R>, opened: Opened<R>) {
     this.#options = options;
     this.#store = opened.store;
-    this.#files = opened;
+    this.files = opened;
     this.#damage = opened.damage;
     this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
     this.clients = this.#parts.clients;
@@ -447,8 +448,8 @@ export class Replica<R> {
       await this.#store.identity.leaving;
       // Only this file tells the next start which entries it must not give up.
       const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;
-      await this.#files.appliedFile.close({ sync });
-      await this.#files.formatsFile.close();
+      await this.files.appliedFile.close({ sync });
+      await this.files.formatsFile.close();
       await closeStore(this.#store);
     }
   }

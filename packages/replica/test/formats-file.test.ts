@@ -78,7 +78,7 @@ test("identity-17 the file counts only if it is whole, and from the last start o
     assert.equal(await read(7, 4), 5, "the last start ended before it was counted");
     assert.equal(await read(7, 6), undefined, "an earlier release has run in between");
     assert.equal(await read(8, 5), undefined, "the directory was set aside, or recovered");
-    for (let bit = 0; bit < 8 * 13; bit++) assert.equal(await read(7, 5, bit), undefined);
+    for (let bit = 0; bit < 8 * 15; bit++) assert.equal(await read(7, 5, bit), undefined);
   }));
 
 for (const method of ["write", "sync"] as const) {

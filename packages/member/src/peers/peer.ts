@@ -5,8 +5,8 @@
  *
  * | what is known                | from                  | after an election | after a restart |
  * | ---------------------------- | --------------------- | ----------------- | --------------- |
- * | the formats that it reads    | its hello             | kept              | kept, on disk   |
- * | its version and commands     | its hello             | kept              | unknown         |
+ * | its formats, a lower quota   | its hello             | kept              | kept, on disk   |
+ * | version, commands, priority  | its hello             | kept              | unknown         |
  * | how long it is away, or up   | the connection to it  | kept              | counted from 0  |
  * | that it is closing           | its calls and answers | kept              | unknown         |
  * | that its directory is lost   | its repeated calls    | kept              | told again      |

@@ -11,9 +11,10 @@ import { NotDone } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
 import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
+import type { NodeId } from "@holdfast/raft";
+import { assert, isCount } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
-import { decodeCapabilities } from "../capabilities.ts";
+import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import type { SpaceReports } from "../space/space-reports.ts";
 import { bytesOfKind, type Growth, growthBy, type Kind } from "./growth.ts";
@@ -54,7 +55,7 @@ export class Quota {
   readonly #store: Store;
   readonly #options: QuotaOptions;
   /** Undefined while the log is replayed. */
-  #replica: Pick<MemberReplica, "releases"> | undefined;
+  #replica: MemberReplica | undefined;
   #propose: ((command: Command) => Promise<unknown>) | undefined;
   #reports: SpaceReports | undefined;
   /** See `noteShortage`. */
@@ -113,7 +114,7 @@ export class Quota {
 
   /** `propose` writes a command of the member itself into the log. */
   start(
-    replica: Pick<MemberReplica, "releases">,
+    replica: MemberReplica,
     propose: (command: Command) => Promise<unknown>,
     reports?: SpaceReports,
   ): void {
@@ -190,15 +191,33 @@ export class Quota {
     if (this.#replica === undefined || clock.now() < this.#refreshAt) return;
     const ownBytes = this.#reports?.own.quotaBytes ?? this.#options.ownBytes;
     const { ownMemoryBytes = ownBytes } = this.#options;
-    const others = Array.from(
-      this.#replica.releases,
-      ([id, release]) => this.#reports?.of(id) ?? decodeCapabilities(release),
-    );
-    this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
-    const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
+    const replica = this.#replica;
+    const others = Array.from(replica.releases.keys(), (id) => {
+      const announced = this.#announcedBy(id, replica);
+      return this.#reports?.of(id) ?? announced;
+    });
+    this.#bytes = Math.min(ownBytes, ...others.map((other) => other.quotaBytes || ownBytes));
+    const inMemory = others.map((other) => other.memoryQuotaBytes || ownMemoryBytes);
     this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
     this.#isOfVolume = ownMemoryBytes !== ownBytes;
     this.#refreshAt = clock.now() + REFRESH_MS;
+  }
+
+  /**
+   * The quotas in a peer's last hello. Those below this member's are kept on disk. Otherwise a
+   * restart would let the store outgrow the smallest member while that one is away.
+   */
+  #announcedBy(id: NodeId, replica: MemberReplica): Partial<Capabilities> {
+    const file = replica.files.formatsFile;
+    const [heard, format] = [decodeCapabilities(replica.releases.get(id)), file.newestOf(id)];
+    if (heard && format && replica.coreStatus().state === "running") {
+      const { ownBytes, ownMemoryBytes = ownBytes } = this.#options;
+      const below = (own: number, its = own): number => (its < own && isCount(its) ? its : 0);
+      const inMemory = below(ownMemoryBytes, heard.memoryQuotaBytes);
+      file.note(id, format, [below(ownBytes, heard.quotaBytes), inMemory]);
+    }
+    const [quotaBytes, memoryQuotaBytes] = file.quotasOf(id);
+    return heard ?? { quotaBytes, memoryQuotaBytes };
   }
 
   /**

@@ -2,6 +2,7 @@
  * The file in which a node keeps the newest format that each peer has announced, so that a member
  * which is away doesn't count as the oldest release after a restart (identity-17). It is only a
  * hint: if it is damaged or can't be written, the node waits for hellos as if it were new.
+ * The member keeps the quotas of its peers here for the same reason.
  * Layout: docs/reference/disk-format.md, "Formats of peers".
  */
 
@@ -12,13 +13,15 @@ import type { Disk, DiskFile } from "../ports.ts";
 import { endsWithCrc, ignoreDiskError, openHint } from "./applied-file.ts";
 
 const MAGIC = "HFP1";
-/** One sector holds about 50 peers. A write that stays within it is atomic and needs no space. */
+/** One sector holds at least 19 peers. A write that stays within it is atomic and needs no space. */
 const SECTOR_BYTES = 512;
+
+type Row = readonly [newest: number, quotaBytes: number, memoryQuotaBytes: number];
 
 export class FormatsFile {
   readonly #storeId: number;
   readonly #start: number;
-  #newest = new Map<NodeId, number>();
+  #rows = new Map<NodeId, Row>();
   #file: DiskFile | undefined;
   #synced: Promise<unknown> | undefined;
 
@@ -32,17 +35,24 @@ export class FormatsFile {
   async open(disk: Disk, members: readonly NodeId[]): Promise<void> {
     const { file, bytes } = await openHint(disk, "peers.dat");
     this.#file = file;
-    this.#newest = new Map(this.#decode(bytes).filter(([id]) => members.includes(id)));
-    if (this.#newest.size > 0) await this.#write().catch(ignoreDiskError);
+    this.#rows = new Map(this.#decode(bytes).filter(([id]) => members.includes(id)));
+    if (this.#rows.size > 0) await this.#write().catch(ignoreDiskError);
   }
 
   newestOf(id: NodeId): number | undefined {
-    return this.#newest.get(id);
+    return this.#rows.get(id)?.[0];
   }
 
-  note(id: NodeId, newest: number): void {
-    if (this.#newest.get(id) === newest) return;
-    this.#newest.set(id, newest);
+  /** Each is 0 unless one was noted. */
+  quotasOf(id: NodeId): readonly [number, number] {
+    const [, all = 0, inMemory = 0] = this.#rows.get(id) ?? [];
+    return [all, inMemory];
+  }
+
+  note(id: NodeId, newest: number, quotas: readonly [number, number] = this.quotasOf(id)): void {
+    const row = [newest, ...quotas] as const;
+    if (this.#rows.get(id)?.join() === row.join()) return;
+    this.#rows.set(id, row);
     this.#synced = Promise.all([this.#synced, this.#write().catch(ignoreDiskError)]);
   }
 
@@ -54,7 +64,7 @@ export class FormatsFile {
   async #write(): Promise<void> {
     const writer = new ByteWriter(SECTOR_BYTES);
     writer.ascii(MAGIC);
-    const fields = [this.#storeId, this.#start, this.#newest.size, ...[...this.#newest].flat()];
+    const fields = [this.#storeId, this.#start, this.#rows.size, ...[...this.#rows].flat(2)];
     for (const field of fields) writer.count(field);
     writer.u32(writer.crc32(0, 0));
     while (writer.length < SECTOR_BYTES) writer.byte(0);
@@ -62,13 +72,14 @@ export class FormatsFile {
     await this.#file?.sync();
   }
 
-  #decode(bytes: Uint8Array): readonly (readonly [NodeId, number])[] {
+  #decode(bytes: Uint8Array): readonly (readonly [NodeId, Row])[] {
     const reader = new ByteReader(bytes);
     if (reader.ascii(MAGIC.length) !== MAGIC || reader.count() !== this.#storeId) return [];
     // Earlier releases leave the file alone. If one has run since, peers may have gone back too.
     if (reader.count() < this.#start - 1) return [];
     const length = Math.min(reader.count(), bytes.length);
-    const all = Array.from({ length }, () => [reader.count(), reader.count()] as const);
+    const next = (): number => reader.count();
+    const all = Array.from({ length }, () => [next(), [next(), next(), next()]] as const);
     return endsWithCrc(reader, bytes) ? all : [];
   }
 }
