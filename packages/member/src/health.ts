@@ -65,8 +65,8 @@ type ConditionCode = keyof typeof CONDITIONS;
 
 /** Something that is wrong with a member now. */
 export interface Condition {
-  /** A stable name to alert on. Later releases may add codes. */
-  readonly code: ConditionCode;
+  /** A stable name to alert on. The reference lists the codes, and later releases may add some. */
+  readonly code: string;
   /** The details, as the predicate of a sentence about the member: "knows no leader". */
   readonly text: string;
   /** What an operator can do about any condition with this code. */
@@ -155,7 +155,7 @@ export function troubleIn(conditions: readonly Condition[]): string | undefined 
 }
 
 export function leadershipWith({ code }: Condition): (typeof CONDITIONS)[ConditionCode][1] {
-  return CONDITIONS[code][1];
+  return CONDITIONS[code as ConditionCode][1];
 }
 
 export function isDifference({ code }: Condition): boolean {

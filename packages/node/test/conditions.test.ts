@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { CONDITIONS, type Condition, raise } from "@holdfast/member/internal";
+import { CONDITIONS, raise } from "@holdfast/member/internal";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
@@ -13,7 +13,7 @@ const MANUAL = new URL("../../../../docs/reference/conditions.md", import.meta.u
 const ROW = /^\| `(\S+)` \| .* \| (yes|no) \| (\w+) \| (.*) \|$/gm;
 const ROWS = Array.from(readFileSync(MANUAL, "utf8").matchAll(ROW), (row) => {
   const [, code, ready, leadership, remedy] = row;
-  return { code: code as Condition["code"], isReady: ready === "yes", leadership, remedy };
+  return { code: code as keyof typeof CONDITIONS, isReady: ready === "yes", leadership, remedy };
 });
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
