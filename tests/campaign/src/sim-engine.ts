@@ -57,7 +57,7 @@ function isNarrated(event: TraceEvent): boolean {
   return event.kind !== "input" || event.input !== "persisted";
 }
 
-function headerOf(plan: Traced): TraceHeader {
+export function headerOf(plan: Traced): TraceHeader {
   const { nodes, seed } = plan;
   return {
     format: TRACE_FORMAT,

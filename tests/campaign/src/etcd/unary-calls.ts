@@ -49,7 +49,7 @@ const LEASES = [
 
 const AUTH = { ...kv.AUTH_COMMANDS, ...kv.AUTH_QUERIES };
 
-const REMOTES: { readonly [K in Kind]: RemoteOf<K> } = {
+export const REMOTES: { readonly [K in Kind]: RemoteOf<K> } = {
   range: grpc.RANGE,
   put: grpc.PUT,
   "delete-range": [

@@ -126,6 +126,8 @@ export interface LibraryPlan {
   readonly strikes?: readonly FaultName[];
   /** Once the clients of etcd's API have enabled auth, they don't disable it. */
   readonly keepsAuth?: boolean;
+  /** Members also receive invalid copies of Raft's messages, and record a trace. */
+  readonly hasMalformed?: true;
   /** Default: processes need no time for their work. */
   readonly costs?: CostsByRole;
   /** The run overloads the cluster, instead of making the calls and faults above. */
@@ -237,6 +239,16 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   recoveries: { disasters: ["recover"], members: 5, faults: ["partition", "crash"] },
   quota: { families: ["keys", "maps", "locks"], quotaBytes: 300 },
   server: { etcdClients: 120, peerCalls: 60, calls: 16, faultsMs: 15_000 },
+  requests: { ...SCRIPTED, script: "requests", members: 3, clients: 0, snapshotEvery: 20 },
+  malformed: {
+    hasMalformed: true,
+    families: ["machine", "keys"],
+    features: [],
+    faults: ["crash", "partition", "transfer", "members"],
+    faultGapMs: 1000,
+    members: 3,
+    snapshotEvery: 8,
+  },
   upgrades: { etcdClients: 30, families: ["machine"], faults: [], upgrade: "previous", clients: 2 },
 };
 

@@ -16,6 +16,7 @@ import { MachineState } from "./checks/machine-state.ts";
 import { TimerDates } from "./checks/timer-dates.ts";
 import { TrueState } from "./checks/true-state.ts";
 import { type Position, Truth } from "./checks/truth.ts";
+import { sendMalformed } from "./malformed.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import type { Program } from "./world/program.ts";
 import { type Origin, World, type WorldEvents } from "./world/world.ts";
@@ -112,6 +113,7 @@ export class Scene {
         this.trueState.observed(program, event);
       },
       asked: (program) => this.#halts.asked(program),
+      tap: (program, network) => plan.hasMalformed && sendMalformed(program, network, judge),
       folderOf: (program) => this.trueState.folderOf(program),
       backupsOf: (host, program) => this.backups?.optionsOf(host, program),
       restarted: (program, former) => this.#restarted(program, former),

@@ -4,6 +4,7 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Judge } from "./checks/judge.ts";
 import type { LibraryPlan } from "./plan.ts";
+import { RequestsRun } from "./requests/run.ts";
 
 interface Script {
   readonly figures?: Partial<RunFigures>;
@@ -12,7 +13,9 @@ interface Script {
 
 type Setting = [plan: LibraryPlan, scheduler: Scheduler, judge: Judge];
 
-const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {};
+const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
+  requests: RequestsRun,
+};
 
 /** Undefined if the plan names no script. Throws `PlanError` if it names an unknown one. */
 export function scriptOf(...setting: Setting): Script | undefined {

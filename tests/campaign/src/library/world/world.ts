@@ -17,6 +17,7 @@ import {
 } from "@holdfast/member/internal";
 import type { Entry } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
+import { joinProbes } from "@holdfast/replica/internal";
 import { Dice, DiskPlan } from "@holdfast/sim/internal";
 import {
   type Keep,
@@ -26,7 +27,7 @@ import {
   SimNetwork,
   VirtualClock,
 } from "@holdfast/virtual";
-import { RaftWatch } from "../../members/raft-watch.ts";
+import { type RaftHooks, RaftWatch } from "../../members/raft-watch.ts";
 import { setDiskTimes } from "../../members/realism.ts";
 import { type Application, applicationOf } from "../application.ts";
 import type { Feature, LibraryPlan } from "../plan.ts";
@@ -98,6 +99,8 @@ export interface WorldEvents {
   machineOf?(host: Host): Application;
   /** Replaces the sizes in the plan. It must also give the disk of the host its size. */
   budgetOf?(host: Host): Budget;
+  /** Gets the network of a member before the member does, and may watch its replica. */
+  tap?(program: Program, network: Network): RaftHooks | undefined;
   folderOf?(program: Program): CopyFolder;
   backupsOf?(host: Host, program: Program): HostedBackups | undefined;
   /** Its member runs, and knows that these processes are gone. */
@@ -289,6 +292,8 @@ export class World {
     const disk = this.#diskOf(host, program);
     const watch = this.#raftWatch.attach(disk, (error) => events.stopped(program, error));
     const folder = events.folderOf?.(program);
+    const network = this.network.attach(host.node, process);
+    const tap = events.tap?.(program, network);
     const member: Member = new Member(program, {
       plan,
       declared,
@@ -300,16 +305,17 @@ export class World {
       listed: isAlone ? [host.node] : this.#numbers(),
       dialer: this.#dialer(host, program, remoteOf()),
       disk,
-      probe: watch.probe,
+      probe: tap ? joinProbes(watch.probe, tap.probe) : watch.probe,
       diskPlan: this.diskPlan,
       budget: events.budgetOf?.(host),
-      network: this.network.attach(host.node, process),
+      network,
       random: () => random.word(),
       applied: (entry) => events.applied?.(program, member, entry),
       restored: () => events.restored?.(program),
       observed: (event) => events.observed?.(program, event),
       observe: (event) => {
         watch.observe(event);
+        tap?.observe(event);
         if (event.kind === "became-leader") events.elected?.(program, event.term);
       },
       onFailure: (error) => events.stopped(program, error),
