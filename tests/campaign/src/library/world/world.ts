@@ -4,6 +4,7 @@ import {
   ClientPort,
   ClusterHandle,
   type Dialer,
+  type HandlePlatform,
   type LeaseOwner,
   type MachineEvent,
   type StandIn,
@@ -110,6 +111,8 @@ export interface WorldEvents {
   hasLateTask?(program: Program): boolean;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
+  /** What the host adds to the platform of each process. */
+  readonly platform?: Partial<HandlePlatform>;
   /** See `RaftWatch`. */
   readonly mayLackSnapshot?: () => boolean;
   stopped(program: Program, error: unknown): void;
@@ -268,6 +271,7 @@ export class World {
     const { scheduler } = this;
     const costs = this.plan.costs?.[host.node > 0 ? "members" : "clients"];
     const program = new Program({ ...host, scheduler, random, dice, name, driftPpm, costs });
+    Object.assign(program.platform, this.#events.platform);
     return { program, random };
   }
 
