@@ -107,6 +107,12 @@ test("application-19 application-20 deployments of changed code pass, and reach 
   assert.deepEqual(missing, []);
 });
 
+test("operators change the members, adopt a file, read large values and import keys", async () => {
+  const profile = { recipe: "operators" };
+  for (const seed of [21, 22, 23, 25])
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+});
+
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
   const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
   assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);

@@ -3,6 +3,7 @@
 import { PlanError, type RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Judge } from "./checks/judge.ts";
+import { OperatorsRun } from "./operators/run.ts";
 import type { LibraryPlan } from "./plan.ts";
 import { RequestsRun } from "./requests/run.ts";
 
@@ -14,6 +15,7 @@ interface Script {
 type Setting = [plan: LibraryPlan, scheduler: Scheduler, judge: Judge];
 
 const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
+  operators: OperatorsRun,
   requests: RequestsRun,
 };
 
