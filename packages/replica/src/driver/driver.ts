@@ -158,6 +158,8 @@ export class Driver implements Core, DiskQueueEvents {
       return STOPPED;
     }
     probe?.stepped?.(input, now);
+    // A refused proposal has no effects. Some are retried in each turn, which would never end.
+    if (input.kind === "propose" && !result.ok) return result;
     // `applied` has no effects, and the rest of the current turn does what depends on the state.
     if (input.kind !== "applied" || !this.#isApplying) this.requestTurn();
     return result;
