@@ -1,7 +1,7 @@
 /** An operator changes the members by the port for peers, and makes the usual mistakes. */
 
 import type { OperatorRequest } from "@holdfast/cluster/internal";
-import type { MemberChange } from "@holdfast/member/internal";
+import { type MemberChange, raise } from "@holdfast/member/internal";
 import type { Host } from "../world/world.ts";
 import { memberOf, type Site } from "./site.ts";
 
@@ -34,7 +34,7 @@ export async function changeMembers(site: Site): Promise<void> {
   if (votes) await refuse(site, { do: "remove", id: 1 }, /member 7 has yet to join/);
   else await refuse(site, { do: "promote", id: 7 }, /has not caught up/);
   await change(site, { do: "remove", id: 7 });
-  await replace(site, dice.pick(site.members));
+  await replace(site, dice.chance(70) ? await loseDirectory(site) : dice.pick(site.members));
   for (const host of dice.some(site.members, 2)) {
     await site.work();
     site.members = site.members.filter((other) => other !== host);
@@ -50,12 +50,26 @@ async function makeMistakes(site: Site): Promise<void> {
     await site.refused(site.call({ call: "plan-members", change }), why);
     await refuse(site, change, why);
   }
-  const leader = site.members.find((host) => memberOf(host).replica.status().role === "leader");
+  const leader = site.members.find(isLeader);
   const id = site.members.find((host) => host !== leader)?.node;
   await site.call({ call: "priority", id, priority: 0 }, leader);
   await refuse(site, { do: "lead", id }, /has priority 0/);
   await site.call({ call: "priority", id, priority: 1 }, leader);
   await expectList(site);
+}
+
+function isLeader(host: Host): boolean {
+  return memberOf(host).replica.status().role === "leader";
+}
+
+/** The leader's host reports that its directory is gone. Its open files still work. */
+async function loseDirectory(site: Site): Promise<Host> {
+  const host = site.members.find(isLeader) ?? site.dice.pick(site.members);
+  memberOf(host).health.ofHost = () => raise("directory-lost", "has lost its directory");
+  const problem = () => !site.members.some((one) => one !== host && isLeader(one)) && host.name;
+  await site.until("operators: a leader without its directory hands over", problem);
+  await site.run("sell", [1]);
+  return host;
 }
 
 async function replace(site: Site, host: Host): Promise<void> {
