@@ -212,6 +212,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   disks: { badDisks: 3, features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   priorities: {},
   overload: {},
+  api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
   space: { ...SCRIPTED, snapshotEvery: 0 },
   clients: {

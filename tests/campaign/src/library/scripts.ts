@@ -2,6 +2,7 @@
 
 import { PlanError, type RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
+import { ApiRun } from "./api/run.ts";
 import type { Judge } from "./checks/judge.ts";
 import { OperatorsRun } from "./operators/run.ts";
 import type { LibraryPlan } from "./plan.ts";
@@ -15,6 +16,7 @@ interface Script {
 type Setting = [plan: LibraryPlan, scheduler: Scheduler, judge: Judge];
 
 const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
+  api: ApiRun,
   operators: OperatorsRun,
   requests: RequestsRun,
 };
