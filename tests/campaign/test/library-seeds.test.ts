@@ -52,6 +52,17 @@ test("random seeds of the library pass, and the checks look at something", async
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
 });
 
+for (const [recipe, check] of [
+  ["requests", "requests: the history is the model's"],
+  ["malformed", "malformed: a message is refused"],
+] as const) {
+  test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {
+    const [seed, profile] = [4, { recipe }];
+    const { outcome } = await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    assert.ok(outcome?.marks.includes(check));
+  });
+}
+
 test("a failed assertion fails the run, even if its error is caught", async () => {
   const plan = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 1000, faults: "none" });
   const { failure } = await runLibrary(plan, hostPump, (scheduler) => {
