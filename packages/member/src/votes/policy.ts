@@ -157,7 +157,9 @@ function returnToOldest(cluster: ClusterView): Decision | undefined {
     (one) => isStable(one) && !one.hasSetback && isAmongOldest(one, heard),
   );
   if (old === undefined) return undefined;
-  const isNewer = (one: Aged): boolean => one.createdAt !== undefined && !isAmongOldest(one, heard);
+  // A silent voter isn't in `heard`, so it may be just as old as the learner.
+  const isNewer = (one: Aged): boolean =>
+    (one.createdAt ?? 0) > (old.createdAt ?? 0) && !isAmongOldest(one, heard);
   return returnVote(cluster, old, (one) => isNewer(one) && one.priority <= old.priority);
 }
 
