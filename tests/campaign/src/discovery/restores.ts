@@ -70,6 +70,10 @@ export class Restores {
     if (disaster === "survivor" || disaster === "on-several") {
       for (let index = dice.pick([2, 3]); index >= 0; index--) this.#fleet.wanted.add(index);
       await this.#operator.heal();
+    } else if (disaster === "foreign" && !this.#fleet.wanted.has(0)) {
+      // A rollout has scaled away the replica whose folder the other deployment uses.
+      this.#fleet.wanted.add(0);
+      await this.#operator.heal();
     }
     const all = this.#indexes;
     // With fewer than three seats, only the first one takes `init`.
@@ -132,9 +136,9 @@ export class Restores {
     );
   }
 
-  /** The volumes of all replicas are lost, apart from that of `survivor`. */
+  /** All volumes are lost, also those of replicas that were scaled away, except `survivor`'s. */
   #wipe(isAutomatic: boolean, survivor?: number): void {
-    this.#fleet.loseVolumes(this.#indexes.filter((index) => index !== survivor));
+    this.#fleet.loseVolumes([...this.#fleet.volumes.keys()].filter((index) => index !== survivor));
     this.#fleet.committed = undefined;
     this.#operator.acknowledged = [];
     this.#isAutomatic = isAutomatic;
@@ -240,7 +244,7 @@ export class Restores {
   async #outlive(): Promise<void> {
     const [fleet, operator] = [this.#fleet, this.#operator];
     const { dice, clock, judge } = this.#site;
-    const survivor = dice.chance(40) ? fleet.wanted.size - 1 : dice.pick(this.#indexes);
+    const survivor = dice.chance(40) ? Math.max(...fleet.wanted) : dice.pick(this.#indexes);
     const other = dice.pick(this.#indexes.filter((index) => index !== survivor));
     const isByHand = dice.chance(30);
     const mayBeOmitted = this.#isSeat(survivor) && !isByHand;
