@@ -71,16 +71,11 @@ const OWN: readonly PlantedBug[] = [
   ),
   bug(
     ["release-ignores-learners", "application-2", "A release doesn't wait for the learners"],
+    ["deploy", "deploy: a new command waits"],
     [
-      "deploy",
-      "deploy: a new command waits",
-      "members: states are equal",
-      "library: unexpected error",
-    ],
-    [
-      "replica/identity/handshakes.js",
-      "const others = receiversOf(log.members).filter((id) => id !== config.id);\n            const byId",
-      "const others = log.members.voters.filter((id) => id !== config.id);\n            const byId",
+      RELEASES,
+      "heard.set(id,",
+      "if (this.#calls.replica.members.voters.includes(id)) heard.set(id,",
     ],
   ),
 ];
