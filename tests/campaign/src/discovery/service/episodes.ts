@@ -28,6 +28,13 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
   const order = dice.shuffled([...fleet.wanted]);
   fleet.hasNewRelease = true;
   service.release = service.plan.change;
+  const check = "deploy: a new command waits for all members";
+  // A member with the old code stops if the log gets the new version too early.
+  fleet.excuses = (index, error) => {
+    const isLeftBehind = Object(error).name === "MachineVersionError";
+    judge.expect(check, !isLeftBehind, undefined, () => `replica ${index} stops: ${error}`);
+    return false;
+  };
   for (const index of order) {
     if (dice.chance(70)) await fleet.close(index);
     else await fleet.crash(index);
@@ -42,9 +49,9 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
     const caller = service.callers.find((one) => one.instance === instance);
     if (caller === undefined || index === order.at(-1)) continue;
     const error = await journal.do(caller, "note", 500);
-    const check = "deploy: a new command waits for all members";
     judge.expect(check, error instanceof NotDone, caller.program, () => `${error ?? "it ran"}`);
   }
+  fleet.excuses = undefined;
   await startMissingVoters(service);
   await checkRelease(service);
 }
