@@ -46,6 +46,25 @@ export const EXEMPTIONS = {
     page: "reference/membership.md",
     sentence: "and isn't in DNS, the leader forgets it.",
   },
+  "learner-of-unknown-release": {
+    check: "forgetting: only a learner that has long been silent",
+    condition: "the leader has never heard the learner, or the log lacks the newest release",
+    page: "reference/membership.md",
+    sentence:
+      "A minute is also enough if the leader hasn't heard the learner since its own start, or if the log has yet to record the newest commands and version.",
+  },
+  "silent-address-keeps-learner": {
+    check: "forgetting: a learner that has left DNS is forgotten",
+    condition: "another address in DNS doesn't answer",
+    page: "reference/membership.md",
+    sentence: "While any address in DNS doesn't answer, the leader forgets no learner",
+  },
+  "silent-address-holds-restore": {
+    check: "restore: the cluster comes back",
+    condition: "an address in DNS doesn't answer, and a replica names it in its status",
+    page: "reference/backups.md",
+    sentence: "So a restore waits for as long as an address in DNS is silent",
+  },
   "success-not-stored": {
     check: "schedule: a stored success never runs again",
     condition: "the cluster had a reason not to serve the replica whose task had returned",
@@ -253,6 +272,25 @@ export const ASSUMPTIONS = {
     page: "reference/lost-data.md",
     sentence:
       "Before you reuse an ID and an address for a new cluster, stop all members of the old one",
+  },
+} as const;
+
+/** Limits that no world simulates. They excuse no check, and no campaign counts them. */
+export const UNSIMULATED_LIMITS = {
+  "short-of-cpu": {
+    condition: "overloaded members compete for CPU time",
+    page: "reference/limits.md",
+    sentence: "So can a lease of 5 s if the members are also short of CPU time.",
+  },
+  "no-free-block": {
+    condition: "a member starts on a volume without any free block",
+    page: "reference/failures.md",
+    sentence: "A start on a full disk may fail.",
+  },
+  "large-results": {
+    condition: "many clients wait for large results, which no limit bounds together",
+    page: "reference/limits.md",
+    sentence: "The results of commands and transactions in flight are sent even beyond it",
   },
 } as const;
 

@@ -36,6 +36,10 @@ test("random seeds with discovery pass with each kind of episode", async () => {
   }
 });
 
+test("a cluster goes on once a silent address has left DNS", async () => {
+  for (const recipe of ["silent-address", "beside-silence"]) await passes(2, { recipe });
+});
+
 test("a service under one DNS name meets all other features in one run", async () => {
   const drawn = engine.plan(21, { recipe: "automatic" });
   assert.ok(drawn.service !== undefined);

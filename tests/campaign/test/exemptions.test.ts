@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { ASSUMPTIONS, EXEMPTIONS, type Exemption } from "../src/exemptions.ts";
+import { ASSUMPTIONS, EXEMPTIONS, type Exemption, UNSIMULATED_LIMITS } from "../src/exemptions.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
 const LISTED = Object.entries<Exemption>({ ...EXEMPTIONS, ...ASSUMPTIONS });
@@ -13,7 +13,7 @@ function read(path: string): string {
 }
 
 test("the manual has the sentence of each exemption", () => {
-  for (const [name, { page, sentence }] of LISTED) {
+  for (const [name, { page, sentence }] of [...LISTED, ...Object.entries(UNSIMULATED_LIMITS)]) {
     assert.ok(sentence.length >= 20, `${name} quotes too little`);
     assert.ok(read(`docs/${page}`).includes(sentence), `${name}: ${page} lacks "${sentence}"`);
   }

@@ -43,7 +43,7 @@ export class PodNetwork implements Network {
   /** The time that each chunk of a snapshot takes to get here. */
   chunkMs = 0;
   readonly sent: { packets: number; bytes: number } = { packets: 0, bytes: 0 };
-  /** When a connection to each peer was last alive. */
+  /** When a connection to each peer was last alive, or else first wanted. */
   readonly reachedAt: Map<NodeId, number> = new Map();
   readonly #scheduler: Scheduler;
   readonly #own: Endpoint;
@@ -70,6 +70,7 @@ export class PodNetwork implements Network {
     else {
       const link = { addresses, attempts: 0, open: undefined, acknowledgedAt: 0, freeAt: 0 };
       this.#links.set(id, link);
+      if (!this.reachedAt.has(id)) this.reachedAt.set(id, this.#scheduler.now);
       this.#own.clock.soon(() => this.#dial(id, link));
     }
   }

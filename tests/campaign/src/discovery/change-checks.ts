@@ -1,5 +1,6 @@
 /** Checks each automatic change of members against what the replicas really do. */
 
+import type { Release } from "@holdfast/cluster/internal";
 import { DRAWN_MIN } from "@holdfast/member/internal";
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority, membersOf, receiversOf } from "@holdfast/raft/internal";
@@ -8,6 +9,7 @@ import { numberOf, numbersOf } from "@holdfast/replica/internal";
 import type { CheckedFleet, DiscoveryCheck } from "./checks.ts";
 import type { Instance } from "./instance.ts";
 
+const ELECTION_TIMEOUT_MS = 1000;
 /** A leader can't know yet of a failure that is more recent. */
 const NOTICE_MS = 1100;
 /** Ten election timeouts, less the time that a call takes. */
@@ -68,22 +70,22 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
   expect("forgetting: only a learner that has long been silent", peers.some(isGone));
 }
 
-/** For how long the leader has had no answer in its term, or no connection in any role. */
+/**
+ * For how long the leader has had no answer in its term, or no connection in any role. An election
+ * doesn't end a silence, but a new leader must give the peer time to answer.
+ */
 function missedMs({ site }: CheckedFleet, leader: Instance, peer: PeerStatus): number {
+  if (peer.heardMsAgo < ELECTION_TIMEOUT_MS) return peer.heardMsAgo;
   const reachedAt = leader.pod.network.reachedAt.get(peer.id) ?? leader.startedAt;
   return Math.max(peer.heardMsAgo, site.clock.now() - reachedAt);
 }
 
 function checkForgetting({ fleet, leader, peers, number, expect }: Change): void {
-  const { replica, machine } = leader.pod.parts?.member ?? {};
-  const isFirstRelease =
-    !machine?.application.agreed?.version && !!machine?.application.release.version;
-  const holdsBack = (id: NodeId): boolean =>
-    fleet.hasNewRelease || isFirstRelease || replica?.startOf(id) === undefined;
-  const isSilent = (peer: PeerStatus): boolean =>
-    numberOf(peer.id) === number &&
-    missedMs(fleet, leader, peer) >=
-      (holdsBack(peer.id) ? fleet.site.replaceAfterMs : fleet.site.forgetAfterMs);
+  const isSilent = (peer: PeerStatus): boolean => {
+    const ms = missedMs(fleet, leader, peer);
+    if (numberOf(peer.id) !== number || ms < fleet.site.replaceAfterMs) return false;
+    return ms >= fleet.site.forgetAfterMs || mayForgetEarly(fleet, leader, peer.id);
+  };
   expect("forgetting: only a learner that has long been silent", peers.some(isSilent));
   // After a start since the last lookup, the leader can't know better.
   const since = fleet.site.clock.now() - fleet.site.forgetAfterMs;
@@ -96,12 +98,27 @@ function checkForgetting({ fleet, leader, peers, number, expect }: Change): void
   expect("forgetting: not while it is in DNS", isKept);
 }
 
+/** A learner that was scaled away must not hold back a release (votes-7). */
+function mayForgetEarly(fleet: CheckedFleet, leader: Instance, id: NodeId): boolean {
+  const all = fleet.instances.flatMap(({ pod }) => pod.parts?.member ?? []);
+  const isOutdated = (old: Release | undefined): boolean =>
+    all.some(({ machine }) => {
+      const { version, commands } = machine.application.release;
+      return version > (old?.version ?? 0) || [...commands].some((one) => !old?.commands.has(one));
+    });
+  const learner = partsOf(fleet, id)?.member;
+  if (learner !== undefined && isOutdated(learner.machine.application.release)) return true;
+  const { replica, machine } = leader.pod.parts?.member ?? {};
+  const isUnknown = replica?.startOf(id) === undefined || isOutdated(machine?.application.agreed);
+  return fleet.site.judge.excuses("learner-of-unknown-release", isUnknown);
+}
+
 /** Whether one of the three oldest replicas lacks a vote that a newer one should give up. */
 export function isVoteDue(fleet: CheckedFleet, { voters }: Members): boolean {
-  const all = fleet.all.map(({ volume: { id }, pod }) => ({
+  const all = fleet.all.map(({ volume: { id } }) => ({
     at: createdAt(fleet, id),
     hasVote: voters.includes(id),
-    priority: pod.parts?.member.preferred?.priorities.own.priority ?? 1,
+    priority: priorityOf(fleet, id),
   }));
   const fourthAt = all.map(({ at }) => at).sort((a, b) => a - b)[3] ?? 0;
   const givers = all.filter(({ at, hasVote }) => at >= fourthAt && hasVote);
@@ -111,8 +128,25 @@ export function isVoteDue(fleet: CheckedFleet, { voters }: Members): boolean {
 
 /** By the replica's own clock. The episode `redeploy` compares the outcome with the true order. */
 function createdAt(fleet: CheckedFleet, id: NodeId): number {
-  const last = fleet.instances.findLast(({ volume, pod }) => volume.id === id && pod.parts);
-  return last?.pod.parts?.member.discovery?.who().createdAt ?? 0;
+  return partsOf(fleet, id)?.member.discovery?.who().createdAt ?? 0;
+}
+
+function priorityOf(fleet: CheckedFleet, id: NodeId): number {
+  return partsOf(fleet, id)?.member.preferred?.priorities.own.priority ?? 1;
+}
+
+/** Of the last process that has opened this directory. */
+function partsOf({ instances }: CheckedFleet, id: NodeId): Instance["pod"]["parts"] {
+  return instances.findLast(({ volume, pod }) => volume.id === id && pod.parts)?.pod.parts;
+}
+
+/** Whether a working voter owes its vote to a seat (votes-6), or to an older replica (votes-12). */
+function isOwed(fleet: CheckedFleet, members: Members, giver: NodeId, receiver: NodeId): boolean {
+  if (numberOf(receiver) < DRAWN_MIN) return numberOf(receiver) <= 3 && numberOf(giver) > 3;
+  const at = createdAt(fleet, giver);
+  const older = receiversOf(members).filter((id) => id !== giver && createdAt(fleet, id) <= at);
+  const mayKeep = priorityOf(fleet, giver) > priorityOf(fleet, receiver);
+  return createdAt(fleet, receiver) < at && older.length >= 3 && !mayKeep;
 }
 
 function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
@@ -140,11 +174,7 @@ function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
     );
   }
   if (giver === undefined || isHandOver) return;
-  const isPreferred = (id: NodeId): boolean =>
-    numberOf(id) <= 3 ||
-    (numberOf(id) >= DRAWN_MIN && createdAt(fleet, id) < createdAt(fleet, giver));
-  const isReturn =
-    numberOf(giver) > 3 && after.some((id) => isPreferred(id) && !before.includes(id));
+  const isReturn = after.some((id) => !before.includes(id) && isOwed(fleet, members, giver, id));
   const isGone = peers.some(
     (one) => one.id === giver && missedMs(fleet, leader, one) >= fleet.site.replaceAfterMs,
   );

@@ -38,6 +38,7 @@ export const DISCOVERY_CHECKS = [
   "votes: restarts that overlap keep a majority",
   "forgetting: only a learner that has long been silent",
   "forgetting: not while it is in DNS",
+  "forgetting: a learner that has left DNS is forgotten",
   "healing: three fit members vote, seats first",
   "healing: changes stop",
   "data: each replica has all acknowledged writes, and no others",
@@ -54,7 +55,6 @@ export interface CheckedFleet {
     readonly forgetAfterMs: number;
   };
   readonly dns: Dns;
-  readonly hasNewRelease: boolean;
   readonly all: readonly Instance[];
   readonly instances: readonly Instance[];
   readonly committed: { readonly members: Members } | undefined;

@@ -9,7 +9,12 @@ export const DNS_FAULTS = ["late", "cached", "partial", "empty", "failing"] as c
 const CACHE_MS = 15_000;
 const LATE_MS = 6000;
 
+/** No replica ever has it. */
+export const SILENT_ADDRESS = "9999:1";
+
 export class Dns {
+  /** The name also has `SILENT_ADDRESS`, as for a pod on a host that has died. */
+  hasSilentAddress = false;
   /** Each lookup has this fault, or with a small chance none. */
   fault: (typeof DNS_FAULTS)[number] | undefined;
   /** When a lookup last had a fault. */
@@ -34,7 +39,8 @@ export class Dns {
     const fault = dice.chance(85) ? this.fault : undefined;
     if (fault !== undefined) this.faultyAt = this.#clock.now();
     const asOf = this.#clock.now() - (fault === "cached" ? dice.between(0, CACHE_MS) : 0);
-    const addresses = this.#history.findLast(({ at }) => at <= asOf)?.addresses ?? [];
+    const listed = this.#history.findLast(({ at }) => at <= asOf)?.addresses ?? [];
+    const addresses = this.hasSilentAddress ? [...listed, SILENT_ADDRESS] : listed;
     await sleep(fault === "late" ? dice.between(0, LATE_MS) : 1);
     if (fault === "failing") throw new Error("DNS doesn't answer");
     if (fault === "empty") return [];

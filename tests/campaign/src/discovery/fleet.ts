@@ -70,6 +70,11 @@ export class Fleet {
     return [...this.running.values()];
   }
 
+  /** A short time would hide that a release waits for a replica that was scaled away. */
+  get forgetAfterMs(): number {
+    return this.site.forgetAfterMs + (this.hasNewRelease ? 25_000 : 0);
+  }
+
   get leader(): Instance | undefined {
     const termOf = ({ pod }: Instance): number => pod.parts?.member.replica.term ?? 0;
     const leaders = this.all.filter(
@@ -232,8 +237,7 @@ export class Fleet {
       name: this.dnsName,
       clock: program.clock,
       random: () => random.word(),
-      // A short time would hide that a release waits for a replica that was scaled away.
-      forgetAfterMs: this.site.forgetAfterMs + (this.hasNewRelease ? 25_000 : 0),
+      forgetAfterMs: this.forgetAfterMs,
       lookUp: async () => {
         own().answer = await this.dns.lookUp((ms) => program.sleep(ms));
         return own().answer;

@@ -15,6 +15,7 @@ import { Random } from "@holdfast/virtual";
  * - `add`: an operator adds a voter that never starts, and removes a learner that has just stopped.
  * - `crowd`: there are more replicas than a cluster takes, and then a learner is paused.
  * - `redeploy`: all replicas close at about the same time, and only the first three return.
+ * - `silent-address`: a learner is scaled away while DNS has an address that never answers.
  */
 const WEIGHTS = {
   scale: 36,
@@ -26,9 +27,13 @@ const WEIGHTS = {
   add: 2,
   crowd: 0.4,
   redeploy: 10,
+  "silent-address": 2,
 } as const;
 
 export type Episode = keyof typeof WEIGHTS;
+
+/** Each is drawn from a fork of its own, so that kept seeds keep their episodes. */
+const APPENDED: readonly Episode[] = ["redeploy", "silent-address"];
 
 export interface DiscoveryPlan {
   readonly seed: string;
@@ -50,12 +55,12 @@ export function drawDiscoveryPlan(seed: number, { recipe, faults }: Profile): Di
   const all = Object.keys(WEIGHTS) as Episode[];
   const allowed = all.filter((episode) => episode === (recipe ?? episode));
   if (allowed.length === 0) throw new PlanError("recipe", `must be one of ${all}`, recipe);
-  // `redeploy` has a fork of its own, so that kept seeds keep their episodes.
-  const drawn = allowed.filter((episode) => episode !== "redeploy" || episode === recipe);
+  const drawn = allowed.filter((episode) => !APPENDED.includes(episode) || episode === recipe);
   const choices = drawn.map((episode) => [WEIGHTS[episode], episode] as const);
   const episodes = Array.from({ length: dice.between(1, 2) }, () => dice.weighted(choices));
-  const isRedeployed = new Dice(new Random(seed).fork("redeploy")).chance(WEIGHTS.redeploy);
-  if (recipe === undefined && isRedeployed) episodes.push("redeploy");
+  const isAppended = (one: Episode): boolean =>
+    new Dice(new Random(seed).fork(one)).chance(WEIGHTS[one]);
+  if (recipe === undefined) episodes.push(...APPENDED.filter(isAppended));
   return {
     seed: String(seed),
     isNumbered: dice.chance(recipe === "redeploy" ? 20 : 60) || episodes.includes("flap"),

@@ -10,6 +10,7 @@ import { type DiscoveryPlan, drawDiscoveryPlan } from "./plan.ts";
  * - `by-hand`, `on-several`: an operator runs `snapshot restore` on one replica, or on several.
  * - `survivor`: one replica keeps the old cluster for a while, and may be out of reach.
  * - `foreign`: another deployment has written backups to the folder, and may still run.
+ * - `beside-silence`: a restore while DNS has an address that never answers.
  */
 const DISASTERS = [
   [30, "automatic"],
@@ -22,7 +23,11 @@ const DISASTERS = [
 /** Without a recipe, one seed in this many has disasters. */
 const SEEDS_PER_DISASTER = 7;
 
-export type Disaster = (typeof DISASTERS)[number][1];
+/** It follows the other disasters in one seed of this many, so that kept seeds keep theirs. */
+const SILENCE = "beside-silence";
+const SEEDS_PER_SILENCE = 13;
+
+export type Disaster = (typeof DISASTERS)[number][1] | typeof SILENCE;
 
 export interface RestorePlan extends DiscoveryPlan {
   /** In place of episodes, which expect that replicas without volumes start an empty cluster. */
@@ -45,8 +50,11 @@ export type RestoreCheck = (typeof RESTORE_CHECKS)[number];
 export function drawRestorePlan(seed: number, profile: Profile): RestorePlan {
   const { recipe = seed % SEEDS_PER_DISASTER === 0 ? "restore" : undefined } = profile;
   const choices = DISASTERS.filter(([, one]) => recipe === "restore" || recipe === one);
-  if (choices.length === 0) return drawDiscoveryPlan(seed, profile);
+  if (choices.length === 0 && recipe !== SILENCE) return drawDiscoveryPlan(seed, profile);
   const plan = drawDiscoveryPlan(seed, { ...profile, recipe: "scale" });
+  if (recipe === SILENCE) return { ...plan, episodes: [], disasters: [SILENCE] };
   const dice = new Dice(new Random(seed).fork("disasters"));
-  return { ...plan, episodes: [], disasters: plan.episodes.map(() => dice.weighted(choices)) };
+  const disasters: Disaster[] = plan.episodes.map(() => dice.weighted(choices));
+  if (recipe === "restore" && seed % SEEDS_PER_SILENCE === 0) disasters.push(SILENCE);
+  return { ...plan, episodes: [], disasters };
 }

@@ -15,6 +15,7 @@ import type { DiscoveryCheck } from "./checks.ts";
 import type { Fleet, Site } from "./fleet.ts";
 import type { Faults, Operator } from "./operator.ts";
 import type { Disaster, RestoreCheck, RestorePlan } from "./restore-plan.ts";
+import { restoreBesideSilence } from "./silent-address.ts";
 
 /** A replica that restarts is out of DNS for a while. */
 const WITHOUT_OMISSIONS: Faults = assumes("dns-lists-the-data", {
@@ -67,14 +68,7 @@ export class Restores {
   async play(disaster: Disaster): Promise<void> {
     const { dice, judge } = this.#site;
     judge.say(undefined, `disaster: ${disaster}`);
-    if (disaster === "survivor" || disaster === "on-several") {
-      for (let index = dice.pick([2, 3]); index >= 0; index--) this.#fleet.wanted.add(index);
-      await this.#operator.heal();
-    } else if (disaster === "foreign" && !this.#fleet.wanted.has(0)) {
-      // A rollout has scaled away the replica whose folder the other deployment uses.
-      this.#fleet.wanted.add(0);
-      await this.#operator.heal();
-    }
+    await this.#scaleFor(disaster);
     const all = this.#indexes;
     // With fewer than three seats, only the first one takes `init`.
     const holder = this.#fleet.isNumbered && all.length < 3 ? 0 : dice.pick(all);
@@ -85,6 +79,7 @@ export class Restores {
     let count: number;
     if (disaster === "by-hand") count = await this.#byHand();
     else if (disaster === "on-several") count = await this.#onSeveral();
+    else if (disaster === "beside-silence") count = await this.#besideSilence(holder);
     else {
       if (disaster === "survivor") await this.#outlive();
       if (disaster === "foreign") await this.#meetStranger();
@@ -113,6 +108,16 @@ export class Restores {
 
   #isSeat(index: number): boolean {
     return this.#fleet.isNumbered && index < 3;
+  }
+
+  /** Starts the replicas that this disaster needs. A rollout may have scaled away the first. */
+  async #scaleFor(disaster: Disaster): Promise<void> {
+    const { wanted } = this.#fleet;
+    if (disaster === "survivor" || disaster === "on-several") {
+      for (let index = this.#site.dice.pick([2, 3]); index >= 0; index--) wanted.add(index);
+    } else if (disaster === "foreign" && !wanted.has(0)) wanted.add(0);
+    else return;
+    await this.#operator.heal();
   }
 
   /** The highest value of the counter in the folders of these replicas. */
@@ -204,6 +209,12 @@ export class Restores {
     await this.#start(mayBeOmitted ? {} : WITHOUT_OMISSIONS, undefined, [0, 500, 8000]);
     await clock.sleep(dice.between(0, DOUBT_MS));
     return count;
+  }
+
+  #besideSilence(holder: number): Promise<number> {
+    const isByHand = this.#needsInit || this.#site.dice.chance(50);
+    const restore = () => (isByHand ? this.#byHand() : this.#automatically(holder));
+    return restoreBesideSilence(this.#operator, restore);
   }
 
   /** Each takes the newest backup in its own folder. The operator empties those that stop. */
