@@ -35,7 +35,10 @@ export class SnapshotIntervals {
     const { attachSnapshots, ruleOnSnapshot } = hooks;
     hooks.ruleOnSnapshot = (reason) => {
       const ruling = ruleOnSnapshot(reason);
-      this.#isByChance ||= reason === "caller" && ruling.kind === "take";
+      if (ruling.kind !== "take") return ruling;
+      if (reason === "caller" && this.#requests === 0) this.#isByChance = true;
+      // The rare path may have found nothing new to save. That must not excuse the next snapshot.
+      if (reason === "interval" || reason === "log-limit") this.#isByChance = false;
       return ruling;
     };
     hooks.attachSnapshots = (snapshots) => {
