@@ -9,6 +9,7 @@ import type { Replica } from "@holdfast/replica";
 import {
   crc32,
   type DiscoveringNode,
+  FORMATS,
   listed,
   type Neighborhood,
   numberOf,
@@ -22,7 +23,7 @@ import { creationDateOf } from "./created-file.ts";
 import { DnsFinder } from "./dns-finder.ts";
 import { giveHints } from "./hints.ts";
 import { initCluster } from "./init.ts";
-import { DRAWN_MIN, numberTaken } from "./numbers.ts";
+import { DRAWN_MIN, numberTaken, SEATS } from "./numbers.ts";
 import { heldAdvice, restoredTwice } from "./restored-twice.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
 import type { Who } from "./who.ts";
@@ -38,7 +39,8 @@ export interface DiscoveryOptions extends SurveyOptions, Pick<VotesParts, "forge
   readonly random: () => number;
 }
 
-interface DiscoveryParts extends Pick<VotesParts, "machine" | "preferred"> {
+interface DiscoveryParts extends Pick<VotesParts, "preferred"> {
+  readonly machine: VotesParts["machine"] & { readonly release: Uint8Array };
   readonly replica: Replica<unknown>;
   /** Sends a request as it is. Credentials must not go to an address that may be a stranger's. */
   readonly call: SurveyParts["call"];
@@ -55,6 +57,7 @@ export class Discovery implements Neighborhood {
   readonly #token: number;
   #attached: { node: DiscoveringNode; finder: DnsFinder } | undefined;
   #started: Pick<DiscoveryParts, "replica" | "restorer"> | undefined;
+  #release: Uint8Array | undefined;
   #createdAt: number | undefined;
   /** The other cluster that it has last warned of. */
   #warnedOf = 0;
@@ -111,6 +114,7 @@ export class Discovery implements Neighborhood {
   async start({ replica, call, machine, preferred, restorer }: DiscoveryParts): Promise<void> {
     const { node } = this.#parts;
     this.#started = { replica, restorer };
+    this.#release = machine.release;
     if (node.identity.number >= DRAWN_MIN)
       this.#createdAt = await creationDateOf(replica, machine.date());
     const found = { survey: this.survey, createdAtOf: (id: NodeId) => this.#createdAtOf(id) };
@@ -135,7 +139,8 @@ export class Discovery implements Neighborhood {
 
   /** The answer to the call `who`. */
   who(): Who {
-    return { createdAt: this.#createdAt, ...this.finder.who() };
+    const who = { createdAt: this.#createdAt, ...this.finder.who() };
+    return who.clusterId === 0 ? { format: FORMATS.newest, release: this.#release, ...who } : who;
   }
 
   /**
@@ -163,7 +168,19 @@ export class Discovery implements Neighborhood {
     else this.#warnOfOtherCluster(own, machine);
   }
 
+  /** Empty replicas exchange no hellos, so their answers stand in for these. */
+  #notePrograms(): void {
+    const { programs } = this.#parts.node.meeting;
+    for (const { number, clusterId, storeId, format, release } of this.survey.neighbors) {
+      if (clusterId !== 0 || !SEATS.includes(number)) continue;
+      if (typeof format === "number" && release instanceof Uint8Array)
+        programs.set(number, { storeId, formats: { ...FORMATS, newest: format }, release });
+      else programs.delete(number);
+    }
+  }
+
   #advance(): void {
+    this.#notePrograms();
     const [{ entrance, identity }, finding] = [this.#parts.node, this.finder.find()];
     if (entrance.advance(finding) !== "found") return;
     const others = finding.founders.map(({ id }) => id).filter((id) => id !== identity.number);

@@ -25,6 +25,9 @@ interface Present {
   readonly knowsMe: boolean;
 }
 
+/** What runs on the directory of another node. */
+export type PeerProgram = Pick<Hello, "storeId" | "formats" | "release">;
+
 export interface MeetingOptions {
   readonly identity: Identity;
   /** The founders in the options, sorted, and where they can be reached. */
@@ -50,6 +53,11 @@ export interface Finder {
 }
 
 export class FoundingMeeting implements Finder {
+  /**
+   * What the other founders have said about their programs while they were empty. One of them may
+   * die before it connects as a member, and must not count as the oldest release then.
+   */
+  readonly programs: Map<NodeId, PeerProgram> = new Map();
   readonly #identity: Identity;
   readonly #addresses: MeetingOptions["addresses"];
   readonly #others: readonly NodeId[];
@@ -87,7 +95,9 @@ export class FoundingMeeting implements Finder {
    * Notes that this founder has answered at its address in the list. A call doesn't count: it may
    * come from another deployment, which still has an address that this node has inherited.
    */
-  meet({ from, storeId, start, memory }: Hello): void {
+  meet(hello: Hello): void {
+    const { from, storeId, start, memory } = hello;
+    this.programs.set(from, hello);
     this.#present.set(from, {
       memory: { storeId, start, term: 0, index: 0 },
       heardAt: this.#clock.now(),

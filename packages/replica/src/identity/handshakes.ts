@@ -22,7 +22,7 @@ import { Entrance } from "./entrance.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
 import { isFounder } from "./founding.ts";
 import { markedList } from "./founding-mark.ts";
-import { FoundingMeeting } from "./founding-meeting.ts";
+import { FoundingMeeting, type PeerProgram } from "./founding-meeting.ts";
 import {
   type Answer,
   decodeAnswer,
@@ -142,7 +142,13 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#startedAt = clock.now();
     const parts = { contacts: this.#contacts, records: this.#records, entrance };
     const fail = (error: Error): void => this.#refuse(error);
-    options.neighborhood?.attach({ identity, raft: core.raft, fail, ...parts });
+    options.neighborhood?.attach({
+      identity,
+      raft: core.raft,
+      meeting: this.meeting,
+      fail,
+      ...parts,
+    });
   }
 
   get restored(): RestoredFounder {
@@ -194,7 +200,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** The same for one peer, by its hello alone. */
   formatOf(peer: NodeId): number {
-    return lowestFormat(this.#formats, this.#peers.get(peer)?.formats);
+    return lowestFormat(this.#formats, this.#programOf(peer)?.formats);
   }
 
   /** The releases of the other members; undefined for those that have not said theirs. */
@@ -202,7 +208,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { log, config } = this.#core.raft;
     if (this.#releases?.members !== log.members) {
       const others = receiversOf(log.members).filter((id) => id !== config.id);
-      const byId = new Map(others.map((id) => [id, this.#peers.get(id)?.release]));
+      const byId = new Map(others.map((id) => [id, this.#programOf(id)?.release]));
       this.#releases = { members: log.members, byId };
     }
     return this.#releases.byId;
@@ -308,6 +314,12 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   get #hasHeardPeers(): boolean {
     const { clock, peerWaitMs } = this.#options;
     return this.#unheard.size === 0 || clock.now() >= this.#startedAt + peerWaitMs;
+  }
+
+  #programOf(id: NodeId): PeerProgram | undefined {
+    const known = this.#peers.get(id) ?? this.meeting.programs.get(id);
+    if (known === undefined || this.#peers.has(id)) return known;
+    return this.#hasOtherStore({ from: id, storeId: known.storeId }) ? undefined : known;
   }
 
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
@@ -423,7 +435,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
    * Whether the newest configuration has another directory for this node. One that it doesn't know
    * may be newer than the local log, or may not know yet that it was removed (identity-3).
    */
-  #hasOtherStore({ from, storeId }: Hello): boolean {
+  #hasOtherStore({ from, storeId }: Pick<Hello, "from" | "storeId">): boolean {
     const record = this.#core.raft.log.members.nodes.find(({ id }) => id === from);
     return record !== undefined && record.storeId !== storeId;
   }

@@ -6,7 +6,7 @@
 import type { NodeId, Raft } from "@holdfast/raft";
 import type { Contacts } from "./contacts.ts";
 import type { Entrance } from "./entrance.ts";
-import type { Finder } from "./founding-meeting.ts";
+import type { Finder, FoundingMeeting } from "./founding-meeting.ts";
 import type { Identity } from "./identity.ts";
 import type { MemberRecords } from "./member-records.ts";
 
@@ -33,6 +33,7 @@ export interface DiscoveringNode {
   readonly contacts: Pick<Contacts, "relist" | "heard" | "announcedBy">;
   readonly records: Pick<MemberRecords, "recheck">;
   readonly entrance: Entrance;
+  readonly meeting: Pick<FoundingMeeting, "programs">;
   /** Stops the replica. */
   fail(error: Error): void;
 }
