@@ -121,17 +121,27 @@ test("a directory doesn't start where another cluster, such as a restored one, h
 
 test("identity-12 members with different tokens neither found a cluster nor join one", async (t) => {
   const { home, start, lines } = await scene(t);
-  const a = await start("a", "ab", "--initial-cluster-token=one");
-  let b = await start("b", "ba", "--initial-cluster-token=two");
+  const token = "--initial-cluster-token=one";
+  const soon = "--replace-after-ms=500";
+  const [a, c] = [await start("a", "abc", token, soon), await start("c", "abc", token, soon)];
+  let b = await start("b", "bac", "--initial-cluster-token=two");
   await eventually("they refuse", () => lines.some((line) => line.includes("members or tokens")));
   await b.close();
-  b = await start("b", "ba", "--initial-cluster-token=one");
-  await healthy(a, b);
+  b = await start("b", "bac", token);
+  await healthy(a, b, c);
 
-  await b.close();
-  b = await start("b", "ab", `--data-dir=${join(home, "empty")}`);
-  await eventually("it says why", () => /another token/.test(b.status().trouble ?? ""));
-  assert.equal(b.status().clusterId, 0);
+  const advice = /another token .* correct these, or join it with --initial-cluster-state=existing/;
+  for (const [nth, remedy] of [token, EXISTING].entries()) {
+    const empty = `--data-dir=${join(home, `empty-${nth}`)}`;
+    await b.close();
+    b = await start("b", "abc", empty);
+    await eventually("it says why", () => advice.test(b.status().trouble ?? ""));
+    assert.equal(b.status().clusterId, 0);
+    await b.close();
+    b = await start("b", "abc", empty, remedy);
+    await healthy(a, b, c);
+    assert.equal(b.status().clusterId, a.status().clusterId);
+  }
 });
 
 test("restore-2 after a restore on one member, all start with their usual flags", async (t) => {

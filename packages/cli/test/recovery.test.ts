@@ -136,7 +136,10 @@ test("recover and wal inspect use the files that a start has set aside", async (
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, "value-55");
   const [one, two] = await freeAddresses(2);
-  await (await open({ id: 1, dir, members: { 1: `${one}`, 2: `${two}` }, log })).close();
+  await using waiting = await open({ id: 1, dir, members: { 1: `${one}`, 2: `${two}` }, log });
+  const advice = /has set its data aside, .* stop all members and run holdfast recover/;
+  await eventually("it gives advice", () => advice.test(waiting.status().trouble ?? ""));
+  await waiting.close();
 
   const report = await holdfast("wal inspect", dir);
   assert.match(report, /\*\.lost were set aside.* everything up to entry 54/);

@@ -1,6 +1,7 @@
 /**
  * Each obstacle to founding or joining: a replica says what to do, the test does that, and gets a
- * cluster. `discovery-restore.test.ts` does the same for replicas that were restored.
+ * cluster. `discovery-restore.test.ts` does the same for replicas that were restored, and the
+ * CLI's `etcd-start.test.ts` and `recovery.test.ts` for tokens and for data that was set aside.
  */
 
 import assert from "node:assert/strict";
@@ -181,8 +182,10 @@ function newFolder(): SimDisk {
 }
 
 /** Resolves with the folder that a cluster of one has written a backup to, and with its member. */
-async function backUp(stage: DiscoveryScene): Promise<readonly [SimDisk, Pod]> {
-  const folder = newFolder();
+async function backUp(
+  stage: DiscoveryScene,
+  folder = newFolder(),
+): Promise<readonly [SimDisk, Pod]> {
   const pod = await stage.start(1, 9, { folder, name: "earlier" });
   await init(pod);
   await stage.until(() => pod.member.backups?.status.file !== undefined);
@@ -199,6 +202,38 @@ follows("only a replica that can't get init has backups", async (stage) => {
   await init(first);
   assert.notEqual(first.member.replica.origin, undefined);
   return [first, second];
+});
+
+follows("the replica that gets init lacks the newest backup", async (stage) => {
+  const folder = newFolder();
+  const [older, old] = await backUp(stage, folder);
+  const key = Uint8Array.of(1);
+  await old.member.store.execute({ kind: "put", key, value: key });
+  await stage.clock.sleep(6000);
+  await stage.stop(old);
+  const first = await stage.start(1, 1, { folder: older, restore: true });
+  const second = await stage.start(2, 2, { folder: folder.copy(), restore: true });
+  const refusal = String(await init(first).catch(String));
+  const [, name] = /lacks the newest backup: copy (\S+) from member 2/.exec(refusal) ?? [];
+  assert(name !== undefined, refusal);
+  const copy = await older.create(name);
+  copy.write(0, folder.bytesOf(name));
+  await copy.close();
+  await init(first);
+  assert.equal((await first.member.store.range({ key })).kvs.length, 1);
+  return [first, second];
+});
+
+follows("another founder doesn't say which backups it has", async (stage) => {
+  const [[folder, old], broken] = [await backUp(stage), newFolder()];
+  await stage.stop(old);
+  const unmounted = mock.method(broken, "list", () => Promise.reject(new Error("ENOENT")));
+  const first = await stage.start(1, 1, { folder, restore: true });
+  const others = [await stage.start(2, 2, { folder: broken }), await stage.start(3, 3)];
+  await says(stage, first, /until 10.0.0.2:7101 says .* can read its folder for backups/);
+  unmounted.mock.restore();
+  await stage.until(() => first.member.replica.origin !== undefined);
+  return [first, ...others];
 });
 
 follows("the cluster of the backups still runs", async (stage) => {

@@ -71,6 +71,7 @@ export class Restorer implements Restoring {
   #running: Promise<void> = Promise.resolve();
   #attempting: Promise<Outcome> = Promise.resolve("waiting");
   #reading: Promise<FolderContent> | undefined;
+  /** For its offers. Copying isn't a phase: the node stays empty, and may be called or join. */
   #isRestoring = false;
 
   /** It closes `target`, so that must not be the one for writing backups. */
@@ -257,7 +258,8 @@ export class Restorer implements Restoring {
     const at = answers.findIndex((answer) => answer !== null && !isOffer(answer));
     if (at === -1) return answers.filter(isOffer);
     const why = answers[at] instanceof Error ? messageOf(answers[at]) : "its answer can't be read";
-    return `restores nothing until ${addresses[at]} says which backups it has: ${why}`;
+    const remedy = "check that it runs, and can read its folder for backups";
+    return `restores nothing until ${addresses[at]} says which backups it has: ${why}; ${remedy}`;
   }
 
   /** Resolves with the error if the call fails, or if this member closes. */
