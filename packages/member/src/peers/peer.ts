@@ -165,8 +165,13 @@ function silentMsOf({ awayMs = 0, following }: Peer): number {
 }
 
 /**
- * A peer whose commands are unknown holds back any release. Until the log allows a release, even a
- * peer that has it holds it back, because members that have restarted since don't know that.
+ * Whether a new version or command of the application may be waiting for this absent peer:
+ * - Some member has one that the peer lacks.
+ * - Some member has one that the log doesn't allow yet. The peer may have it too, but it can't say
+ *   so to the members that have restarted since it left.
+ * - The peer's commands are unknown, as after this member's restart. So it is lost as soon as it
+ *   has departed, even if nothing waits yet: it would block the next deployment, and a learner
+ *   that was forgotten is admitted again with its data.
  */
 function holdsBackRelease({ id }: Peer, { releases, agreed }: Surroundings): boolean {
   const its = releases.get(id);

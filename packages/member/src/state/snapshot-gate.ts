@@ -18,13 +18,13 @@ export type Reason = SnapshotReason | "state-file";
 export interface Situations {
   /** The member is still replaying its own log, and isn't open yet. */
   readonly replaying: boolean;
-  /** Its replay has led to another past, and no running peer has the earlier one. */
+  /** Its replay gave another state than before the restart, and no running peer has that one. */
   readonly lastCopy: boolean;
-  /** It hasn't caught up since its start, still holds its answers back, or its replay differs. */
+  /** Since its start it hasn't caught up, or calls wait for a check of its replay, or that failed. */
   readonly doubtfulReplay: boolean;
   /** It hasn't compared its whole state with the other members since its start. */
   readonly unchecked: boolean;
-  /** It knows of a difference, to another member or to its own past. */
+  /** It knows of a difference, to another member or to its state before the restart. */
   readonly differing: boolean;
   /** Its state differs from that of a member that may be right. It is then `differing`, too. */
   readonly contested: boolean;
@@ -47,7 +47,10 @@ interface Rule {
   readonly defer: readonly Situation[];
 }
 
-/** The log may be the only copy of the past, so no snapshot is taken however long the log gets. */
+/**
+ * Only the log may still lead to the right state, so no snapshot is taken however long it gets.
+ * Under `defer`, these situations stop a snapshot just the same, but it stays due.
+ */
 const VETO = ["replaying", "lastCopy"] as const;
 
 const RULES: Record<Reason, Rule> = {

@@ -6,6 +6,8 @@
  * An empty directory enters a cluster by writing its founding record. It may found the cluster or
  * restore a backup, as `nextMove` decides. Or it joins, as soon as a member of an existing cluster
  * shows that this directory is recorded there (identity-14). `Entrance` stores the phase.
+ *
+ * Members find each other by a list or by DNS. With DNS, the numbers 1, 2 and 3 are the seats.
  */
 
 import type { NodeId } from "@holdfast/raft";
@@ -85,7 +87,7 @@ interface ListFacts {
 
 interface DnsFacts {
   readonly by: "dns";
-  /** The seats, which are the replicas 1, 2 and 3, are all there (discovery-4). */
+  /** The seats are all there (discovery-4). */
   readonly hasSeats: boolean;
   /** Some replica has its number from the platform, and hasn't drawn it. */
   readonly isNumbered: boolean;
@@ -98,6 +100,7 @@ interface DnsFacts {
 /**
  * With `backup.restore`, a member vetoes an empty cluster while its folder has backups or can't be
  * read (restore-5). After 5.5 s the veto is `known`: no other member relies on an earlier answer.
+ * This is the member's own veto. The vetoes of the others are in `areAllWilling`.
  */
 export type Veto = "none" | "recent" | "known";
 
@@ -142,7 +145,10 @@ export function isWilling(phase: Phase, hasVeto: boolean): boolean {
   return mayFound(phase) && !hasVeto;
 }
 
-/** Seat 1 may found a cluster at any time, and can't know of a command that another one gets. */
+/**
+ * Among numbered replicas, only seat 1 accepts `holdfast init`. It may found a cluster by itself at
+ * any time, and wouldn't know that another replica has just got that command.
+ */
 export function acceptsInit({ isFirst, isNumbered }: Facts & DnsFacts): boolean {
   return isFirst || !isNumbered;
 }
