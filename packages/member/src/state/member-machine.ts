@@ -21,6 +21,7 @@ import { Agreement } from "../consistency/agreement.ts";
 import type { Digests } from "../consistency/digests.ts";
 import { encodeEntry, type LedgerEntry } from "../consistency/ledger-entries.ts";
 import { type Condition, raise } from "../health.ts";
+import { SERVER_DATA } from "../legacy/server-data.ts";
 import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
 import { type FilledSettings, fillSettings } from "../settings.ts";
 import type { AuthChanges } from "../store/auth-changes.ts";
@@ -271,7 +272,7 @@ export class MemberMachine {
     };
     agreement.saved.watch(combined);
     const hooks: MemberHooks = {
-      loadTranslator: async () => (await import("../legacy/server-data.ts")).SERVER_DATA,
+      translator: SERVER_DATA,
       replaysUpTo: (index) => {
         this.#replay.upTo = index;
       },

@@ -59,7 +59,7 @@ async function stage({ disk, config, machine, clusterId }: ConvertOptions): Prom
   }
   const founding = derivedFounding(old.clusterId, old.snapshot?.voters ?? config.members.voters);
   const storeId = derivedStoreId(id);
-  const translator = (await machine.loadTranslator?.()) ?? AS_IT_IS;
+  const translator = machine.translator ?? AS_IT_IS;
   const staged = stagedView(disk);
   try {
     const state = translated(old, founding, translator);

@@ -1,9 +1,10 @@
-/** The ways into the conversion and the old readers, which only load them if they are needed. */
+/** The ways into the conversion and the old readers. */
 
 import { IDENTITY_NAME } from "../identity/identity.ts";
 import type { Disk } from "../ports.ts";
 import { HEADER_BYTES_MAX, sequenceOf } from "../store/wal/segment-header.ts";
-import type { ConvertOptions } from "./convert.ts";
+import { type ConvertOptions, convert } from "./convert.ts";
+import { readOldHeader } from "./format-1.ts";
 import { UnconvertedError } from "./unconverted.ts";
 
 /** Calls `open`. If it finds a directory of release fc882c7, converts it and calls it again. */
@@ -13,7 +14,7 @@ export async function converting<T>(options: ConvertOptions, open: () => Promise
   } catch (error) {
     if (!(error instanceof UnconvertedError)) throw error;
   }
-  await (await import("./convert.ts")).convert(options);
+  await convert(options);
   return await open();
 }
 
@@ -22,7 +23,6 @@ export async function oldClusterOf(disk: Disk): Promise<number | undefined> {
   const names = await disk.list();
   const name = names.findLast((one) => sequenceOf(one) !== undefined);
   if (name === undefined || names.includes(IDENTITY_NAME)) return undefined;
-  const { readOldHeader } = await import("./format-1.ts");
   const file = await disk.open(name);
   try {
     return readOldHeader(name, await file.read(0, HEADER_BYTES_MAX)).header.identity.storeId;

@@ -13,7 +13,7 @@ export type HookedMachine<R> = Machine<R> & MachineHooks;
 
 export interface MachineHooks extends PackingMachine {
   /** For a machine that doesn't read the commands and snapshots of release fc882c7 as they are. */
-  loadTranslator?(): Promise<Translator>;
+  readonly translator?: Translator;
   /** Its `restore` keeps no chunk after it has asked for the next, so they can share memory. */
   readonly restoresFromViews?: boolean;
   /** Called at the start, before any entry is applied, with the last one applied in the past. */
