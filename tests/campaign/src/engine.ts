@@ -29,6 +29,8 @@ export interface Engine<P = Plan> {
   readonly marks: readonly string[];
   /** Draws the plan for a seed. Throws if the profile is impossible. */
   plan(seed: number, profile: Profile): P;
+  /** Loads the files that a run needs, because the run itself may not use the platform. */
+  prepare?(plan: P): void;
   run(plan: P, observer: Observer): Promise<CountedOutcome>;
   /** Describes a plan in readable lines. */
   describe(plan: P): readonly string[];

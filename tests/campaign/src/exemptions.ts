@@ -33,6 +33,12 @@ export const EXEMPTIONS = {
     page: "reference/limits.md",
     sentence: "A checkpoint that hangs keeps even deleted values in memory.",
   },
+  "reused-term": {
+    check: "mishaps: lost entries are noticed",
+    condition: "old copies have made an entry with the index and the term of one that they lost",
+    page: "reference/lost-data.md",
+    sentence: "the cluster has reused their term, and is past them when the member returns",
+  },
   "log-on-slow-disk": {
     check: "lease.signal: outlasts slow reads",
     condition: "reads are slow, and memory holds only the end of the log",

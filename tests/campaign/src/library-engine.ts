@@ -5,6 +5,7 @@ import { hostPump } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { drawWholePlan } from "./library/additions.ts";
 import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
+import { loadFirstRelease } from "./library/mishaps/conversion.ts";
 import { OVERLOAD_CHECKS } from "./library/overload/run.ts";
 import { describeLibraryPlan, type LibraryPlan } from "./library/plan.ts";
 import { runLibrary } from "./library/run.ts";
@@ -15,6 +16,9 @@ export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
   marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SPACE_CHECKS, ...SITUATIONS],
   plan: drawWholePlan,
+  prepare({ script }) {
+    if (script === "mishaps") loadFirstRelease();
+  },
   async run(plan, observer) {
     const { trace } = traceOf(observer, { ...plan, nodes: plan.members });
     const { WeakRef: real } = globalThis;

@@ -42,6 +42,11 @@ export async function runPlanned(
   observer: Observer,
   guard: GuardOptions = {},
 ): Promise<RunResult> {
+  try {
+    engine.prepare?.(plan);
+  } catch (error) {
+    return rejected("campaign: run threw", error, 0);
+  }
   const startedAt = performance.now();
   const rejections: unknown[] = [];
   const note = (reason: unknown): void => void rejections.push(reason);

@@ -214,6 +214,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   overload: {},
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
+  mishaps: { ...SCRIPTED, script: "mishaps", members: 3 },
   space: { ...SCRIPTED, snapshotEvery: 0 },
   clients: {
     families: ["machine"],

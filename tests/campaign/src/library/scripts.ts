@@ -4,6 +4,7 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import { ApiRun } from "./api/run.ts";
 import type { Judge } from "./checks/judge.ts";
+import { Mishaps } from "./mishaps/run.ts";
 import { OperatorsRun } from "./operators/run.ts";
 import type { LibraryPlan } from "./plan.ts";
 import { RequestsRun } from "./requests/run.ts";
@@ -16,6 +17,7 @@ interface Script {
 type Setting = [plan: LibraryPlan, scheduler: Scheduler, judge: Judge];
 
 const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
+  mishaps: Mishaps,
   api: ApiRun,
   operators: OperatorsRun,
   requests: RequestsRun,

@@ -1,0 +1,123 @@
+/**
+ * Three servers of version 0.1 are upgraded while their processes crash and their disks fail. The
+ * directories are those that this release has written, and the model is what it has read in them.
+ */
+
+import { readdirSync, readFileSync } from "node:fs";
+import { brotliDecompressSync } from "node:zlib";
+import type { Store } from "@holdfast/kv";
+import { OWNER } from "@holdfast/kv/internal";
+import { MemberMachine } from "@holdfast/member/internal";
+import { oldClusterOf } from "@holdfast/replica/internal";
+import { type Host, PATIENT, type Trio } from "./trio.ts";
+
+const RELEASE = new URL("../../../../../compatibility/testdata/fc882c7f/", import.meta.url);
+/** The rest of each log is preallocated zeros. */
+const FILE_BYTES_MAX = 4096;
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/** The stored files by their paths, and the answer of that release to a range of all keys. */
+const stored = new Map<string, Uint8Array>();
+let answer = "";
+
+/** Call it before the run, which may not read files. */
+export function loadFirstRelease(): void {
+  if (answer !== "") return;
+  for (const folder of [1, 2, 3].flatMap((id) => [`server/${id}`, `application/snapshots/${id}`])) {
+    for (const name of readdirSync(new URL(`stored/${folder}`, RELEASE)).sort()) {
+      const bytes = brotliDecompressSync(
+        readFileSync(new URL(`stored/${folder}/${name}`, RELEASE)),
+      );
+      stored.set(
+        `${folder}/${name.replace(/\.br$/, "")}`,
+        new Uint8Array(bytes.subarray(0, FILE_BYTES_MAX)),
+      );
+    }
+  }
+  [answer = ""] = readFileSync(new URL("readers/read-server.txt", RELEASE), "utf8").split("\n");
+}
+
+export async function conversion(trio: Trio): Promise<void> {
+  const { dice, hosts } = trio;
+  const { cluster, kvs } = JSON.parse(answer);
+  const clusterId = Number(cluster);
+  const machines = new Map<Host, MemberMachine>();
+  // Programs of that release pass a seed, and the id of their cluster.
+  const hasOldOptions = dice.chance(50);
+  const start = (host: Host, changes: object = {}): Promise<void> =>
+    trio.start(host, ({ clock }) => {
+      const member = new MemberMachine({ declared: undefined, clock, date: () => 0, hashSeed: 1 });
+      const old: object = hasOldOptions ? { clusterId, random: trio.random.word() } : {};
+      machines.set(host, member);
+      return { machine: member.combined, ...old, ...changes };
+    });
+  for (const host of hosts) {
+    const [code, folder, changes] = dice.pick([
+      ["STORE_IDENTITY", `server/${(host.id % 3) + 1}`, {}],
+      ["STORE_IDENTITY", `server/${host.id}`, { clusterId: 8 }],
+      ["MACHINE_VERSION", `application/snapshots/${host.id}`, { clusterId: 7 }],
+    ] as const);
+    await install(host, folder);
+    const { files } = host;
+    await start(host, changes);
+    await trio.expectStop(host, code);
+    trio.expect("a refused conversion changes nothing", host.files, files);
+    trio.crash(host);
+
+    await install(host, `server/${host.id}`);
+    trio.expect("old data opens whole", await oldClusterOf(host.disk), clusterId);
+    await convert(trio, host, () => start(host));
+  }
+  for (const [host, { store }] of machines) {
+    trio.expect(
+      "old data opens whole",
+      await host.replica.read(() => keysIn(store.store), PATIENT),
+      kvs,
+    );
+  }
+}
+
+async function convert(trio: Trio, host: Host, start: () => Promise<void>): Promise<void> {
+  const { dice, scheduler } = trio;
+  // The log reaches back to the snapshot before the newest.
+  const newest = host.disk.names().findLast((name) => name.endsWith(".snap"));
+  if (newest !== undefined && dice.chance(30)) host.disk.flipBit(newest, dice.between(5, 60), 0);
+  const { files } = host;
+  for (let left = dice.between(1, 4); left > 0; left--) {
+    const [starting, at] = [start(), dice.between(1, 90)];
+    const failure = dice.pick(["io", "no-space", undefined, undefined] as const);
+    host.disk.beforeOperation = (count) => {
+      if (count === at && failure === undefined) scheduler.after(0, () => trio.crash(host));
+      return count === at ? failure : undefined;
+    };
+    await starting;
+  }
+  await start();
+  for (const [name, bytes] of files) {
+    trio.expect("a conversion keeps the originals", host.files.get(`${name}.v1`), bytes);
+  }
+}
+
+async function install({ disk }: Host, folder: string): Promise<void> {
+  disk.lose("all");
+  for (const [path, bytes] of stored) {
+    if (!path.startsWith(folder)) continue;
+    const file = await disk.create(path.slice(folder.length + 1));
+    file.write(0, bytes);
+    await file.sync();
+    await file.close();
+  }
+  await disk.syncDirectory();
+}
+
+/** All keys, in the JSON of etcd's API. */
+function keysIn(store: Store): readonly object[] {
+  const found = store.range(ALL_KEYS, OWNER);
+  return ("kvs" in found ? found.kvs : []).map((kv) => ({
+    key: Buffer.from(kv.key).toString("base64"),
+    create_revision: `${kv.createRevision}`,
+    mod_revision: `${kv.modRevision}`,
+    version: `${kv.version}`,
+    ...(kv.value.length > 0 && { value: Buffer.from(kv.value).toString("base64") }),
+  }));
+}
