@@ -124,7 +124,7 @@ export const EXEMPTIONS = {
     condition: "a timer is set in a new cluster, in which a member hasn't heard from another yet",
     page: "reference/api.md",
     sentence:
-      "If a founder stops before it has met all the others, `at.schedule` throws until you start or remove that member.",
+      "If a founder stops during the founding, and those that have met it restart or are cut off just then, `at.schedule` can throw until you start or remove that member.",
   },
   "removed-true-state": {
     check: "members: no repair replaces the true state",
