@@ -124,6 +124,13 @@ test("operators change the members, adopt a file, read large values and import k
     await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
 });
 
+test("all kinds of values, bad input, bad releases and large maps pass while members crash", async () => {
+  const profile = { recipe: "api" };
+  // One seed for each episode except the slowest. Seed 12 once ran out of planned disk space.
+  for (const seed of [12, 19, 14, 15, 16])
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+});
+
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
   const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
   assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);

@@ -25,6 +25,12 @@ export async function manyItems(stage: Stage): Promise<void> {
       }));
       await cluster.kv.txn({ do: puts }, PATIENT);
     }
+    // An item keeps its place when it is overwritten.
+    const [oldest = ""] = model.keys();
+    await cluster.kv.put(`users/${oldest}`, JSON.stringify(model.get(oldest)), {
+      lease,
+      ...PATIENT,
+    });
     await nested.set("motto", "go ".repeat(100), PATIENT);
     for (const key of ["plain", "notes/1"]) await cluster.kv.put(key, "not JSON", PATIENT);
   });
