@@ -21,7 +21,7 @@ import { SEATS } from "../discovery/numbers.ts";
  * - `unfit`: answers, but is behind or has a flaw.
  * - `silent`: doesn't answer.
  * - `gone`: silent for `replaceAfterMs`.
- * - `lost`: gone, silent for ten minutes, and not in DNS.
+ * - `lost`: gone, and not worth waiting for (`isLost` in `peers/peer.ts`).
  */
 export type Health = "stable" | "fit" | "unfit" | "silent" | "gone" | "lost";
 
