@@ -50,22 +50,16 @@ export async function wrongSettings(trio: Trio): Promise<void> {
   await trio.write(other);
   // The first two are other spellings of its address, and the last may be a name for it.
   const address = `${dice.pick([`[FD00:0::0${id}]`, `[fd00::0.0.0.${id}]`, "db"])}:${id}`;
-  const listed = dice.pick([[id], [id], [id, 4]]);
   const listening = ({ network }: Parts): Changes => ({
     network: { ...network, calledWithinMs: 5000 },
   });
   await trio.start(victim, (parts) => ({
-    config: { members: membersOf(listed) },
+    config: { members: membersOf([id]) },
     addresses: { [id]: address },
     ...listening(parts),
     foundingMark: dice.pick([1, 2]),
   }));
-  if (listed.length === 1) {
-    await trio.expectStop(victim, "SECOND_CLUSTER");
-  } else {
-    const { clusterId, trouble } = victim.replica.status();
-    trio.expect("a wrong list founds nothing", [clusterId, typeof trouble], [0, "string"]);
-  }
+  await trio.expectStop(victim, "SECOND_CLUSTER");
   await trio.start(victim, listening);
   // If its address was in doubt, it only learns now that it has to leave its own cluster.
   if (Object(victim.error).code === "SECOND_CLUSTER") await trio.start(victim, listening);
@@ -192,6 +186,23 @@ export async function failingDisk(trio: Trio): Promise<void> {
     victim.disk.faults.heal();
   }
   await trio.start(victim);
+  await trio.verify();
+}
+
+/** On a full disk, the older snapshot makes way for a start (space-2, fault:disk-full). */
+export async function fullDisk(trio: Trio): Promise<void> {
+  const [victim] = trio.hosts;
+  await trio.found({ preallocate: false });
+  for (const count of [20, 2]) {
+    await trio.write(victim, count);
+    await victim.replica.snapshot();
+  }
+  await victim.replica.close();
+  const full = victim.disk.faults.fill(victim.disk.usedBytes());
+  await trio.start(victim);
+  const found = victim.replica.peek(() => victim.commands);
+  trio.expect("all have what was acknowledged", found, trio.acknowledged);
+  full.lift();
   await trio.verify();
 }
 

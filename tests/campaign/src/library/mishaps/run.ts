@@ -11,6 +11,7 @@ import { conversion } from "./conversion.ts";
 import {
   failingDisk,
   flippedBits,
+  fullDisk,
   lostFiles,
   oldCopies,
   unreadableLog,
@@ -21,7 +22,7 @@ import { Trio } from "./trio.ts";
 
 const MISHAPS = {
   ...{ conversion, wrongPrograms, badCalls, ownSnapshots, brokenFraming },
-  ...{ lostFiles, wrongSettings, oldCopies, flippedBits, unreadableLog, failingDisk },
+  ...{ lostFiles, wrongSettings, oldCopies, flippedBits, unreadableLog, failingDisk, fullDisk },
 };
 
 export class Mishaps {

@@ -3,7 +3,7 @@
  * commands, and it writes one at a time, so the list of acknowledged commands is an exact model.
  */
 
-import { isDeepStrictEqual } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { assert, membersOf } from "@holdfast/raft/internal";
 import {
@@ -198,7 +198,7 @@ export class Trio {
   }
 
   expect(check: string, found: unknown, wanted: unknown): void {
-    const detail = (): string => `${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`;
+    const detail = (): string => `${inspect(found)}, not ${inspect(wanted)}`;
     this.judge.expect(`mishaps: ${check}`, isDeepStrictEqual(found, wanted), undefined, detail);
   }
 }
