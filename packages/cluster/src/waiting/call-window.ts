@@ -141,6 +141,8 @@ export class CallWindow {
     const { latencyMaxMs = Math.min(2 * this.#lateMs, timeoutMs / 2) } = limits;
     const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#lateMs;
     if (isIdle) this.#startSlowly();
+    // A lower limit would outlast the overload, as it hardly grows while other processes are busy.
+    if (this.size === 0) this.#limit = Math.max(this.#limit, LEAST_SHARE * this.#firstLimit);
     if ((this.#queue.size === 0 && this.#hasSpace) || signal?.aborted === true) {
       return this.#start(send, {
         calledAt,
