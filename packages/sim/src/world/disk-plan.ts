@@ -100,7 +100,8 @@ export class DiskPlan {
     let bytes = 0;
     for (const [name, { size }] of disk.state.visibleNames()) {
       const isSetAside = name.endsWith(".lost") || name.endsWith(".damaged");
-      if (isSetAside || (this.#wastesSegments && name.endsWith(".log"))) bytes += size;
+      // A wasted segment keeps its space while it waits to be reused.
+      if (isSetAside || (this.#wastesSegments && /\.log$|spare-/.test(name))) bytes += size;
       // The guide's figure for the log also covers a member's saved state and its replacement.
       if (name === "state.dat") bytes += 2 * size;
     }
