@@ -125,7 +125,9 @@ export class SnapshotChunks {
       outgoing?.end();
       const announcesPacks = this.#announces.get(wanted.to);
       const chunk: typeof store.chunk = (index, offset) =>
-        store.chunk(index, offset, announcesPacks);
+        maybe("snapshots: a chunk for a peer can't be read")
+          ? Promise.resolve(undefined)
+          : store.chunk(index, offset, announcesPacks);
       outgoing = new OutgoingSnapshot(core, { chunk }, wanted);
       this.#outgoing.set(wanted.to, outgoing);
     }
