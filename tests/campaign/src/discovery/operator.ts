@@ -21,6 +21,8 @@ const TICK_MS = 250;
 const HEAL_MS = 240_000;
 /** Longer than a learner must be fit before it gets a vote. */
 const QUIET_MS = 12_000;
+/** A leader acts on an answer until its next survey ends: a pause, and two waits for replies. */
+const SURVEY_MS = 8000;
 const WRITE_EVERY_MS = 2500;
 const CALL_MS = 20_000;
 const FAULTS = ["restart", "pause", "out", "both"] as const;
@@ -133,7 +135,11 @@ export class Operator {
   async rest(): Promise<void> {
     const { fleet } = this;
     this.isDone = true;
+    // The leader may still admit an empty replica that has answered just before it was stopped.
+    const mayBeAdmitted = ({ volume, workedAt }: Instance): boolean =>
+      volume.clusterId === 0 && fleet.site.clock.now() - workedAt < SURVEY_MS;
     await this.until("healing: changes stop", HEAL_MS, () => {
+      if (fleet.instances.some(mayBeAdmitted)) return false;
       const learners = fleet.committed?.members.learners ?? [];
       return this.#isWell && learners.every((id) => fleet.instanceOf(id)?.isWorking);
     });
