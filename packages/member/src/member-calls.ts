@@ -34,7 +34,7 @@ export type MemberReplica = Pick<
   | "clients"
   | "backlog"
   | "releases"
-  | "files"
+  | "formatsFile"
   | "status"
   | "coreStatus"
   | "standing"

@@ -4,12 +4,11 @@
  */
 
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
+import { collectStatus } from "./collect-status.ts";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
-import { troubleOf } from "./health.ts";
 import type { Origin } from "./identity/founding.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
 import type { RestoredNode } from "./identity/restored-founder.ts";
-import { loneListWarning } from "./identity/second-cluster.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
@@ -17,7 +16,6 @@ import { Backlog } from "./requests/backlog.ts";
 import type { CallOptions } from "./requests/call-options.ts";
 import type { ClientCommands } from "./requests/client-commands.ts";
 import type { Applied } from "./requests/proposal.ts";
-import { spareVotersOf } from "./spare-voters.ts";
 import {
   type CoreStatus,
   coreStatus,
@@ -27,15 +25,14 @@ import {
   type ReplicaState,
   type ReplicaStatus,
   type Standing,
-  type StatusDraft,
-  snapshotProgress,
   standingOf,
   type TermRun,
   termRuns,
 } from "./status.ts";
+import type { AppliedFile } from "./store/applied-file.ts";
+import type { FormatsFile } from "./store/formats-file.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
 import type { HeldSnapshot } from "./store/snapshots/stored.ts";
-import { describeDamage } from "./store/store-errors.ts";
 
 const CLOSED = "The member was closed";
 
@@ -58,13 +55,14 @@ export class Replica<R> {
   /** @internal */
   readonly backlog: Backlog;
   /** @internal */
-  readonly files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
+  readonly formatsFile: FormatsFile;
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => undefined;
   /** @internal False for a member that is known to lose its data at its next start. */
   isDurable: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
+  readonly #appliedFile: AppliedFile;
   readonly #parts: ReplicaParts<R>;
   /** Until then a failure is reported by `opened`. */
   #isOpen = false;
@@ -79,7 +77,8 @@ export class Replica<R> {
   constructor(options: FilledOptions<R>, opened: Opened<R>) {
     this.#options = options;
     this.#store = opened.store;
-    this.files = opened;
+    this.#appliedFile = opened.appliedFile;
+    this.formatsFile = opened.formatsFile;
     this.#damage = opened.damage;
     this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
     this.clients = this.#parts.clients;
@@ -338,77 +337,11 @@ export class Replica<R> {
   }
 
   status(): ReplicaStatus {
-    const { identity, wal, snapshots } = this.#store;
-    const { damage } = this.#parts.scrubber;
-    const { raft, catchUp } = this.#parts.driver;
-    const now = this.#parts.driver.now();
-    const snapshotIndex = snapshots.newest()?.index ?? 0;
-    const snapshotFailure = this.#parts.chunks.shortage ?? this.#parts.snapshots.failure;
-    const damaged = snapshots.damaged.at(-1)?.error.message;
-    const progress = snapshotProgress(
-      raft,
-      this.#parts.chunks.incomingBytes,
-      this.#parts.snapshots.taking,
-    );
-    // A spread would take longer than all the rest.
-    const core = this.coreStatus();
-    const status: StatusDraft = {
-      clusterId: identity.clusterId,
-      format: this.#parts.handshakes.format,
-      state: this.#state,
-      walBytes: wal.usedBytes,
-      snapshotIndex,
-      snapshotBytes: snapshotIndex === 0 ? 0 : snapshots.bytesOf(snapshotIndex),
-      usesPacks: identity.mayHavePacks,
-      waitingProposals: this.#parts.proposals.size,
-      waitingReads: this.#parts.reads.pending,
-      waitingWrites: this.#parts.disk.pending,
-      isDiskFull: wal.isWaitingForSpace,
-      waitingEntries: this.#parts.pump.pending,
-      waitingSnapshots: this.#parts.snapshots.pending + this.#parts.chunks.pending,
-      waitingBytes:
-        this.#parts.proposals.unsentBytes +
-        this.#parts.disk.pendingBytes +
-        this.#parts.pump.pendingBytes +
-        this.#parts.chunks.waitingBytes,
-      refusedPackets: this.#parts.receiver.refusedPackets,
-      id: core.id,
-      role: core.role,
-      term: core.term,
-      leader: core.leader,
-      commit: core.commit,
-      applied: core.applied,
-      lastIndex: core.lastIndex,
-      durable: core.durable,
-      diskWaitMs: core.diskWaitMs,
-      logStart: this.#parts.retention.startIndex,
-      refusedBy: core.refusedBy,
-      peers: core.peers,
-    };
-    if (this.#failure !== undefined) status.failure = this.#failure.message;
-    if (catchUp.ledAt !== undefined) status.leaderHeardMsAgo = now - catchUp.ledAt;
-    const spare = spareVotersOf(raft, (id) => this.reaches(id), this.isDurable);
-    if (spare !== undefined && this.#state === "running") status.spareVoters = spare;
-    if (progress !== undefined) status.snapshotProgress = progress;
-    if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
-    if (damaged !== undefined) status.damagedSnapshot = damaged;
-    if (damage !== undefined) status.damagedFile = describeDamage(damage);
-    if (this.#damage !== undefined) status.lostData = describeDamage(this.#damage);
-    const { config, neighborhood } = this.#options;
-    const warning = neighborhood ? undefined : loneListWarning(config.members.voters, raft);
-    if (warning !== undefined) status.settingsWarning = warning;
-    const trouble = troubleOf(status, {
-      raft,
-      network: this.#options.network,
-      now,
-      waiting: this.#parts.handshakes.trouble,
-      listing: this.#parts.handshakes.listing,
-      neighborhood,
-      overdue: catchUp.overdue(status.applied, now),
-      pump: this.#parts.pump,
+    return collectStatus(this, this.#parts, this.#options, {
+      store: this.#store,
+      failure: this.#failure,
+      lostData: this.#damage,
     });
-    if (trouble !== undefined) [status.troubleCode, status.trouble] = trouble;
-    return status;
   }
 
   /** How far a peer is behind this leader if it has the log up to `index`. */
@@ -448,8 +381,8 @@ export class Replica<R> {
       await this.#store.identity.leaving;
       // Only this file tells the next start which entries it must not give up.
       const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;
-      await this.files.appliedFile.close({ sync });
-      await this.files.formatsFile.close();
+      await this.#appliedFile.close({ sync });
+      await this.formatsFile.close();
       await closeStore(this.#store);
     }
   }

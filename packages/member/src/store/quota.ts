@@ -208,7 +208,7 @@ export class Quota {
    * restart would let the store outgrow the smallest member while that one is away.
    */
   #announcedBy(id: NodeId, replica: MemberReplica): Partial<Capabilities> {
-    const file = replica.files.formatsFile;
+    const file = replica.formatsFile;
     const [heard, format] = [decodeCapabilities(replica.releases.get(id)), file.newestOf(id)];
     if (heard && format && replica.coreStatus().state === "running") {
       const { ownBytes, ownMemoryBytes = ownBytes } = this.#options;
