@@ -144,6 +144,17 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
   assert.equal(firstDue({ everyEntries: 9, everyBytes: 0 }, {}, 0, "interval"), 9);
 });
 
+test("a machine can defer a snapshot for a whole interval, even if its turn comes earlier", () => {
+  const policy = { everyEntries: 1000, everyBytes: 8 << 20 };
+  const rank = () => ({ place: 3, voters: 4 });
+  const machine = { logLimit: { entriesMax: 40, bytesMax: () => Number.POSITIVE_INFINITY } };
+
+  assert.equal(firstDue(policy, { rank }, 0), 16);
+  assert.equal(firstDue(policy, { rank }, 0, "interval"), 64);
+  assert.equal(firstDue(policy, { rank, machine }, 0), 10);
+  assert.equal(firstDue(policy, { rank, machine }, 0, "interval"), 40);
+});
+
 /** The index of the first snapshot of a single node, whose entries have 128 KiB. */
 function firstDue(
   policy: SnapshotPolicy,

@@ -68,11 +68,13 @@ export class SnapshotSchedule {
   get due(): "interval" | "log-limit" | undefined {
     const { logLimit } = this.#inputs.machine;
     const entriesMax = logLimit?.entriesMax ?? Number.POSITIVE_INFINITY;
-    const isAtLimit = this.#bytesLeft <= 0 || this.#entries >= entriesMax * this.#share;
-    const isDue = (isAtLimit || this.#hasIntervalEnded(logLimit)) && !this.#isStateLarger();
+    const isItsTurn = this.#bytesLeft <= 0 || this.#entries >= entriesMax * this.#share;
+    const isDue = (isItsTurn || this.#hasIntervalEnded(logLimit)) && !this.#isStateLarger();
     if (!isDue) return undefined;
-    // Without a limit in bytes, a snapshot that is deferred would leave the log unbounded.
-    return isAtLimit || this.#policy.everyBytes === 0 ? "log-limit" : "interval";
+    // A turn may come right after a start, so only a whole interval counts as the limit. If
+    // `everyBytes` is 0, nothing else bounds the log, and no snapshot may be deferred.
+    const isAtLimit = this.#bytes >= this.#policy.everyBytes || this.#entries >= entriesMax;
+    return isAtLimit ? "log-limit" : "interval";
   }
 
   #isStateLarger(): boolean {
