@@ -100,6 +100,15 @@ describe("discovery", { concurrency: true, skip }, () => {
     assert.equal(fromEnv({ ...env, HOLDFAST_ID: "ip-10-0-1-77.ec2.internal" }).id, 24);
   });
 
+  test("discovery-1 a name that may end in an address keeps its ordinal, with a warning", (t) => {
+    const { mock } = t.mock.method(process.stderr, "write", () => true);
+    const env = { HOLDFAST_DISCOVER: "a.test:1", HOLDFAST_DIR: tmpDir(t) };
+    assert.equal(fromEnv({ ...env, HOLDFAST_ID: "web-1-4-2-0" }).id, 1);
+    assert.equal(mock.callCount(), 0);
+    assert.equal(fromEnv({ ...env, HOLDFAST_ID: "web-10-0-1-23" }).id, 24);
+    assert.match(String(mock.calls[0]?.arguments[0]), /member 24: leave it out/);
+  });
+
   test("discovery-2 a lookup never answers with the last addresses", async () => {
     zone.set("gone.test", ["127.0.0.1", "::1"]);
     assert.deepEqual(await lookUpReplicas("gone.test:1"), ["127.0.0.1:1", "[::1]:1"]);

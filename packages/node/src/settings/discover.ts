@@ -13,6 +13,8 @@ import { itemsIn, shown, trimmed } from "./written.ts";
 const RULE = "must be one DNS name that has an address for each replica, like visits:7101";
 /** Clouds name their hosts like `ip-10-0-1-23`. */
 const NAMED_BY_ADDRESS = /^(?:(?:ip|ec2|host|node|vm)-)?\d{1,3}(?:-\d{1,3}){3}(?:\.|$)/i;
+/** With another prefix, it may also be a StatefulSet that is named after its version. */
+const MAYBE_AN_ADDRESS = /^[^.]+-(?:(?:10|100|172)-\d+|192-168)-\d+-\d+(?:\.|$)/;
 
 /** Returns `name:port`. */
 export function discoverIn(given: unknown, refuse: Refuse): string {
@@ -41,6 +43,13 @@ export function replicaNumberIn(text: string | undefined, refuse: Refuse): numbe
   if (/^\d+$/.test(name)) {
     if (isNumber(Number(name))) return Number(name);
     throw refuse(`${NUMBER_RULE}, got ${name}`);
+  }
+  if (MAYBE_AN_ADDRESS.test(name)) {
+    const effect = `makes this replica member ${Number(ordinal) + 1}`;
+    standardErrorLog().warn(
+      {},
+      refuse(`${effect}: leave it out if it is named after an IP address`).message,
+    );
   }
   // A name that ends in a larger number is a random one, as those of a Deployment's pods.
   if (Number(ordinal) + 1 < DRAWN_MIN) return Number(ordinal) + 1;
