@@ -288,6 +288,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/limits.md",
     sentence: "So can a lease of 5 s if the members are also short of CPU time.",
   },
+  "restored-lists-only-itself": {
+    condition: "a restored member lists no other address, and its old cluster still works",
+    page: "reference/backups.md",
+    sentence: "After each start, it serves until then.",
+  },
   "no-free-block": {
     condition: "a member starts on a volume without any free block",
     page: "reference/failures.md",
