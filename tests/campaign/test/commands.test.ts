@@ -85,6 +85,13 @@ test("--all goes on after a world has failed, keeps its seed, and counts lines t
   assert.ok(percentOf("raft") > 35 && percentOf("raft") < 90 && percentOf("kv") < 35, output());
 });
 
+test("--all gives each recipe of a world a twentieth of the seeds", async (t) => {
+  const { context, output } = setUp(t);
+  const world = { ...context, recipes: ["scripted"] };
+  assert.equal(await allCommand({ ...CAMPAIGN, workers: 1 }, [world], context.write), 0);
+  assert.match(output(), /all 60 seeds passed.*--recipe scripted\n.*all 3 seeds passed.*2 of 2/s);
+});
+
 test("a failing seed is printed with the command to replay it, and the exit code is 1", async (t) => {
   const { context, output, progress } = setUp(t);
   const request = { ...CAMPAIGN, from: BAD.fails, to: BAD.fails, profile: { safetyMs: 5000 } };

@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { CliError, type Command, UsageError, watchForStop } from "@holdfast/cli/internal";
-import { allCommand } from "../all-command.ts";
+import { allCommand, type WorldContext } from "../all-command.ts";
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -26,7 +26,7 @@ import {
 import { shrinkCommand } from "../shrink-command.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "./sim-options.ts";
 
-interface World extends Pick<CommandContext, "engine" | "seedsFile"> {
+interface World extends Pick<WorldContext, "engine" | "seedsFile" | "recipes"> {
   /** The flag that selects it. */
   readonly flag?: string;
 }
@@ -35,7 +35,12 @@ const REPLICAS: World = { engine: SIM_ENGINE, seedsFile: SEEDS_FILE };
 const WORLDS: readonly World[] = [
   REPLICAS,
   { flag: "store", engine: STORE_ENGINE, seedsFile: STORE_SEEDS_FILE },
-  { flag: "library", engine: LIBRARY_ENGINE, seedsFile: LIBRARY_SEEDS_FILE },
+  {
+    flag: "library",
+    engine: LIBRARY_ENGINE,
+    seedsFile: LIBRARY_SEEDS_FILE,
+    recipes: ["api", "deploys", "malformed", "mishaps", "operators", "requests"],
+  },
   { flag: "deployments", engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE },
   { flag: "discovery", engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE },
 ];
@@ -92,7 +97,7 @@ async function carryOut(request: SimRequest, around: CommandContext): Promise<nu
   }
 }
 
-function context(signal: AbortSignal, { flag, engine, seedsFile }: World): CommandContext {
+function context(signal: AbortSignal, { flag, ...world }: World): WorldContext {
   return {
     write: (text) => {
       process.stdout.write(text);
@@ -104,8 +109,7 @@ function context(signal: AbortSignal, { flag, engine, seedsFile }: World): Comma
         process.stderr.write(text);
       },
     },
-    engine,
-    seedsFile,
+    ...world,
     command: flag === undefined ? sim.call : `${sim.call} --${flag}`,
     signal,
   };
