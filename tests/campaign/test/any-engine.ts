@@ -14,6 +14,7 @@ export interface AnyPlan {
   readonly plan: unknown;
 }
 
-export const engine: Pick<Engine<AnyPlan>, "run"> = {
+export const engine: Pick<Engine<AnyPlan>, "prepare" | "run"> = {
+  prepare: ({ workload, plan }) => ENGINES[workload].prepare?.(plan as never),
   run: ({ workload, plan }, observer) => ENGINES[workload].run(plan as never, observer),
 };
