@@ -219,7 +219,7 @@ export class Replica<R> {
     #private;
     readonly clients: ClientCommands<R>;
     readonly backlog: Backlog;
-    readonly files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
+    readonly formatsFile: FormatsFile;
     chooseSuccessor: () => NodeId | undefined;
     isDurable: (id: NodeId) => boolean;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
@@ -812,21 +812,6 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 
 // Used above, but not exported:
 
-class AppliedFile {
-    #private;
-    readonly found: AppliedNote | undefined;
-    readonly record: Uint8Array;
-    private constructor();
-    static open(disk: Disk, storeId: number): Promise<AppliedFile>;
-    write({ start, applied, durable }: AppliedNote): void;
-    writeRecord(bytes: Uint8Array): void;
-    get idleSpan(): IdleSpan | undefined;
-    writeIdleSpan({ lastCommand, upTo }: IdleSpan): void;
-    close({ sync }: {
-        readonly sync: boolean;
-    }): Promise<void>;
-}
-
 class Backlog {
     #private;
     constructor(parts: BacklogParts);
@@ -843,29 +828,6 @@ class FormatsFile {
     quotasOf(id: NodeId): readonly [number, number];
     note(id: NodeId, newest: number, quotas?: readonly [number, number]): void;
     close(): Promise<void>;
-}
-
-class Identity {
-    #private;
-    leaving: Promise<void> | undefined;
-    constructor(disk: Disk, random: () => number, content: IdentityContent);
-    get number(): NodeId;
-    get nodeId(): NodeId;
-    get joinedId(): NodeId;
-    get storeId(): number;
-    get mayHavePacks(): boolean;
-    get directory(): StoreIdentity;
-    get founding(): Founding | undefined;
-    get clusterId(): number;
-    get wasStarted(): boolean;
-    get start(): Start;
-    remembers({ number, word }: Start): boolean;
-    begin(): Promise<void>;
-    saveFounding(founding: Founding): Promise<void>;
-    leaveFor(clusterId: number, number: NodeId): void;
-    rewrite(parts?: Pick<IdentityContent, "mayHavePacks">): Promise<void>;
-    allowPacks(): Promise<void>;
-    newId(): number;
 }
 
 class KeptEntries {
@@ -969,12 +931,6 @@ function openWal(disk: Disk, options: WalOptions, kept?: KeptEntries): Promise<{
     readonly recovered: Recovered;
 }>;
 
-interface AppliedNote {
-    readonly start: number;
-    readonly applied: Position;
-    readonly durable: Position;
-}
-
 interface ChangedPack {
     readonly listed: {
         readonly length: number;
@@ -1010,20 +966,6 @@ interface HeldSnapshot {
     release(): void;
 }
 
-interface IdentityContent {
-    readonly number: NodeId;
-    readonly storeId: number;
-    readonly founding: Founding | undefined;
-    readonly starts: number;
-    readonly words: readonly number[];
-    readonly mayHavePacks?: true;
-}
-
-interface IdleSpan {
-    readonly lastCommand: Index;
-    readonly upTo: Position;
-}
-
 interface ImageDisk {
     open(name: string): Promise<Image>;
 }
@@ -1043,25 +985,6 @@ interface Lister {
 interface Log {
     readonly start: LogPoint;
     readonly entries: readonly Entry[];
-}
-
-interface OpenStore {
-    readonly identity: Identity;
-    readonly wal: Wal;
-    readonly snapshots: SnapshotStore;
-    readonly covered?: Error | undefined;
-}
-
-interface Opened<R> {
-    readonly store: OpenStore;
-    readonly raft: Raft;
-    readonly sessions: Sessions<R>;
-    readonly machineHas: Index;
-    readonly damage: Error | undefined;
-    readonly appliedFile: AppliedFile;
-    readonly formatsFile: FormatsFile;
-    readonly recalled: Recalled;
-    readonly listenMs: number;
 }
 
 interface Origin {
@@ -1137,11 +1060,6 @@ interface ReadResponse {
     readonly index: Index;
 }
 
-interface Recalled {
-    readonly index: Index;
-    readonly isCertain: boolean;
-}
-
 interface RestoredNode {
     readonly isRestored: boolean;
     readonly isUnused: boolean;
@@ -1175,11 +1093,6 @@ interface Standing {
     readonly isRemoved: boolean;
     readonly electionTimeoutMs: number;
     readonly heartbeatMs: number;
-}
-
-interface Start {
-    readonly number: number;
-    readonly word: number;
 }
 
 interface Stored {

@@ -20,7 +20,7 @@ export interface Situations {
   readonly replaying: boolean;
   /** Its replay gave another state than before the restart, and no running peer has that one. */
   readonly lastCopy: boolean;
-  /** Since its start it hasn't caught up, or calls wait for a check of its replay, or that failed. */
+  /** It hasn't caught up yet, or calls wait for a check of its replay, or that failed. */
   readonly doubtfulReplay: boolean;
   /** It hasn't compared its whole state with the other members since its start. */
   readonly unchecked: boolean;

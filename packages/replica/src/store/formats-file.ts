@@ -13,7 +13,7 @@ import type { Disk, DiskFile } from "../ports.ts";
 import { endsWithCrc, ignoreDiskError, openHint } from "./applied-file.ts";
 
 const MAGIC = "HFP1";
-/** One sector holds at least 19 peers. A write that stays within it is atomic and needs no space. */
+/** One sector holds at least 19 peers. A write within it is atomic and needs no space. */
 const SECTOR_BYTES = 512;
 
 type Row = readonly [newest: number, quotaBytes: number, memoryQuotaBytes: number];

@@ -1,4 +1,4 @@
-/** What the recipe `requests` expects: the model's answers, and the errors for unreadable bodies. */
+/** What the recipe `requests` expects: the model's answers, and errors for unreadable bodies. */
 
 import { type Command, checkRequest, type Operation, storeErrorText } from "@holdfast/kv";
 import { DEFAULT_LIMITS } from "@holdfast/server/internal";
