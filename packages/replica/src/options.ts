@@ -98,7 +98,8 @@ export interface ReplicaOptions<R> {
   readonly scrubEveryMs?: number;
   /**
    * How long the state machine may run before other work gets a turn, in milliseconds. A single
-   * `apply` can take longer. Default 5.
+   * `apply` can take longer. If the other work takes longer, the machine gets as much time, up to
+   * four times this. Default 5.
    */
   readonly applySliceMs?: number;
   /**

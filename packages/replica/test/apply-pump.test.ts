@@ -86,7 +86,8 @@ function scene({ takeIfDue = () => undefined, fail, machineHas = 0 }: SceneOptio
       return () => end();
     },
     /** Runs what was put off to the next turn, and the promises that depend on it. */
-    turn: async () => {
+    turn: async (otherWorkMs = 0) => {
+      time += otherWorkMs;
       for (const run of soons.splice(0)) run();
       await new Promise((resolve) => setImmediate(resolve));
     },
@@ -139,6 +140,17 @@ test("ApplyPump: a slow machine pauses after each time slice, and its progress i
   await turn();
   assert.equal(log.at(-1), "progress 7");
   assert.equal(waiting(), 0);
+});
+
+test("ApplyPump: a time slice lasts as long as the other work before it, within a limit", async () => {
+  const { pump, log, takes, turn } = scene();
+  takes(1);
+  pump.apply(entries(1, 100));
+  for (const otherWorkMs of [12, 1000, 2]) await turn(otherWorkMs);
+  assert.deepEqual(
+    log.filter((line) => line.startsWith("progress")),
+    ["progress 5", "progress 17", "progress 37", "progress 42"],
+  );
 });
 
 test("ApplyPump: promises are awaited one by one, in order", async () => {

@@ -58,6 +58,8 @@ interface Batch {
 const BATCH_ENTRIES_MAX = 10_000;
 /** After a time slice of this length, other work may take up to half as long. */
 const LONG_SLICE_MS = 20;
+/** A time slice grows to at most this many times its usual length. */
+const SLICE_GROWTH_MAX = 4;
 /** A turn of the event loop that is shorter than this has found nothing to do. */
 const IDLE_TURN_MS = 0.05;
 
@@ -83,6 +85,8 @@ export class ApplyPump<R> {
   #command: Uint8Array | undefined;
   /** When the current time slice began. It spans batches, and promises that resolve at once. */
   #sliceBegan: number | undefined;
+  /** How long other work has run since the last time slice. 0 if the machine was idle. */
+  #pausedMs = 0;
   #rest: Timer | undefined;
   #isRunning = false;
   #isStopped = false;
@@ -170,6 +174,7 @@ export class ApplyPump<R> {
       this.#parts.core.broken(error);
     } finally {
       this.#sliceBegan = undefined;
+      this.#pausedMs = 0;
       this.#isRunning = false;
     }
   }
@@ -190,10 +195,16 @@ export class ApplyPump<R> {
   /** Applies entries until the batch or the time slice ends, or `apply` returns a promise. */
   #slice(batch: Batch): Promise<void> | undefined {
     const { clock, applySliceMs } = this.#options;
+    // A busy leader would otherwise spend its time on new entries, and never catch up on the old
+    // ones. The callers on its followers wouldn't notice, while its own would time out.
+    const sliceMs = Math.max(
+      applySliceMs,
+      Math.min(this.#pausedMs, SLICE_GROWTH_MAX * applySliceMs),
+    );
     let now = clock.now();
     const began = this.#sliceBegan ?? now;
     this.#sliceBegan = began;
-    if (now - began >= applySliceMs && batch.next < batch.entries.length) return this.#pause();
+    if (now - began >= sliceMs && batch.next < batch.entries.length) return this.#pause();
     for (;;) {
       const entry = batch.entries[batch.next];
       if (entry === undefined) {
@@ -217,7 +228,7 @@ export class ApplyPump<R> {
       this.#noteCost(end - now);
       now = end;
       const tookMs = end - began;
-      if (tookMs >= applySliceMs || maybe("apply: pause after an entry")) {
+      if (tookMs >= sliceMs || maybe("apply: pause after an entry")) {
         this.lastSlice = { tookMs, end };
         sometimes("apply: other work runs between two entries");
         this.#report();
@@ -402,8 +413,13 @@ export class ApplyPump<R> {
 
   #pause(): Promise<void> {
     this.#sliceBegan = undefined;
+    const { clock } = this.#options;
+    const began = clock.now();
     return new Promise((resolve) => {
-      this.#options.clock.soon(resolve);
+      clock.soon(() => {
+        this.#pausedMs = clock.now() - began;
+        resolve();
+      });
     });
   }
 }
