@@ -146,10 +146,10 @@ test("ApplyPump: a time slice lasts as long as the other work before it, within 
   const { pump, log, takes, turn } = scene();
   takes(1);
   pump.apply(entries(1, 100));
-  for (const otherWorkMs of [12, 1000, 2]) await turn(otherWorkMs);
+  for (const otherWorkMs of [12, 2, 1000]) await turn(otherWorkMs);
   assert.deepEqual(
     log.filter((line) => line.startsWith("progress")),
-    ["progress 5", "progress 17", "progress 37", "progress 42"],
+    ["progress 5", "progress 17", "progress 22", "progress 42"],
   );
 });
 
