@@ -33,6 +33,7 @@ export {
   type TimerOptions,
   type UpgradeAt,
 } from "./machine/machine.ts";
+export { nextVersion } from "./machine/next-version.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";

@@ -21,15 +21,8 @@ import { type Observe, unstorable } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { type Outcome, runCommand } from "./run-command.ts";
 import { firingDate, type Scheduled, Timers } from "./timers.ts";
-import {
-  firstState,
-  raised,
-  reportOrphans,
-  trial,
-  type UpgradeEntry,
-  upgradeFailure,
-} from "./upgrade.ts";
-import { OLD_STATE, STATE, Version } from "./version.ts";
+import { firstState, raised, reportOrphans, trial, upgradeFailure } from "./upgrade.ts";
+import { OLD_STATE, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 export interface ApplicationMachineOptions {
   /** Whether a lease is held, according to the store on the same log. Default: it never is. */

@@ -13,7 +13,7 @@ export type AnyMachine = Machine<object, object, object>;
  */
 export const NO_MACHINE: AnyMachine = { state: () => ({}), commands: {}, version: 0 };
 
-const FIELDS = Object.keys({
+export const FIELDS: readonly string[] = Object.keys({
   state: true,
   commands: true,
   queries: true,
@@ -21,6 +21,7 @@ const FIELDS = Object.keys({
   onThrow: true,
   version: true,
   previous: true,
+  activation: true,
   upgrade: true,
   snapshot: true,
   restore: true,
@@ -49,6 +50,7 @@ export function checkMachine(declared: AnyMachine): void {
     wrong(missing, "is needed: snapshot and restore belong together", undefined);
   }
   checkInputs(declared);
+  checkActivation(declared);
   checkChanges(declared);
 }
 
@@ -63,6 +65,15 @@ function checkInputs({ commands, queries = {}, inputs = {} }: AnyMachine): void 
     if (!Object.hasOwn(commands, name) && !Object.hasOwn(queries, name)) {
       throw new ConfigError(`machine.inputs.${name}`, "must have the name of a command or query");
     }
+  }
+}
+
+function checkActivation({ activation = "automatic", previous, version = 1 }: AnyMachine): void {
+  if (activation !== "automatic" && activation !== "manual") {
+    wrong("activation", 'must be "automatic" or "manual"', activation);
+  }
+  if (activation === "manual" && version > 1 && previous === undefined) {
+    wrong("previous", "is needed for manual activation: use nextVersion", previous);
   }
 }
 

@@ -101,31 +101,43 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
    * Validators for the inputs of commands and queries, by their names: zod, valibot, arktype or any
    * other Standard Schema. Invalid input is `Refused` as `INVALID_INPUT` before it reaches the log.
    */
-  readonly inputs?: Schemas;
+  readonly inputs?: Schemas | undefined;
   /** What follows if a command throws: its call fails (default), or every member stops. */
-  readonly onThrow?: "fail" | "stop";
-  /** Raise it when the state or a command changes. Default 1. */
-  readonly version?: number;
+  readonly onThrow?: "fail" | "stop" | undefined;
+  /** Default 1. When the state or a command changes, raise it with `nextVersion`. */
+  readonly version?: number | undefined;
   /**
    * The machine of the version before. The cluster runs it until all members have this one. Then
    * `upgrade` converts the state, at the same entry on all of them.
    */
-  readonly previous?: Machine<Old & object, object, object>;
+  readonly previous?: Machine<Old & object, object, object> | undefined;
+  /**
+   * With "manual", the cluster keeps running `previous` until `activate` is called, so a finished
+   * rollout can still be rolled back. Default "automatic".
+   */
+  readonly activation?: "automatic" | "manual" | undefined;
   /**
    * Converts the state of an older version. Default: it stays as it is. Without `previous`, members
    * do this at different entries, so it must return what this version would have made of the same
    * commands. With `previous` it gets `at`, and can carry over timers whose command it drops.
    */
-  upgrade?(old: Old, version: number, ...rest: Rest): S;
+  upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
   /**
    * Only for a state that holds other things than those above, or is so large that commands can't
    * wait until it is encoded. Returns the state in chunks. No command is applied until the last one
    * has been read, or until you call `resume`, because later commands can't change them.
    */
-  snapshot?(state: S, resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  snapshot?:
+    | Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>>
+    | undefined;
   /** Needed with `snapshot`: reads the chunks of this version or an older one. */
-  restore?(chunks: AsyncIterable<Uint8Array>, version: number): S | Promise<S>;
+  restore?:
+    | Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>>
+    | undefined;
 }
+
+/** The parameters of a method are bivariant, so any machine can stand for a machine of `object`. */
+type Method<Args extends unknown[], Result> = { method(...args: Args): Result }["method"];
 
 /** Inputs are `never` here, as functions with any input can then be assigned. */
 export type Commands<S, Name extends string = string> = Readonly<
@@ -136,7 +148,7 @@ export type Queries<S> = Readonly<Record<string, (state: S, input: never) => unk
 export type NoCalls = Readonly<Record<never, never>>;
 
 /** Like `NoInfer`, which needs TypeScript 5.4. */
-type Fixed<T> = [T][T extends unknown ? 0 : never];
+export type Fixed<T> = [T][T extends unknown ? 0 : never];
 
 /** The names that have a validator. */
 type Validated<I> = string extends keyof I ? never : keyof I;
@@ -145,16 +157,27 @@ type Taking<S, I, Rest extends unknown[]> = {
   readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
 };
 /** The functions as callers see them: with the input of their validators. */
-type Given<S, F, I> = [Validated<I>] extends [never]
+type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never]
   ? F
   : {
       readonly [Name in keyof F]: Name extends keyof I
-        ? (state: S, input: InputOf<I[Name]>, at: At) => Output<F[Name]>
+        ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest>
         : F[Name];
     };
+/**
+ * A function behind a validator that turns `In` into `Out`. A later version may call it directly,
+ * with `Out`. `~validated` exists only in the type, where `nextVersion` finds the kept validators.
+ */
+export type Checked<F, In, Out, Rest extends unknown[]> = F extends unknown
+  ? ([Out] extends [In] ? unknown : (state: StateOf<F>, input: Out, ...rest: Rest) => Output<F>) & {
+      (state: StateOf<F>, input: In, ...rest: Rest): Output<F>;
+      readonly "~validated"?: [In, Out];
+    }
+  : never;
+export type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : never;
 
 /** Shows common mistakes where the command is written. */
-type Sound<C> = {
+export type Sound<C> = {
   readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R
     ? C[Name] & Problem<[R]>
     : C[Name];
@@ -200,12 +223,15 @@ export function machine<
   definition: Machine<
     S,
     C & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>>,
-    Q & Taking<S, I, []> & Queries<S>,
+    (Q & Taking<S, I, []> & Queries<S>) | undefined,
     Old,
     [at: UpgradeAt<Fixed<Name>>]
-  > & { readonly commands: Sound<C> & { readonly [Key in Name]?: unknown }; readonly inputs?: I },
-): Machine<S, Given<S, C, I>, Given<S, Q, I>> {
-  return definition as unknown as Machine<S, Given<S, C, I>, Given<S, Q, I>>;
+  > & {
+    readonly commands: Sound<C> & { readonly [Key in Name]?: unknown };
+    readonly inputs?: I | undefined;
+  },
+): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
+  return definition as never;
 }
 
 /** The arguments with which callers call `F`: its input, if it has one. */

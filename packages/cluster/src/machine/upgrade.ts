@@ -3,21 +3,18 @@
 import { shown } from "../known-options.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
-import { type Occasion, pendingIn, upgradeContextOf } from "./command-context.ts";
+import { pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { Timers } from "./timers.ts";
-import type { Version } from "./version.ts";
+import type { UpgradeEntry, Version } from "./version.ts";
 
 /** What `upgrade` may change. */
 export interface Upgradable {
   readonly current: GuardedState;
   readonly timers: Timers;
 }
-
-/** The entry at which `upgrade` runs. Without one it gets no `at`, as in version 0.3. */
-export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date">;
 
 /** Keys that a warning names. */
 const KEYS_MAX = 3;
@@ -122,14 +119,7 @@ function converted(old: Upgradable, target: Version, entry: UpgradeEntry | undef
   let { version, value } = old.current;
   while (version !== target) {
     const next = target.for(version.number + 1);
-    const { number } = next;
-    const agreed = { version: number, commands: new Set(next.commands.keys()) };
-    const at = entry && { ...entry, version: number, nth: number, agreed, timers, isRunning: true };
-    try {
-      value = next.upgraded(value, version.number, at && upgradeContextOf(at));
-    } finally {
-      if (at !== undefined) at.isRunning = false;
-    }
+    value = next.upgradedAt(entry, value, version.number, timers);
     version = next;
   }
   const current = new GuardedState(target, value);

@@ -3,8 +3,10 @@
 import { decodeChunks, encodeAhead, encodeChunks } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { type AnyMachine, checkState } from "./check-machine.ts";
+import { type Occasion, upgradeContextOf } from "./command-context.ts";
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
+import type { Timers } from "./timers.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
 
@@ -15,6 +17,21 @@ export const OLD_STATE: Purpose = {
   remedy: "use plain data, or give snapshot and restore",
 };
 export const STATE: Purpose = { ...OLD_STATE, isState: true };
+
+/** The entry at which `upgrade` runs. Without one it gets no `at`, as in version 0.3. */
+export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date">;
+/** Stands for an entry where `upgrade` runs outside the log. */
+export const START: UpgradeEntry = {
+  moment: { index: 0, term: 0, time: 0 },
+  indexOffset: 0,
+  date: 0,
+};
+
+/**
+ * Marks a machine from `nextVersion`, which has neither inherited nor lost anything by accident.
+ * The mark isn't enumerable, so a spread doesn't copy it. All copies of the package share it.
+ */
+export const DERIVED: symbol = Symbol.for("holdfast.nextVersion");
 
 export class Version {
   readonly number: number;
@@ -48,6 +65,13 @@ export class Version {
     return previous !== undefined && previous.number >= number ? previous.for(number) : this;
   }
 
+  /** The validator of a command or query. Undefined if the function also runs without one. */
+  validatorOf(call: unknown): Schema | undefined {
+    const uses = [...this.commands, ...this.queries].filter(([, one]) => one === call);
+    const schemas = uses.map(([name]) => this.inputs.get(name));
+    return schemas.includes(undefined) ? undefined : schemas[0];
+  }
+
   firstState(): object {
     const state = this.declared.state();
     checkState(state, "state");
@@ -66,6 +90,23 @@ export class Version {
     const converted = upgrade(state, from, at);
     checkState(converted, "upgrade");
     return converted;
+  }
+
+  /** Like `upgraded`, at an entry of the log, where `upgrade` may also change the timers. */
+  upgradedAt(entry: UpgradeEntry | undefined, state: object, from: number, timers: Timers): object {
+    return this.during(entry, timers, (at) => this.upgraded(state, from, at));
+  }
+
+  /** Gives `run` the third argument of `upgrade`, which works only until `run` returns. */
+  during<T>(entry: UpgradeEntry | undefined, timers: Timers, run: (at?: UpgradeAt) => T): T {
+    const { number } = this;
+    const agreed = { version: number, commands: new Set(this.commands.keys()) };
+    const at = entry && { ...entry, version: number, nth: number, agreed, timers, isRunning: true };
+    try {
+      return run(at && upgradeContextOf(at));
+    } finally {
+      if (at !== undefined) at.isRunning = false;
+    }
   }
 
   /** Without `pause`, nothing is read ahead. With it, at most `bytesMax`: see `Ahead`. */

@@ -1,0 +1,126 @@
+/**
+ * The types of `nextVersion`. `Old`, `OldC` and `OldQ` are the state, commands and queries of the
+ * previous version. `S` is what `state` returns, and `U` is what `upgrade` returns. `C`, `Q` and
+ * `I` are the commands, queries and validators that change. The names in `C` and `Q` are inferred
+ * separately, because the compiler needs them before it has typed the functions.
+ */
+
+import type { InputOf, OutputOf } from "./inputs.ts";
+import type { At, Checked, Fixed, Machine, Output, Sound, StateOf, UpgradeAt } from "./machine.ts";
+
+export type NewState<S, U> = [S] extends [never] ? U : S;
+
+/** The second argument of `nextVersion`. */
+export type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string> = {
+  /** The state of a new cluster. Default: that of the previous version, after `upgrade`. */
+  readonly state?: (() => S) | undefined;
+  /** Converts the state of the previous version. Default: the state stays as it is. */
+  readonly upgrade?:
+    | ([S] extends [never]
+        ? Upgrade<Old, U, keyof OldC | CName>
+        : Upgrade<Old, Fixed<S>, keyof OldC | CName>)
+    | undefined;
+  /** New and replaced commands. `null` removes a command. */
+  readonly commands?:
+    | (C &
+        Sound<C> &
+        Group<NewState<S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>)
+    | undefined;
+  /** New and replaced queries. `null` removes a query. */
+  readonly queries?: (Q & Group<NewState<S, U>, OldQ, I, QName, []>) | undefined;
+  /** New and replaced validators. `null` removes a validator. */
+  readonly inputs?: I | undefined;
+  /** Default: one above the previous version. Set it to skip a version whose upgrade has failed. */
+  readonly version?: number | undefined;
+} & Pick<Machine<Fixed<NewState<S, U>>, C, Q>, "onThrow" | "activation" | "snapshot" | "restore"> &
+  ([Old] extends [NewState<S, Old>] ? unknown : { readonly upgrade: unknown }) &
+  Demand<"commands", Misfits<NewState<S, U>, Omit<OldC, CName>, I>> &
+  Demand<"queries", Misfits<NewState<S, U>, Omit<OldQ, QName>, I>> &
+  ([keyof OldC & CName] extends [never] ? ItemCheck<Old, NewState<S, U>> : unknown);
+
+/** The commands or queries of the new version, as callers see them. */
+export type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All
+  ? {
+      readonly [Name in keyof All as All[Name] extends null ? never : Name]: Revalidated<
+        All[Name],
+        Validation<Old, I, Name>
+      >;
+    }
+  : never;
+
+type Upgrade<Old, New, Name> = (
+  old: Fixed<Old>,
+  version: number,
+  at: UpgradeAt<Fixed<Name & string>>,
+) => New;
+
+/** Gives functions the new state, and the output of their validators as input. */
+type Group<S, Old, I, Names extends string, Rest extends unknown[]> = {
+  readonly [Name in Names]?: unknown;
+} & {
+  readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
+} & Readonly<Record<string, Call<S, never, Rest> | null>>;
+type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
+
+/** The input and output of the validator for a name. Null if it is removed. */
+type Validation<Old, I, Name> = string extends keyof I
+  ? undefined
+  : Name extends keyof I
+    ? I[Name] extends null
+      ? null
+      : [InputOf<I[Name]>, OutputOf<I[Name]>]
+    : Name extends keyof Old
+      ? ValidationOf<Old[Name]>
+      : undefined;
+type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : undefined;
+type Valid<V, Otherwise = never> = V extends [unknown, infer Out] ? Out : Otherwise;
+type Validated<Old, I, Name = keyof Old | keyof I> = Name extends string
+  ? Validation<Old, I, Name> extends unknown[]
+    ? Name
+    : never
+  : never;
+
+/** The input that the function itself takes. */
+type Taken<F> = Valid<
+  ValidationOf<F>,
+  F extends (state: never, input: infer In, at: never) => unknown ? In : never
+>;
+type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
+type Revalidated<F, V> = V extends [infer In, infer Out]
+  ? Checked<F, In, Out, RestOf<F>>
+  : V extends null
+    ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F>
+    : F;
+
+/** The names of kept functions that can't take the new state, or a new validator's output. */
+type Misfits<S, Kept, I> = {
+  [Name in keyof Kept]: [S, Valid<Validation<Kept, I, Name>>] extends [
+    StateOf<Kept[Name]>,
+    Taken<Kept[Name]>,
+  ]
+    ? never
+    : Name;
+}[keyof Kept];
+
+/** The compiler reports a missing property, so the name of that property is the message. */
+type Demand<Kind extends string, Name> = [Name] extends [never]
+  ? unknown
+  : {
+      [Message in `${Kind}.${Name & string} doesn't fit the new state or validator: replace it, or remove it with null`]: never;
+    };
+
+/**
+ * If the items of a collection gain a required field, the old commands can still read them, but one
+ * of those commands adds items without it. Types don't show which, so any replacement will do.
+ */
+type ItemCheck<Old, New> =
+  true extends HasNewItems<Old, New>
+    ? { "The items of a collection have changed: replace the commands that add them": never }
+    : unknown;
+type HasNewItems<Old, New> = [Old] extends [New]
+  ? false
+  : Old extends Iterable<unknown> & object
+    ? true
+    : string extends keyof Old
+      ? true
+      : { [Key in keyof Old & keyof New]: HasNewItems<Old[Key], New[Key]> }[keyof Old & keyof New];
