@@ -86,7 +86,8 @@ export class Releases {
     if (this.#isEverywhere(name)) return undefined;
     const { application } = this.#machine;
     const heard = this.#heard();
-    if (this.#machine.isStoreOnly && application.newest.commands.has(name)) {
+    const mustWait = this.#machine.isStoreOnly || this.#mayLeaveOut(heard);
+    if (mustWait && application.newest.commands.has(name)) {
       const message = `The command ${shown(name)} waits until all members have the machine`;
       const unheard = unheardIn(heard);
       const remedy =
@@ -126,6 +127,15 @@ export class Releases {
       if (await settles(clock, this.#recording, deadline)) continue;
       throw gaveUp(deadline, "The members were still recording their version: try again");
     }
+  }
+
+  /**
+   * Until the log has a version, nothing says which one an unheard member runs. If that is a lower
+   * one, the first command would stop the member when it returns.
+   */
+  #mayLeaveOut(heard: Heard): boolean {
+    const { logVersion } = this.#machine.application;
+    return logVersion === 0 && unheardIn(heard).length > 0 && this.version > 1;
   }
 
   /** Whether the log and all members that were heard have this command. Asked for each call. */
