@@ -21,8 +21,8 @@ export interface Difference {
   readonly isFinal?: boolean;
   /** Why all members should take the state of this one, although its replay has differed. */
   readonly offer?: "saved" | "accepted" | undefined;
-  /** For a replay that differs: the members whose replay hasn't, which therefore still serve. */
-  readonly unchanged?: readonly NodeId[];
+  /** For a replay that differs: the members that don't serve their states either. */
+  readonly changed?: readonly NodeId[];
 }
 
 export interface Place extends Pick<Difference, "subject" | "index"> {

@@ -39,6 +39,8 @@ export interface Tally {
   readonly unchanged: readonly NodeId[];
   /** One of those has reported. */
   readonly hasSoundPeer: boolean;
+  /** The peers that have said so. */
+  readonly changed: readonly NodeId[];
   /** The last entry that a peer has answered which differs from this member, or from its past. */
   readonly contestedUpTo: Index;
   /** All have other code now, and this member has saved all that any of them has answered. */
@@ -89,6 +91,7 @@ export function tallyOf(
     isSuspect: !side.some(isLive) && others.some((one) => isLive(one) || one.basis === undefined),
     unchanged: peers.filter((id) => !idsOf(wrong).includes(id)),
     hasSoundPeer: all.length > wrong.length,
+    changed: idsOf(wrong),
     contestedUpTo: answeredBy([...others, ...all.filter(({ basis }) => basis === "changed")]),
     heir: all.length === peers.length ? heirAmong([ballot, ...all]) : undefined,
   };

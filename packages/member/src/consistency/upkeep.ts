@@ -278,12 +278,20 @@ export class Upkeep {
   /** A leader would send its state to members that lag behind (application-15). */
   #handOver(now: number, isLeader: boolean): number {
     const differences = [...this.#machine.agreement.verdicts.differences.values()];
-    const right = differences
-      .filter(({ isQuarantined }) => isQuarantined)
-      .flatMap(({ others, unchanged = [] }) => (others.length > 0 ? others : unchanged));
-    if (right.length === 0) return Number.POSITIVE_INFINITY;
-    const to = right[this.#handOvers++ % right.length];
-    if (isLeader && to !== undefined) this.#calls.replica.request({ kind: "transfer", to });
+    const halts = differences.filter(({ isQuarantined }) => isQuarantined);
+    if (halts.length === 0) return Number.POSITIVE_INFINITY;
+    const { replica } = this.#calls;
+    const right = halts.flatMap(({ others }) => others);
+    // Those may be down or gone by now. Then any voter will do that isn't known to be halted too.
+    const rest = halts.flatMap(({ changed }) =>
+      changed
+        ? replica.members.voters.filter((id) => id !== this.#self && !changed.includes(id))
+        : [],
+    );
+    const first = this.#handOvers++ % Math.max(1, right.length);
+    const successors = [...right.slice(first), ...right.slice(0, first), ...rest];
+    // The core refuses a successor that has no vote, or hasn't answered lately.
+    if (isLeader) successors.some((to) => replica.request({ kind: "transfer", to }).ok);
     return now + HAND_OVER_MS;
   }
 

@@ -261,7 +261,7 @@ export class Verdicts {
     place: Place,
     { self }: Electorate,
     others: readonly NodeId[],
-    { heir, unchanged = [] }: Partial<Tally> = {},
+    { heir, unchanged = [], changed = [] }: Partial<Tally> = {},
   ): Difference & Place {
     const { record, acceptance } = this.#options;
     const { code, isGiven } = acceptance(place);
@@ -269,7 +269,7 @@ export class Verdicts {
     const inherited = heir === self ? "saved" : undefined;
     const offer = isGiven ? "accepted" : inherited;
     const outlook = { self, others, code, isTemporary, offer } as const;
-    return { ...replayDiffers({ commands: record.commands, ...place }, outlook), unchanged };
+    return { ...replayDiffers({ commands: record.commands, ...place }, outlook), changed };
   }
 
   #replayDiffers(found: Unlike, electorate: Electorate, others: readonly NodeId[]): void {
@@ -281,7 +281,9 @@ export class Verdicts {
 
   /** Not every entry is followed by a check of the slice that it has changed. */
   #isReplayToBlame({ reports, sent }: Check, { self }: View): boolean {
-    const hadItBefore = reports.get("state")?.has(self) === true && !sent.has("state");
+    const earlier = sent.has("state") ? undefined : reports.get("state")?.get(self);
+    // A process whose own replay was in doubt is no witness that the difference is an old one.
+    const hadItBefore = earlier && earlier.basis !== "changed" && earlier.past?.isHeld !== true;
     return this.isChecking && this.#options.lineage.basis.state === "replayed" && !hadItBefore;
   }
 
@@ -333,6 +335,7 @@ export class Verdicts {
     const tallies = [...byCheck.values()];
     if (round.index > this.#caughtUpAt) this.isChecking = false;
     if (!view.isOpaque) this.#endIfAgreed("results", round.index, tallies);
+    this.#reviewOutvote(tallies, view);
     this.#reviewReplay(round.index, tallies, view);
     this.#conclude("state", round.index, tallies);
   }
@@ -369,6 +372,24 @@ export class Verdicts {
     if (key === "replay") lineage.clear("state");
     else if (key !== "results" && lineage.basis[key] === "outvoted") lineage.clear(key);
     this.differences.delete(key);
+  }
+
+  /**
+   * Reports from before its start have outvoted this member, and now their authors agree with it.
+   * If their replays have differed, that clears nothing: all of them have rewritten the past alike.
+   */
+  #reviewOutvote(tallies: readonly Tally[], view: View): void {
+    const known = this.differences.get("state");
+    if (known === undefined || known.index > this.#caughtUpAt) return;
+    const sources = this.sourcesOf("state");
+    const isRewritten = ({ same, changed, others, isBacked }: Tally): boolean =>
+      !isBacked &&
+      others.length === 0 &&
+      sources.some((id) => same.includes(id) && changed.includes(id));
+    if (!tallies.every(isRewritten)) return;
+    const { subject, index } = known;
+    this.#end("state");
+    this.#replayDiffers({ subject, index, isNew: true, isOutvoted: true }, view, this.#unchanged);
   }
 
   /** Finds out whether another member still has the state that this one had before its start. */

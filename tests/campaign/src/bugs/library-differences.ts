@@ -107,7 +107,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "outvoted-member-leads",
     title: "A leader that is outvoted doesn't hand over",
     cites: ["application-15"],
-    changes: [change("consistency/upkeep", "isLeader && to !== undefined", "false")],
+    changes: [change("consistency/upkeep", "successors.some(", "[].some(")],
     ...inLibrary("differences", ["members: an outvoted one stops leading"]),
   },
   {
