@@ -27,7 +27,7 @@ export const CONDITIONS = {
   "no-leader": ["unready", "waits", "Start a majority of the voters, and check the network."],
   "no-quorum": ["unready", "waits", "Start the voters that don't answer this leader."],
   "not-a-member": ["unready", "waits", "Wait if it is joining. Otherwise add it, or stop it."],
-  joining: ["unready", "waits", "Leave the other members running until it has joined."],
+  joining: ["unready", "waits", "Keep all members running, and start or remove other new ones."],
   busy: ["unready", "waits", "Wait. If it recurs, make the slow command faster."],
   behind: ["unready", "waits", "Wait. If it lasts, check its CPU, disk and network."],
   replacing: ["unready", "waits", "Keep the new directory running, and stop the old one."],

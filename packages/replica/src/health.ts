@@ -100,7 +100,10 @@ export function troubleOf(
   const silence = leader === 0 ? leaderless(circumstances) : silenceOf(circumstances);
   if (silence !== undefined) return causeOf(silence, circumstances);
   if (isJoining(raft))
-    return ["joining", "is still joining: leave all other members running until it has joined"];
+    return [
+      "joining",
+      "is still joining: keep all members running, and start or remove other new ones",
+    ];
   if (pump.busySince !== undefined && now - pump.busySince > silenceMs(raft)) {
     return pump.restoring === undefined
       ? ["busy", `is still busy applying what follows entry ${applied}`]

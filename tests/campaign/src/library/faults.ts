@@ -2,6 +2,7 @@
 
 import type { Command } from "@holdfast/kv";
 import type { Replica } from "@holdfast/replica";
+import { numberOf } from "@holdfast/replica/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { linksOf } from "@holdfast/virtual";
 import { atOperation } from "../members/realism.ts";
@@ -77,7 +78,11 @@ export class Faults {
       const { hasJoiners, retired } = this.#scene.world;
       const voters = hasJoiners ? wantedVoters(members) : members.voters;
       const ids = members.goal.length > 0 ? members.goal : members.voters;
-      if (voters.length < all.length || ids.some((id) => retired.has(id)))
+      // New voters get their votes together, so one that never starts holds up the others.
+      const joining = members.goal.filter((id) => !members.voters.includes(id)).map(numberOf);
+      const running = joining.filter((number) => all.includes(number));
+      const isHeldUp = running.length > 0 && running.length < joining.length;
+      if (voters.length < all.length || isHeldUp || ids.some((id) => retired.has(id)))
         this.#changeMembers(replica, all, []);
     });
   }
