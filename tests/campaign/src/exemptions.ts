@@ -115,7 +115,8 @@ export const EXEMPTIONS = {
   },
   "wrong-majority": {
     check: "backups: have the state of the majority",
-    condition: "snapshots or changed code can have given a majority the same wrong state",
+    condition:
+      "snapshots or changed code can have given a majority the same wrong state, or the only voter has it",
     page: "reference/comparing.md",
     sentence: "If a majority computes the same wrong state, that state wins.",
   },

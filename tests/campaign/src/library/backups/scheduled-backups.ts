@@ -3,7 +3,7 @@
 import { encodeChunks } from "@holdfast/cluster";
 import { type MachineEvent, STATE } from "@holdfast/cluster/internal";
 import type { HostedBackups } from "@holdfast/member/internal";
-import { crc32, type Stored } from "@holdfast/replica/internal";
+import { crc32, numberOf, type Stored } from "@holdfast/replica/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { SimDisk } from "@holdfast/virtual";
 import type { Calm } from "../checks/calm.ts";
@@ -213,11 +213,13 @@ export class ScheduledBackups {
       );
     }
     const bytes = disk.bytesOf(name);
+    // If the others have lost their votes, the state of the last voter is that of the majority.
+    const isOnlyVoter = meta.members?.voters.map(numberOf).join() === String(program.node);
     const check = (state: { stray: number } | undefined): void => {
       const { snapshotEvery, differences } = world.plan;
       const maySpread = trueState.isOverrun || snapshotEvery > 0 || differences !== undefined;
       const isTrue = (state?.stray ?? 0) === 0 || trueState.isChosen;
-      const isKept = isTrue || judge.excuses("wrong-majority", maySpread);
+      const isKept = isTrue || judge.excuses("wrong-majority", maySpread || isOnlyVoter);
       judge.expect("backups: have the state of the majority", isKept, program, () => name);
     };
     judge.spawn(stateIn(bytes).then(check));

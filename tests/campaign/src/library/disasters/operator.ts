@@ -23,7 +23,7 @@ import { DATE_MS } from "../world/program.ts";
 import type { Host } from "../world/world.ts";
 import { ANY_CLUSTER, Backups } from "./backups.ts";
 import { salvagedFrom } from "./damaged-packs.ts";
-import { committedIn, type Survivor, survivorsOf } from "./survivors.ts";
+import { committedIn, isCommitted, type Survivor, survivorsOf } from "./survivors.ts";
 
 /** What a new cluster is written from. */
 interface Source {
@@ -136,7 +136,8 @@ export class Operator {
     judge.expect(kept.check, last.index >= index, undefined, detail);
     const confirmed = last.index - unconfirmed;
     const wasCommitted =
-      unconfirmed === entries.length || entries.termAt(confirmed) === truth.termAt(confirmed);
+      unconfirmed === entries.length ||
+      isCommitted({ index: confirmed, term: entries.termAt(confirmed) ?? 0 }, best, all, truth);
     const taken = (): string => `takes entry ${confirmed} for committed`;
     judge.expect("kv.watch: a lost revision ends as compacted", wasCommitted, undefined, taken);
     const damage = { dice: new Dice(this.#random.fork(`damage ${scene.now}`)), before };

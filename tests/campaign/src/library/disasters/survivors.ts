@@ -1,6 +1,7 @@
 /** The directories that a lost majority leaves, and what they had of the committed log. */
 
 import type { Raft } from "@holdfast/raft";
+import { isMajority } from "@holdfast/raft/internal";
 import {
   type ExaminedStore,
   examineStore,
@@ -38,6 +39,22 @@ export async function survivorsOf(hosts: readonly Host[], dice: Dice): Promise<S
     found.push({ ...remains, disk, examined, log: examined.node.log });
   }
   return found;
+}
+
+/**
+ * Whether an entry of `holder` was committed. The truth has only what some member has applied, but
+ * a single voter commits its whole log when it starts. For such entries, the disks decide.
+ */
+export function isCommitted(
+  { index, term }: { readonly index: number; readonly term: number },
+  holder: Survivor,
+  all: readonly Survivor[],
+  truth: Truth,
+): boolean {
+  if (index <= truth.index) return truth.termAt(index) === term;
+  return isMajority(holder.members, (id) =>
+    all.some(({ nodeId, log }) => nodeId === id && log.matches(index, term)),
+  );
 }
 
 /**
