@@ -88,8 +88,10 @@ async function saveFromDir(dir: string, file: string): Promise<Stored> {
 
 async function saveFromNode(settings: Settings, file: string): Promise<Stored> {
   try {
-    return await askAnyNode(settings, (address, tls) =>
-      saveFile(file, streamAt(address, { call: "snapshot" }, tls)),
+    return await askAnyNode(
+      settings,
+      (address, tls) => saveFile(file, streamAt(address, { call: "snapshot" }, tls)),
+      () => true,
     );
   } catch (error) {
     if (!(error instanceof CliError && error.cause instanceof CallError)) throw error;

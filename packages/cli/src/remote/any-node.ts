@@ -12,10 +12,14 @@ import { peerAddressOf } from "./endpoint-status.ts";
 /** An address that is silent for this long is tried after the others. */
 const PATIENCE_MS = 2000;
 
-/** Calls `ask` with one address after the other until a node can be reached. Throws `CliError`. */
+/**
+ * Calls `ask` with one address after the other until a node can be reached. It also goes on after a
+ * refusal for which `mayAskNext` is true, which suits reads. Throws `CliError`.
+ */
 export async function askAnyNode<T>(
   settings: Settings,
   ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
+  mayAskNext: (refusal: CallError) => boolean = () => false,
 ): Promise<T> {
   const all = (await addressesOf(settings, "peer")).map(({ address }) => address);
   const tls = clusterTls(settings);
@@ -26,13 +30,16 @@ export async function askAnyNode<T>(
     try {
       return await ask(one, tls);
     } catch (error) {
-      const failure = notReached(error);
+      const failure = passedOver(error, mayAskNext);
       const mayBeHttp = given.has(one) && failure.reason === "other-protocol";
       const peer = mayBeHttp ? await peerAddressOf(one).catch((why: Error) => why) : undefined;
       if (typeof peer === "string") addresses.add(peer);
       else failures.push(peer ?? failure);
     }
   }
+  // A member that has refused knows more about the cause than one that wasn't reached.
+  const refusal = failures.find((one) => one instanceof CallError && one.code === "CALL_REFUSED");
+  if (refusal !== undefined) failWith(refusal);
   const reasons = failures.map(({ message }) => message).join("; ");
   throw new CliError(unreached(settings, reasons), { cause: failures.at(-1) });
 }
@@ -78,7 +85,8 @@ function reactsSoon(address: string, tls: TlsOptions | undefined): Promise<boole
 }
 
 /** Throws `CliError` unless another node may do better. */
-function notReached(error: unknown): CallError {
-  if (error instanceof CallError && error.code === "NOT_REACHED") return error;
+function passedOver(error: unknown, mayAskNext: (refusal: CallError) => boolean): CallError {
+  if (error instanceof CallError && (error.code === "NOT_REACHED" || mayAskNext(error)))
+    return error;
   return failWith(error);
 }
