@@ -15,12 +15,14 @@ import type { MemberStore } from "./store/member-store.ts";
 export interface HostAnswers {
   readonly status?: () => unknown;
   readonly roster?: (request: OperatorRequest) => unknown;
-  /** For the live page. */
+  /** For the live page and the command line. */
   readonly inspector?:
     | {
         look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
         store(): Promise<unknown>;
         machine(): unknown;
+        state(request: OperatorRequest): unknown;
+        names(request: OperatorRequest): unknown;
         keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<unknown>;
         history(key: Uint8Array): unknown;
       }
@@ -56,7 +58,7 @@ interface OperatorCall {
    * member. All other calls go on: they are about this member, or say themselves what has changed.
    */
   readonly needsLeader?: true;
-  /** Returns a value of the codec, or chunks of bytes. */
+  /** Returns a value of the codec, or a stream of them. */
   answer(request: OperatorRequest, context: CallContext): unknown;
 }
 
@@ -91,6 +93,15 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   machine: {
     access: "data",
     answer: (request, { inspector }) => inspector?.machine() ?? unknown(request),
+  },
+  state: {
+    access: "data",
+    answer: (request, { inspector }) => inspector?.state(request) ?? unknown(request),
+  },
+  // A client may call the commands and queries, too.
+  names: {
+    access: "root",
+    answer: (request, { inspector }) => inspector?.names(request) ?? unknown(request),
   },
   // A client may list keys, too.
   keys: {

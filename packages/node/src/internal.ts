@@ -34,6 +34,7 @@ export { DIRECTORY_MODE, FILE_MODE, namingOwner } from "./disk/permissions.ts";
 export type { ChangePage, HistoryPage } from "./inspect/history-page.ts";
 export { arrivals, HIDDEN_EVENTS, Inspector, type Look } from "./inspect/inspector.ts";
 export type { KeysPage } from "./inspect/keys-page.ts";
+export type { MachineNames, StateChunk } from "./inspect/machine-reader.ts";
 export type { MachineState } from "./inspect/machine-state.ts";
 export { NodeHistory } from "./inspect/node-history.ts";
 export type { Outline } from "./inspect/outline.ts";

@@ -36,6 +36,8 @@ const OPERATORS = [
   "look",
   "store",
   "machine",
+  "state",
+  "names",
   "keys",
   "history",
   "snapshot",

@@ -69,7 +69,7 @@ export class FakeNode {
     const store = new MemberStore(calls, this.member);
     const { member: machine, history } = this;
     const rest = { members: { list: () => [] }, application: { failures: new Map() } };
-    const inspector = new Inspector({ node: this, store, machine, history, ...rest });
+    const inspector = new Inspector({ node: this, calls, store, machine, history, ...rest });
     return new KvService({
       node: this,
       store,

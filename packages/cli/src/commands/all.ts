@@ -2,7 +2,7 @@
 
 import { withClusterId } from "../legacy/cluster-id.ts";
 import type { Command } from "../program/command.ts";
-import { ask } from "./ask.ts";
+import { ask, doCommand } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
@@ -23,6 +23,7 @@ import { page } from "./page.ts";
 import { recover } from "./recover.ts";
 import { serve } from "./serve.ts";
 import { snapshotInspect, snapshotVerify } from "./snapshot.ts";
+import { state } from "./state.ts";
 import { status } from "./status.ts";
 import { walDump, walInspect, walVerify } from "./wal.ts";
 
@@ -41,7 +42,9 @@ export const COMMANDS: readonly Command[] = [
   jobsRun,
   jobsRemove,
   jobsRepair,
+  state,
   ask,
+  doCommand,
   walInspect,
   walVerify,
   walDump,

@@ -1,33 +1,66 @@
-/** `holdfast ask`: a query of the application's state machine. */
+/** `holdfast ask` and `holdfast do`: the queries and commands of the application's machine. */
 
 import { inspect } from "node:util";
-import { shown } from "holdfast/internal";
+import { type MachineNames, shown } from "holdfast/internal";
 import { UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
+import type { Settings } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
-import { harmless, printLine } from "../program/output.ts";
+import { harmless, printLine, table } from "../program/output.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
+import { readMachine } from "../remote/read-machine.ts";
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null };
 
 export const ask: Command = {
   call: "holdfast ask",
-  summary: "Ask a query of the application's state machine, with an input in JSON",
-  operands: ["NAME", "[JSON]"],
+  summary: "Ask a query of the application's state machine, or list the queries",
+  operands: ["[NAME]", "[JSON]"],
   flags: CLIENT_FLAGS,
-  examples: ["holdfast ask total", `holdfast ask balance '"ann"' --json`],
-  async run(settings, [name = "", json]) {
-    const input = json === undefined ? undefined : inputIn(json);
-    const answer = await withClient(
-      settings,
-      async (client, limits) => client.with(limits).ask[name]?.(input),
-      [name],
-    );
-    if (settings.has("json")) printLine(jsonOf(answer));
-    else printLine(harmless(typeof answer === "string" ? answer : inspect(answer, IN_FULL)));
-    return 0;
-  },
+  examples: ["holdfast ask", "holdfast ask total", `holdfast ask balance '"ann"' --json`],
+  run: (settings, [name, json]) =>
+    name === undefined ? list(settings, "queries") : call(settings, "ask", name, json),
 };
+
+export const doCommand: Command = {
+  call: "holdfast do",
+  summary: "Run a command of the application's state machine, or list the commands",
+  operands: ["[NAME]", "[JSON]"],
+  flags: CLIENT_FLAGS,
+  examples: ["holdfast do", `holdfast do deposit '{"name":"ann","amount":20}'`],
+  run: (settings, [name, json]) =>
+    name === undefined ? list(settings, "commands") : call(settings, "do", name, json),
+};
+
+/** As for any client, the member validates the input, and a session applies a command only once. */
+async function call(
+  settings: Settings,
+  verb: "ask" | "do",
+  name: string,
+  json: string | undefined,
+): Promise<number> {
+  const input = json === undefined ? undefined : inputIn(json);
+  const answer = await withClient(
+    settings,
+    async (client, limits) => client.with(limits)[verb][name]?.(input),
+    { [verb === "do" ? "commands" : "queries"]: { [name]: () => undefined } },
+  );
+  if (settings.has("json")) printLine(jsonOf(answer));
+  else if (verb === "ask" || answer !== undefined) {
+    printLine(harmless(typeof answer === "string" ? answer : inspect(answer, IN_FULL)));
+  }
+  return 0;
+}
+
+async function list(settings: Settings, kind: keyof MachineNames): Promise<number> {
+  await readMachine<MachineNames>(settings, { call: "names" }, ({ [kind]: all }) => {
+    const header = [kind === "commands" ? "command" : "query", "validator"];
+    const rows = all.map(({ name, hasValidator }) => [name, hasValidator ? "yes" : "no"]);
+    printLine(settings.has("json") ? jsonOf(all) : table(header, rows));
+    return true;
+  });
+  return 0;
+}
 
 function inputIn(json: string): unknown {
   try {

@@ -17,27 +17,27 @@ export const CLIENT_FLAGS: readonly Flag[] = [
 const NO_CLIENTS =
   "This member serves no clients: it is of an older release, or was opened with openNode";
 
-type Queries = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
-type AnyClient = Client<object, Queries>;
+type Calls = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
+/** A client needs only the names of a machine. The members run it. */
+type Names = { readonly commands?: Calls; readonly queries?: Calls };
+type AnyClient = Client<Calls, Calls>;
 type Unreached = { readonly trouble: string; readonly reasons: readonly string[] };
-type Options = Omit<ConnectOptions<object, object, Queries>, "log">;
+type Options = Omit<ConnectOptions<object, Calls, Calls>, "log">;
 
-/**
- * Connects, calls `use`, and closes the client. `queries` names those that it may ask. Throws
- * `CliError`.
- */
+/** The time limit in the flags. Throws `UsageError`. */
+export function timeoutOf(settings: Settings): number {
+  return wholeNumber(settings, "timeout-ms", { fallback: 5000, min: 1, max: 86_400_000 });
+}
+
+/** Connects, calls `use`, which may call `names`, and closes the client. Throws `CliError`. */
 export async function withClient<T>(
   settings: Settings,
   use: (client: AnyClient, limits: { readonly timeoutMs: number }) => Promise<T>,
-  queries: readonly string[] = [],
+  names: Names = {},
 ): Promise<T> {
-  const timeoutMs = wholeNumber(settings, "timeout-ms", {
-    fallback: 5000,
-    min: 1,
-    max: 86_400_000,
-  });
+  const timeoutMs = timeoutOf(settings);
   try {
-    const client = await reach(settings, queries, timeoutMs);
+    const client = await reach(settings, names, timeoutMs);
     const result = await use(client, { timeoutMs }).catch((error: unknown) => {
       const isBare = isUnanswered(error) && troubleReasonsOf(client).includes("no-machine");
       // There may be no majority, for which closing would wait in vain.
@@ -64,16 +64,10 @@ function isUnanswered(error: unknown): boolean {
   return error instanceof NotDone && error.reason === "no-answer";
 }
 
-async function reach(
-  settings: Settings,
-  queries: readonly string[],
-  timeoutMs: number,
-): Promise<AnyClient> {
+async function reach(settings: Settings, names: Names, timeoutMs: number): Promise<AnyClient> {
   const members = (await addressesOf(settings, "peer")).map(({ address }) => address);
   const tls = clusterTls(settings);
-  // A client needs only the names of a machine. The members run it.
-  const names = Object.fromEntries(queries.map((name) => [name, () => undefined]));
-  const machine = { state: () => ({}), commands: {}, queries: names };
+  const machine = { state: () => ({}), commands: {}, ...names };
   const options = { machine, ...(tls && { tls }) };
   let reached = await attempt({ ...options, members }, timeoutMs);
   if ("trouble" in reached && reached.reasons.includes("other-protocol")) {

@@ -18,14 +18,14 @@ export async function callAt(
 }
 
 /** Like `callAt`, for a request whose answer is a stream. Yields its chunks. */
-export async function* streamAt(
+export async function* streamAt<T = Uint8Array>(
   address: string,
   request: OperatorRequest,
   tls?: TlsOptions,
-): AsyncGenerator<Uint8Array, void, undefined> {
+): AsyncGenerator<T, void, undefined> {
   const parts = { dialer: new ClientDialer(await transportFor(tls)), clock: systemClock() };
   for await (const chunk of askMember(address, request, parts)) {
-    yield chunk as Uint8Array;
+    yield chunk as T;
   }
 }
 

@@ -1,8 +1,8 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
 import { NotDone, type ScheduleStatus } from "@holdfast/cluster";
-import { OWNER } from "@holdfast/cluster/internal";
-import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
+import { type OperatorRequest, OWNER } from "@holdfast/cluster/internal";
+import type { MemberCalls, MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
 import { NotCommittedError, type TermRun } from "@holdfast/replica";
 import type { ApplicationHost } from "../member/application-host.ts";
 import type { ClusterMembers } from "../member/members.ts";
@@ -12,6 +12,7 @@ import { summaryOf } from "../observing/status-summary.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
 import { inspectStore } from "./inspect-store.ts";
 import { type KeysPage, keysOf } from "./keys-page.ts";
+import { type MachineNames, readNames, readState, type StateChunk } from "./machine-reader.ts";
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
 import { SchedulePicker } from "./schedule-page.ts";
@@ -34,6 +35,7 @@ export interface InspectorParts {
     peek<T>(look: () => T): T;
   };
   readonly members: Pick<ClusterMembers, "list">;
+  readonly calls: MemberCalls;
   readonly store: MemberStore;
   readonly machine: MemberMachine;
   readonly application: Pick<ApplicationHost, "failures">;
@@ -128,6 +130,14 @@ export class Inspector {
     } catch (error) {
       throw error instanceof NotCommittedError ? new NotDone(error.reason, error.message) : error;
     }
+  }
+
+  state(request: OperatorRequest): AsyncIterable<StateChunk> {
+    return readState(this.#parts, request);
+  }
+
+  names(request: OperatorRequest): Promise<MachineNames> {
+    return readNames(this.#parts, request);
   }
 
   /** At most 100. None while this member knows that its store is wrong. */

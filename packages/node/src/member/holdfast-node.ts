@@ -162,10 +162,10 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#checks.push(hosted.application.watchHeap());
   }
 
-  #inspectorOf({ member: { store, machine }, application }: HostedMember): Inspector {
+  #inspectorOf({ member: { calls, store, machine }, application }: HostedMember): Inspector {
     const members = { list: () => this.members.list() };
     const history = NodeHistory.of(this);
-    return new Inspector({ node: this, members, store, machine, application, history });
+    return new Inspector({ node: this, members, calls, store, machine, application, history });
   }
 
   /** @internal */

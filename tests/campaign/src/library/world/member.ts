@@ -47,6 +47,8 @@ const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
     look: async () => ({}),
     store: async () => ({}),
     machine: () => ({}),
+    state: () => ({}),
+    names: () => ({}),
     keys: async () => ({}),
     history: () => [],
   },

@@ -1,0 +1,46 @@
+/** Asks a member about the application's state machine, as an operator. */
+
+import { streamAt } from "holdfast/internal";
+import { CallError } from "holdfast/replica";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import type { Settings } from "../program/flags.ts";
+import { askAnyNode } from "./any-node.ts";
+import { timeoutOf } from "./client.ts";
+
+const TOO_OLD =
+  "This member can't show its state, commands or queries, because it runs Holdfast 0.5 or older, " +
+  "or was opened with openNode: update it, or use holdfast ask NAME and holdfast do NAME";
+/** The member has the same time limit, and its refusal says more than its silence. */
+const REFUSAL_MS = 1000;
+
+/**
+ * Passes each answer to `take`, until that returns false. Once a member has begun to answer, no
+ * other member is asked. Throws `CliError`.
+ */
+export function readMachine<T>(
+  settings: Settings,
+  request: { readonly call: string; readonly [field: string]: unknown },
+  take: (answer: T) => boolean | Promise<boolean>,
+): Promise<void> {
+  const timeoutMs = timeoutOf(settings);
+  const ask: Parameters<typeof askAnyNode<void>>[1] = async (address, tls) => {
+    const silence = new AbortController();
+    const timer = setTimeout(() => silence.abort(), timeoutMs + REFUSAL_MS);
+    const answers = streamAt<T>(address, { ...request, timeoutMs, signal: silence.signal }, tls);
+    let hasBegun = false;
+    try {
+      for await (const answer of answers) {
+        clearTimeout(timer);
+        hasBegun = true;
+        if (!(await take(answer))) return;
+      }
+    } catch (cause) {
+      if (hasBegun) throw new CliError(`The output is incomplete: ${lineOf(cause)}`, { cause });
+      const isOld = cause instanceof CallError && cause.reason === "unknown-call";
+      throw isOld ? new CallError("CALL_REFUSED", TOO_OLD, { cause }) : cause;
+    } finally {
+      clearTimeout(timer);
+    }
+  };
+  return askAnyNode(settings, ask, ({ reason }) => reason !== "not-found");
+}

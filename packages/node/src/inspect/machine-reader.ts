@@ -1,0 +1,86 @@
+/** Answers `holdfast state`, and lists the commands and queries for `holdfast do` and `ask`. */
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster/internal";
+import type { MemberCalls, MemberMachine } from "@holdfast/member/internal";
+import { jsonChunks } from "./json-chunks.ts";
+import { partAt } from "./state-path.ts";
+
+export interface StateChunk {
+  readonly text: string;
+  /** Commands have run since the first chunk was read. */
+  readonly hasChanged: boolean;
+}
+
+export type MachineNames = Readonly<
+  Record<"commands" | "queries", readonly { name: string; hasValidator: boolean }[]>
+>;
+
+interface ReadMember {
+  readonly calls: MemberCalls;
+  readonly machine: MemberMachine;
+}
+
+/**
+ * A reader that takes nothing for this long is dropped. Its iterator over a `Map` keeps every table
+ * that the map has had since, so under writes it would hold more and more memory.
+ */
+const IDLE_MS_MAX = 120_000;
+const IDLE = "The output wasn't read for two minutes: write it to a file, or name a smaller part";
+const REPLACED = "The member has replaced its state meanwhile: try again";
+const NO_MACHINE = "This member runs no state machine: for its keys, use holdfast get --prefix ''";
+
+/** The names in the version that runs now. Rejects with `CallError` or `NotDone`. */
+export function readNames(member: ReadMember, request: OperatorRequest): Promise<MachineNames> {
+  return read(member, request, () => {
+    const { commands, queries, inputs } = member.machine.application.current.version;
+    const listed = (names: Iterable<string>) =>
+      [...names].sort().map((name) => ({ name, hasValidator: inputs.has(name) }));
+    return { commands: listed(commands.keys()), queries: listed(queries.keys()) };
+  });
+}
+
+/** Reads each chunk only when the last one has been taken. Throws `CallError` or `NotDone`. */
+export async function* readState(
+  member: ReadMember,
+  request: OperatorRequest,
+): AsyncGenerator<StateChunk, void> {
+  const { machine, calls } = member;
+  const steps = Array.isArray(request["path"]) ? request["path"] : malformed();
+  const { chunks, first, changes, state } = await read(member, request, () => {
+    const { state } = machine.application;
+    const chunks = jsonChunks(partAt(state, steps), request["isIndented"] === true);
+    return { chunks, first: chunks.next(), changes: machine.changes, state: new WeakRef(state) };
+  });
+  let [next, hasChanged, isDropped] = [first, false, false];
+  const drop = (): void => {
+    isDropped = true;
+    chunks.return("");
+  };
+  while (next.done !== true) {
+    const timer = calls.clock.setTimer(IDLE_MS_MAX, drop);
+    try {
+      yield { text: next.value, hasChanged };
+    } finally {
+      timer.cancel();
+    }
+    await nextTurn();
+    if (isDropped) throw new CallError("CALL_REFUSED", IDLE);
+    machine.agreement.quarantine.state.check();
+    if (machine.application.state !== state.deref()) throw new CallError("CALL_REFUSED", REPLACED);
+    hasChanged = machine.changes !== changes;
+    next = calls.peek(() => chunks.next());
+  }
+  yield { text: next.value, hasChanged };
+}
+
+/** A linearizable read, like that of a query. */
+async function read<T>(
+  { calls, machine }: ReadMember,
+  { timeoutMs }: OperatorRequest,
+  look: () => T,
+): Promise<T> {
+  if (machine.application.version === 0) throw new CallError("CALL_REFUSED", NO_MACHINE);
+  const limit = typeof timeoutMs === "number" && timeoutMs > 0 ? { timeoutMs } : {};
+  return await calls.behind(machine.agreement.quarantine.state).read(look, limit);
+}
