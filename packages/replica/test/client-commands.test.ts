@@ -50,6 +50,21 @@ test("thesis §6.3 a client sends a command to all members, and it is applied on
   });
 });
 
+test("a command with a missing field fails its own call only", async () => {
+  await inCluster({}, async (cluster) => {
+    await cluster.startAll();
+    await cluster.leader();
+    const member = await follower(cluster);
+    const command = apply(await open(member), 1);
+    for (const whole of [command, { kind: "open", client: CLIENT, nth: 2, ttlMs: 1 } as const]) {
+      for (const field of Object.keys(whole)) {
+        await assert.rejects(member.clients.propose({ ...whole, [field]: undefined }), TypeError);
+      }
+    }
+    assert.equal((await member.clients.propose(command)).kind, "applied");
+  });
+});
+
 test("sessions-9 a client settles a command: it was applied before, or never will be", async () => {
   await inCluster({}, async (cluster) => {
     await cluster.startAll();

@@ -5,6 +5,7 @@
  */
 
 import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
+import { isCount } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import type { Signal } from "../machine/machine.ts";
@@ -94,13 +95,15 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   /**
    * Brings a command into the log, in the session of its client, and resolves with what it has come
    * to. After `NotCommittedError` it may still be applied: the client must send it again under the
-   * same number, to any node, or settle it.
+   * same number, to any node, or settle it. Rejects with `TypeError` if a field is invalid.
    */
   propose(
     command: ClientCommand,
     { signal, timeoutMs = TIMEOUT_MS }: CallOptions = {},
   ): Promise<ClientAnswer<R>> {
     return new Promise((resolve, reject) => {
+      // The command is encoded in a later turn, where a bad field would stop the replica.
+      if (!isWhole(command)) throw new TypeError("The command has a missing or invalid field");
       const refusal = this.#refusalOf(command, signal);
       if (refusal !== undefined) throw refusal;
       const isOpen = command.kind === "open";
@@ -256,6 +259,17 @@ function refuse<R>(
   message: string,
 ): void {
   pending?.end(withoutStack(() => new NotCommittedError(reason, message)));
+}
+
+function isWhole(command: ClientCommand): boolean {
+  return command.kind === "open"
+    ? isCount(command.client) && isCount(command.nth) && isCount(command.ttlMs)
+    : isCount(command.session) &&
+        isCount(command.seq) &&
+        isCount(command.floor) &&
+        (command.kind === "apply"
+          ? ArrayBuffer.isView(command.command)
+          : command.kind === "settle");
 }
 
 function bytesOf(command: ClientCommand): number {
