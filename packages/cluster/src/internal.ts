@@ -22,7 +22,7 @@ export {
   SIGN_OF_LIFE,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
-export { callError, isRefused } from "./errors.ts";
+export { callError, isRefused, readFrom } from "./errors.ts";
 export type { QueriesOf } from "./handle/cluster.ts";
 export {
   ClusterHandle,
@@ -66,6 +66,7 @@ export {
   membersWithout,
   type Release,
   type Releases,
+  undoAdvice,
 } from "./machine/release.ts";
 export type { Outcome } from "./machine/run-command.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";

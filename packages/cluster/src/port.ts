@@ -21,6 +21,8 @@ export interface ApplicationPort {
    * Runs a command once, however often the connection breaks. Rejects with `NotDone` or `Unknown`.
    */
   run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
+  /** Switches the cluster to this version. Rejects with `Refused`, `NotDone` or `Unknown`. */
+  activate(version: number, options: CallOptions): Promise<void>;
   /** Asks a query of the newest state. Rejects with `NotDone`. */
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
   /**

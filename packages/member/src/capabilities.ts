@@ -24,14 +24,15 @@ const QUOTA = "\0quota=";
 /** Version 0.4 reads only the first name that begins like a quota, and ignores the others. */
 const MEMORY_QUOTA = `${QUOTA}memory:`;
 const PRIORITY = "\0priority=";
+const MANUAL = "\0manual=";
 
 /** The bytes of a peer stay the same until it connects again, and are read for each command. */
 const decoded = new WeakMap<Uint8Array, Capabilities | undefined>();
 
-/** Throws `ConfigError` if the name of a command would be read as a quota or a priority. */
+/** Throws `ConfigError` if the name of a command would be read as one of the other fields. */
 export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
   const { version, commands, quotaBytes, priority, priorityChanges } = capabilities;
-  const { memoryQuotaBytes = quotaBytes } = capabilities;
+  const { memoryQuotaBytes = quotaBytes, manualVersions } = capabilities;
   const names = [...commands];
   const reserved = names.find(isReserved);
   if (reserved !== undefined) {
@@ -44,7 +45,9 @@ export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
   if (memoryQuotaBytes < quotaBytes) names.push(`${MEMORY_QUOTA}${memoryQuotaBytes}`);
   if (priority !== PRIORITY_DEFAULT || priorityChanges > 0)
     names.push(`${PRIORITY}${priority},${priorityChanges}`);
-  return encodeRelease({ version, commands: new Set(names) });
+  if (manualVersions !== undefined) names.push(`${MANUAL}${manualVersions.join()}`);
+  // Version 0.5 switches as soon as all members announce a version. So it is shown only the oldest.
+  return encodeRelease({ version: manualVersions?.at(-1) ?? version, commands: new Set(names) });
 }
 
 /**
@@ -64,9 +67,12 @@ function read(bytes: Uint8Array): Capabilities | undefined {
   const textAfter = (prefix: string): string =>
     names.find((name) => name.startsWith(prefix))?.slice(prefix.length) ?? "";
   const memoryQuotaBytes = quotaIn(textAfter(MEMORY_QUOTA));
+  const manual = textAfter(MANUAL);
+  const manualVersions = /^\d+(,\d+)*$/.test(manual) ? manual.split(",").map(Number) : undefined;
   return {
+    ...(manualVersions && { manualVersions }),
     ...(Number.isFinite(memoryQuotaBytes) && { memoryQuotaBytes }),
-    version: release.version,
+    version: manualVersions?.[0] ?? release.version,
     commands: new Set(names.filter((name) => !isReserved(name))),
     quotaBytes: quotaIn(textAfter(QUOTA)),
     ...priorityIn(textAfter(PRIORITY)),
@@ -86,5 +92,5 @@ function priorityIn(text: string): Pick<Capabilities, "priority" | "priorityChan
 }
 
 function isReserved(name: string): boolean {
-  return name.startsWith(QUOTA) || name.startsWith(PRIORITY);
+  return name.startsWith(QUOTA) || name.startsWith(PRIORITY) || name.startsWith(MANUAL);
 }

@@ -1,6 +1,7 @@
 /** The member, for the other packages of this repository. It may change in any release. */
 
 export { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
+export type { Versions } from "./application/activation.ts";
 export { candidatesIn, clustersText } from "./backups/backup-choice.ts";
 export { BackupFolder } from "./backups/backup-folder.ts";
 export { partsOfName } from "./backups/backup-names.ts";

@@ -34,6 +34,7 @@ export type MemberReplica = Pick<
   | "clients"
   | "backlog"
   | "releases"
+  | "reaches"
   | "formatsFile"
   | "status"
   | "coreStatus"

@@ -134,19 +134,20 @@ export class MachineError extends Error {
 /**
  * The other members run other state machines than this one, or newer versions of them, so this
  * member has stopped or doesn't start. Start it with the same machines as the others, in the same
- * version or a later one. If no such program exists any more, the data can't be read, and all
- * members have to start with empty directories.
+ * version or a later one. After a rollback that came too late, the data is unharmed: start
+ * the newer code again, and release the old logic under a higher version.
  */
 export class MachineVersionError extends Error {
   readonly code = "MACHINE_VERSION";
   /** @internal This node has version 0 of a machine: it was started without one. */
   readonly isMissing: boolean;
 
-  constructor(what: string, isMissing = false) {
-    super(
-      `${what}: start this member with the same machines and versions as the others, or all members ` +
-        "with empty directories if their data is no longer needed",
-    );
+  constructor(
+    what: string,
+    isMissing = false,
+    remedy = "start this member with the same machines and versions as the others",
+  ) {
+    super(`${what}: ${remedy}`);
     this.name = "MachineVersionError";
     this.isMissing = isMissing;
   }

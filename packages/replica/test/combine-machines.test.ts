@@ -141,9 +141,7 @@ test("a snapshot that lacks a machine, has another one or a newer version is ref
     const snapshot = await readAll(combineMachines(from).snapshot(() => {}));
     await assert.rejects(async () => combineMachines(to).restore(cut(snapshot, 50), AT), {
       code: "MACHINE_VERSION",
-      message:
-        `${message}: start this member with the same machines and versions as the others, or all ` +
-        "members with empty directories if their data is no longer needed",
+      message: `${message}: start this member with the same machines and versions as the others`,
     });
     for (const { restores } of Object.values<Book>(to)) assert.equal(restores, 0);
   }

@@ -35,8 +35,7 @@ async function writeLog(t: TestContext, everyEntries: number): Promise<string> {
   return dir;
 }
 
-const REMEDY =
-  /: start this member with the same machines .*, or all members with empty directories/;
+const REMEDY = /: start this member with the same machines and versions as the others/;
 
 test("a server doesn't start with the snapshot of another program, and says why", async (t) => {
   const dir = await writeLog(t, 5);

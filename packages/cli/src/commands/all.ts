@@ -2,6 +2,7 @@
 
 import { withClusterId } from "../legacy/cluster-id.ts";
 import type { Command } from "../program/command.ts";
+import { activate } from "./activate.ts";
 import { ask, doCommand } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
@@ -45,6 +46,7 @@ export const COMMANDS: readonly Command[] = [
   state,
   ask,
   doCommand,
+  activate,
   walInspect,
   walVerify,
   walDump,

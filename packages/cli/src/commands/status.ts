@@ -1,5 +1,6 @@
 /** `holdfast status`: shows the leader and the progress of each node. */
 
+import { listed } from "@holdfast/replica/internal";
 import { PRIORITY_DEFAULT, type StatusSummary } from "holdfast/internal";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
@@ -38,7 +39,8 @@ export const status: Command = {
       printLine(JSON.stringify(all, undefined, 2));
     } else {
       printLine(render(statuses));
-      for (const line of problemsOf(statuses)) printLine(oneLine(line));
+      for (const line of [...versionLines(statuses), ...problemsOf(statuses)])
+        printLine(oneLine(line));
       if (leader === undefined) printLine(leaderlessText(statuses, settings));
       else if (spareVoters !== undefined) printLine(spareText(spareVoters));
     }
@@ -86,6 +88,21 @@ function leaderlessText(statuses: readonly EndpointStatus[], settings: Settings)
 function spareText(count: number): string {
   if (count === 0) return "no more voters may fail: one more failure would stop writes";
   return `${count} more ${count === 1 ? "voter" : "voters"} may fail`;
+}
+
+/** Each member knows the versions of the others, so the one that has applied the most is enough. */
+function versionLines(statuses: readonly EndpointStatus[]): readonly string[] {
+  const pages = statuses.flatMap(({ status: page }) => (page?.versions?.running ? page : []));
+  const versions = pages.sort((a, b) => b.applied - a.applied)[0]?.versions;
+  if (versions === undefined) return [];
+  const { running, members, waiting } = versions;
+  const ids = Object.keys(members).map(Number);
+  const groups = [...new Set(Object.values(members))].map(
+    (version) => `version ${version} on ${listed(ids.filter((id) => members[id] === version))}`,
+  );
+  const line = `machine: version ${running} runs; the code has ${groups.join(", ")}`;
+  if (waiting === undefined) return [line];
+  return [line, `version ${waiting} waits for \`holdfast activate ${waiting}\``];
 }
 
 /** Problems that the table has no column for. */

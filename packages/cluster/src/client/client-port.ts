@@ -4,12 +4,14 @@ import type { CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
 import { encodeCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
+import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { Calls } from "./calls.ts";
+import { FAILED_CALL } from "./call-error.ts";
+import { CallEnded, Calls } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
 import { Pacing } from "./pacing.ts";
@@ -82,6 +84,18 @@ class ClientApplication implements ApplicationPort {
   run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const args = callArgs(name, input, options);
     return this.#session.run("run", args, options) as Promise<Uint8Array>;
+  }
+
+  /** It needs no session, because a second activation of the same version has no effect. */
+  async activate(version: number, options: CallOptions): Promise<void> {
+    try {
+      await this.#calls.call(() => ["activate", version], options);
+    } catch (cause) {
+      if (!(cause instanceof CallEnded)) throw cause;
+      const refusals = cause.isRefused && cause.reason !== FAILED_CALL ? 1 : 0;
+      if (cause.tries <= refusals) throw cause;
+      throw new Unknown(`${cause.message}; it is safe to activate the version again`, { cause });
+    }
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {

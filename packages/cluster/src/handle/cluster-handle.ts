@@ -1,5 +1,6 @@
 /** The handle on a cluster, over the port of a member or a client. */
 
+import { ConfigError } from "@holdfast/raft";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
@@ -94,6 +95,16 @@ export class ClusterHandle<S, C extends object, Q extends object>
     };
     // The names are those of the machine.
     return calls as unknown as MachineCalls<C, Q>;
+  }
+
+  async activate(...args: Parameters<Cluster["activate"]>): Promise<void> {
+    const [version, options = {}] = knownArguments("activate", args, 2);
+    if (!Number.isSafeInteger(version) || version < 1) {
+      throw new ConfigError("version", `must be a whole number, 1 or more, got ${shown(version)}`);
+    }
+    checkNames(options, ["signal", "timeoutMs"]);
+    checkCall(options);
+    await this.#options.port.application.activate(version, options);
   }
 
   lock<T>(name: string, task: Task<T>, options?: LockOptions): Promise<Awaited<T>>;

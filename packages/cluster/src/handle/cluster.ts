@@ -111,6 +111,18 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
    */
   with(options: CallOptions): MachineCalls<C, Q>;
   /**
+   * Switches the cluster to this version of a machine with `activation: "manual"`. Older code can't
+   * run afterwards. It has no effect if the version runs already, so you can repeat it after
+   * `Unknown`. Rejects with `NotDone` unless all members are running and have the version, and with
+   * `Refused` if `upgrade` fails or a higher version runs.
+   *
+   * @example
+   * ```ts
+   * await cluster.activate(bank.version ?? 1);
+   * ```
+   */
+  activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
+  /**
    * Waits for `name`, holds it while `task` runs, and ends like it. `close` waits for the task.
    *
    * @example

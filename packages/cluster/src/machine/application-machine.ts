@@ -18,7 +18,7 @@ import { GuardedState } from "./guarded-state.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import { type Observe, unstorable } from "./machine-events.ts";
-import type { Release } from "./release.ts";
+import { type Release, releaseOf, undoAdvice } from "./release.ts";
 import { type Outcome, runCommand } from "./run-command.ts";
 import { firingDate, type Scheduled, Timers } from "./timers.ts";
 import { firstState, raised, reportOrphans, trial, upgradeFailure } from "./upgrade.ts";
@@ -116,13 +116,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   /** The commands after which this process has looked whether the state can be stored. */
   readonly #tried = new Set<string>();
   #builtIns = new BuiltIns();
+  /** What `running` was at the last look. */
+  #lastRunning = 0;
 
   /** Throws `ConfigError`, or `ValueError` if the initial state can't be stored. */
   constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
     checkMachine(declared);
     this.#options = options;
     this.newest = new Version(declared);
-    this.release = { version: this.version, commands: new Set(this.newest.allCommands) };
+    this.release = releaseOf(this.newest);
     this.current = new GuardedState(this.newest, this.newest.firstState());
     const flaw = this.current.flaw();
     if (flaw !== undefined) throw flaw;
@@ -130,6 +132,17 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   get version(): number {
     return this.newest.number;
+  }
+
+  /** The version that the cluster runs, as far as the log has been applied. */
+  get running(): number {
+    return this.agreed?.version ?? this.logVersion;
+  }
+
+  /** What to do if the data has a higher version than this member's code. */
+  remedyFor(version: number): string | undefined {
+    if (this.version === 0) return undefined;
+    return `start this member with the newer code again. ${undoAdvice(version)}`;
   }
 
   /**
@@ -170,6 +183,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.agreed = isReached
       ? { version, commands }
       : { version: number, commands: new Set(known.keys()), ...agreed, failed: version };
+    this.#reportSwitch();
     if (isReached) reportOrphans(this.timers, proposal, observe);
   }
 
@@ -234,10 +248,13 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   /** The error for a name that the version which runs doesn't have. */
   missing(kind: "command" | "query", name: string): NotDone {
     const { number } = this.current.version;
+    const isHeld =
+      this.release.manualVersions !== undefined && this.agreed?.failed !== this.version;
+    const remedy = isHeld ? `: after the rollout, run \`holdfast activate ${this.version}\`` : "";
     return this.newest[kind === "query" ? "queries" : "commands"].has(name)
       ? new NotDone(
           "old-members",
-          `The cluster still runs version ${number}, without ${shown(name)}`,
+          `The cluster still runs version ${number}, without ${shown(name)}${remedy}`,
         )
       : new NotDone("unknown-name", `The machine of this member has no ${kind} ${shown(name)}`);
   }
@@ -293,6 +310,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
         this.isUnused = isUnused;
         this.agreed = agreed;
         this.timers = new Timers(timers);
+        this.#reportSwitch();
       },
     };
   }
@@ -313,6 +331,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       throw new Error(`upgrade to version ${version} fails`);
   }
 
+  /** A member learns of a switch from its entry, or from a snapshot if it has missed that. */
+  #reportSwitch(): void {
+    const [before, { running }] = [this.#lastRunning, this];
+    this.#lastRunning = running;
+    if (before === 0 || running <= before) return;
+    const text = `runs version ${running} of the machine, and can't go back to version ${before}`;
+    this.#options.observe?.({ kind: "upgraded", subject: String(running), text });
+  }
+
   #entryAt(moment: Moment, date: number | undefined): UpgradeEntry | undefined {
     return date === undefined ? undefined : { moment, indexOffset: this.indexOffset, date };
   }
@@ -331,6 +358,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       throw new MachineVersionError(
         `${what}, but this member has version ${newest.number}`,
         newest.number === 0,
+        this.remedyFor(version),
       );
     }
     if (this.logVersion === 0) {
@@ -352,6 +380,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (agreed !== undefined && !agreed.commands.has(name)) return notAgreed(name);
     const version = agreed?.version ?? call.version;
     const command = this.#commandFor(name, version);
+    if (agreed === undefined) this.#reportSwitch();
     const schema = nth === 0 && call.version < version && this.current.version.inputs.get(name);
     if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
     // application-6
@@ -379,7 +408,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (isKnown && this.#options.isProvisional?.() === true) return removedCommand;
     const what = `Command ${shown(name)} is in the log, called when all members had version ${version}`;
     const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
-    throw new MachineVersionError(`${what}, but the machine of this member ${lack}`);
+    const remedy = isKnown
+      ? "start this member with the code that has it. To remove a command, release a new version"
+      : this.remedyFor(version);
+    throw new MachineVersionError(`${what}, but the machine of this member ${lack}`, false, remedy);
   }
 
   #dropped(key: string, name: string): void {

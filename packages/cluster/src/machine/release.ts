@@ -4,16 +4,36 @@
  */
 
 import { decodeList, encodeValue } from "../values/value-codec.ts";
+import type { Version } from "./version.ts";
 
 /** What the machine of a member can do. Members exchange it when they connect. */
 export interface Release {
   readonly version: number;
   /** The names of its commands. */
   readonly commands: ReadonlySet<string>;
+  /** Only with `activation: "manual"`: all versions that the member can run, newest first. */
+  readonly manualVersions?: readonly number[];
 }
 
 /** The releases of the other members. Undefined for those that this one has never heard. */
 export type Releases = ReadonlyMap<number, Release | undefined>;
+
+export function releaseOf(newest: Version): Release {
+  const release = { version: newest.number, commands: new Set(newest.allCommands) };
+  if (newest.declared.activation !== "manual") return release;
+  const manualVersions = [newest.number];
+  for (let one = newest.previous; one; one = one.previous) manualVersions.push(one.number);
+  return { manualVersions, ...release };
+}
+
+/** For someone who wants the old behavior back, after the cluster has switched to `version`. */
+export function undoAdvice(version: number): string {
+  return (
+    `To undo version ${version}, keep it in the code, and release the old logic under a higher ` +
+    "number: nextVersion(newest, { commands: old.commands }), with an upgrade that converts the " +
+    "state back if its shape has changed"
+  );
+}
 
 /** The lowest version of all members that were heard, and the commands that all of these know. */
 export function commonRelease(own: Release, others: Releases): Release {

@@ -54,11 +54,8 @@ export function raised(
   const { current, timers } = old;
   const target = newest.for(number);
   if (target === current.version) return old;
-  const subject = String(target.number);
   try {
-    const upgraded = converted({ current: copyOf(current) ?? current, timers }, target, entry);
-    observe({ kind: "upgraded", subject, text: `runs version ${subject} of the machine` });
-    return upgraded;
+    return converted({ current: copyOf(current) ?? current, timers }, target, entry);
   } catch (thrown) {
     observe({ ...upgradeFailure(current.version.number, target.number, textOf(thrown)), thrown });
     return old;

@@ -1,6 +1,6 @@
 /** Commands and queries of the declared machine, on a member. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationPort,
   areEqual,
@@ -18,8 +18,10 @@ import {
   noTimeout,
   OLD_MEMBERS,
   type PortCallOptions,
+  readFrom,
   settles,
   shown,
+  upgradeFailed,
   type Valid,
   validated,
 } from "@holdfast/cluster/internal";
@@ -28,6 +30,7 @@ import { guard } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import type { Versions } from "./activation.ts";
 import { CommandOrder } from "./command-order.ts";
 import type { Releases } from "./releases.ts";
 
@@ -95,7 +98,7 @@ export class MemberApplication implements ApplicationPort {
       if (!isReady) {
         const ticket = this.#order.enter(name);
         try {
-          await this.#untilKnown(name, deadline);
+          await this.#awaitMembers(() => this.checkKnown(name, deadline), deadline);
           await this.#order.turn(ticket, deadline);
         } finally {
           guard(this.#calls.replica, () => this.#order.leave(ticket));
@@ -110,6 +113,31 @@ export class MemberApplication implements ApplicationPort {
     this.#preparing.add(proposed);
     const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
     return (await answer) as Uint8Array;
+  }
+
+  get versions(): Versions | undefined {
+    return this.#releases.versions;
+  }
+
+  activate(version: number, options: CallOptions): Promise<void> {
+    const deadline = this.#calls.deadlineOf(options);
+    // An attempt without time for its read would time out, and no longer name the missing members.
+    return this.#awaitMembers(() => this.tryToActivate(version, deadline), deadline, 2 * RETRY_MS);
+  }
+
+  /** Doesn't wait for members. `check` throws if the caller has lost its permission meanwhile. */
+  async tryToActivate(version: number, options: CallOptions, check?: () => void): Promise<void> {
+    await this.#releases.settle("query", options);
+    const entry = await this.#calls.read(() => {
+      check?.();
+      return this.#releases.activationOf(version);
+    }, options);
+    if (entry === undefined) return;
+    await readFrom(this.#calls.propose(entry, options), () => {
+      // A large state has no trial on a copy, so `upgrade` may fail only at the entry.
+      const { running } = this.#machine.application;
+      if (running < version) throw new Refused(`The cluster ${upgradeFailed(running, "")}`);
+    });
   }
 
   /** Gives the commands that were called some time to reach the replica, before it is closed. */
@@ -246,16 +274,20 @@ export class MemberApplication implements ApplicationPort {
     return checked instanceof Promise ? checked.then(encode) : encode(checked);
   }
 
-  /** Like `checkKnown`, but waits for an upgrade. */
-  async #untilKnown(name: string, deadline: Deadline): Promise<void> {
+  /** Repeats `attempt` for as long as it fails because a member has yet to be upgraded. */
+  async #awaitMembers(
+    attempt: () => Promise<void>,
+    deadline: Deadline,
+    reserveMs = 0,
+  ): Promise<void> {
     for (;;) {
       try {
-        return await this.checkKnown(name, deadline);
+        return await attempt();
       } catch (error) {
         if (!(error instanceof NotDone) || error.reason !== OLD_MEMBERS) throw error;
         const { signal, timeoutMs } = deadline;
         const pause = { signal, timeoutMs: Math.min(RETRY_MS, timeoutMs) };
-        if (timeoutMs === 0 || hasFired(signal) || this.#stopped.aborted) throw error;
+        if (timeoutMs <= reserveMs || hasFired(signal) || this.#stopped.aborted) throw error;
         await firesWithin(this.#calls.clock, this.#stopped, pause);
       }
     }

@@ -1,9 +1,10 @@
 /**
  * Records in the log which version and which commands all members have, and holds calls back until
- * the log allows them (application-2, application-3).
+ * the log allows them (application-2, application-3). This is the only place that switches a
+ * cluster to a new version: by itself, or on request if a member's machine has manual activation.
  */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type CallOptions,
   commonRelease,
@@ -19,12 +20,14 @@ import {
   settles,
   shown,
 } from "@holdfast/cluster/internal";
-import { backoffMs, listed } from "@holdfast/replica/internal";
+import { assert } from "@holdfast/raft/internal";
+import { backoffMs, listed, numberOf } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../capabilities.ts";
 import { LEDGER_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { DATES_FORMAT } from "../state/calendar.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import { checkActivation, type Versions } from "./activation.ts";
 
 /** In a new cluster, a member may learn of the leader before it has heard all other founders. */
 const FOUNDERS_MS = 1000;
@@ -44,6 +47,8 @@ export class Releases {
   #recording: Promise<void> | undefined;
   /** The agreement that has all that this member can do. */
   #complete: Release | undefined;
+  /** Nothing is due until one of these changes. A version may wait for days, and each call asks. */
+  #idle: { readonly agreed: Release; readonly releases: unknown } | undefined;
   #hasRetried = false;
   /** Entries in a row that could not be written. */
   #failures = 0;
@@ -68,17 +73,62 @@ export class Releases {
   /** Whether a call must wait for `settle`, to run as the right version. */
   isUnsettled(kind: CallKind): boolean {
     if (kind === "query" ? this.isAtRest : this.#isComplete) return false;
-    return this.#caughtUpAt === undefined || this.#awaitsFounders || this.#due() !== undefined;
+    if (this.#caughtUpAt === undefined || this.#awaitsFounders) return true;
+    const { agreed } = this.#machine.application;
+    const { releases } = this.#calls.replica;
+    if (this.#idle?.releases === releases && this.#idle.agreed === agreed) return false;
+    if (this.#due() !== undefined) return true;
+    this.#idle = agreed && { agreed, releases };
+    return false;
   }
 
   /** The version for a call. Once the ledger has begun, members go by that instead. */
   get version(): number {
-    const { agreed, release, logVersion } = this.#machine.application;
+    const { agreed, logVersion } = this.#machine.application;
     if (agreed !== undefined) return agreed.version;
     const heard = this.#heard();
-    const { version } = commonRelease(release, heard);
+    const version = this.#automaticVersion(heard);
     // A member that was not heard has at least the version that the log has used.
     return logVersion > 0 && unheardIn(heard).length > 0 ? Math.min(version, logVersion) : version;
+  }
+
+  /** For the status. Undefined if this member has no machine. */
+  get versions(): Versions | undefined {
+    const { running, release, agreed } = this.#machine.application;
+    if (release.version === 0) return undefined;
+    const heard = this.#heard();
+    const members = { [numberOf(this.#calls.replica.coreStatus().id)]: release.version };
+    for (const [id, one] of heard) if (one !== undefined) members[numberOf(id)] = one.version;
+    const { version } = commonRelease(release, heard);
+    const isHeld = version > Math.max(this.#automaticVersion(heard), agreed?.failed ?? 0);
+    return {
+      running,
+      members,
+      ...(isHeld && unheardIn(heard).length === 0 && { waiting: version }),
+    };
+  }
+
+  /**
+   * The entry that switches the cluster to `version`; undefined if that version runs. Call it with
+   * the newest state. Throws `Refused` or `NotDone`.
+   */
+  activationOf(version: number): Uint8Array | undefined {
+    const { application } = this.#machine;
+    const { replica } = this.#calls;
+    if (version === application.running) return undefined;
+    const heard = this.#heard();
+    const members = new Map<number, Release | undefined>();
+    members.set(replica.coreStatus().id, application.release);
+    for (const [id, one] of heard) members.set(id, replica.reaches(id) ? one : undefined);
+    checkActivation(version, application, members);
+    const entry = this.#prepared(this.#entryFor(version, heard));
+    assert(entry !== undefined, "releases: an activation is taken for a retry");
+    if (entry.failure === undefined) return this.#machine.ledgerEntry(entry);
+    // The failure stays out of the log, so the caller can correct the data and try again.
+    const stays = `The cluster stays at version ${application.running}`;
+    throw new Refused(
+      `${stays}, because the upgrade to version ${version} fails: ${entry.failure}`,
+    );
   }
 
   /** Why this command can't be called yet; undefined if it can. */
@@ -185,14 +235,11 @@ export class Releases {
 
   /** What all members have, if the log doesn't say so yet. */
   #due(): ReleaseEntry | undefined {
-    const { agreed, release, newest } = this.#machine.application;
+    const { agreed } = this.#machine.application;
     const heard = this.#heard();
     if (unheardIn(heard).length > 0) return undefined;
-    const { version, commands: all } = commonRelease(release, heard);
-    const commands = new Set(
-      [...newest.for(version).commands.keys()].filter((name) => all.has(name)),
-    );
-    const entry = { kind: "release", version, commands } as const;
+    const entry = this.#entryFor(this.#automaticVersion(heard), heard);
+    const { version, commands } = entry;
     if (agreed === undefined) {
       return this.#calls.replica.status().format >= LEDGER_FORMAT ? entry : undefined;
     }
@@ -202,6 +249,24 @@ export class Releases {
     if (mayRetry) return { ...entry, isRetry: true };
     const hasMore = [...commands].some((name) => !agreed.commands.has(name));
     return version === agreed.version && hasMore ? entry : undefined;
+  }
+
+  /**
+   * The version that the cluster takes without being asked. A single member with manual activation
+   * holds it back, since waiting can be undone. A new cluster has no version to go back to.
+   */
+  #automaticVersion(heard: Heard): number {
+    const { release, running } = this.#machine.application;
+    const { version } = commonRelease(release, heard);
+    const isManual = [release, ...heard.values()].some((one) => one?.manualVersions !== undefined);
+    return isManual && running > 0 ? Math.min(version, running) : version;
+  }
+
+  #entryFor(version: number, heard: Heard): ReleaseEntry {
+    const { release, newest } = this.#machine.application;
+    const all = commonRelease(release, heard).commands;
+    const names = [...newest.for(version).commands.keys()].filter((name) => all.has(name));
+    return { kind: "release", version, commands: new Set(names) };
   }
 
   #prepared(entry: ReleaseEntry | undefined): ReleaseEntry | undefined {

@@ -88,6 +88,8 @@ export class ClientAnswers {
         );
       case "watch":
         return application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
+      case "activate":
+        return application.tryToActivate(count(args[0]), noTimeout(signal), () => this.#check());
       case "range": {
         const request = valid(RANGE_REQUEST.decode(bytes(args[0])));
         const options = { ...noTimeout(signal), bytesMax: PACKET_BYTES_MAX };

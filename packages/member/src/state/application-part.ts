@@ -56,6 +56,7 @@ export class ApplicationPart {
     return {
       version: application.version,
       isOptional: true,
+      remedyFor: (version) => application.remedyFor(version),
       get savedVersion() {
         return isStoreOnly() ? undefined : application.savedVersion;
       },

@@ -1,4 +1,4 @@
-/** Keeps a start from reporting the failures again that the member has met before it. */
+/** Keeps a start from reporting again what the member has reported before it. */
 
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
@@ -7,8 +7,9 @@ import type { Index } from "@holdfast/raft";
  * What an entry leads to each time it is applied. A problem that lasts shows all the same: a failed
  * upgrade in the status, an unstorable state at the check after the start.
  */
-const FAILURES: ReadonlySet<MachineEvent["kind"]> = new Set([
+const REPEATED: ReadonlySet<MachineEvent["kind"]> = new Set([
   "command-failed",
+  "upgraded",
   "upgrade-failed",
   "orphaned-timers",
   "unstorable",
@@ -22,6 +23,6 @@ export class ReplayFilter {
   index: Index = 0;
 
   isOld({ kind }: MachineEvent): boolean {
-    return this.upTo > 0 && this.index <= this.upTo && FAILURES.has(kind);
+    return this.upTo > 0 && this.index <= this.upTo && REPEATED.has(kind);
   }
 }

@@ -1,6 +1,6 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
-import type { Condition, MemberInfo } from "@holdfast/member/internal";
+import type { Condition, MemberInfo, Versions } from "@holdfast/member/internal";
 
 export interface StatusPage {
   readonly id: number;
@@ -9,6 +9,8 @@ export interface StatusPage {
   readonly peerAddress?: string;
   readonly members?: readonly MemberInfo[];
   readonly machine?: MachineStatus;
+  /** Absent without a machine, and in older releases. */
+  readonly versions?: Versions;
   readonly state: "running" | "failed" | "closed";
   /** Why this node isn't ready to serve requests. Absent if it is. */
   readonly trouble?: string;

@@ -102,6 +102,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /** The number that the file system gave to the directory, once it is known. */
   #dirNumber: number | undefined;
   readonly #application: ApplicationHost | undefined;
+  readonly #machineCalls: Member["application"] | undefined;
   readonly #backups: Member["backups"];
   #isDirGone = false;
   #isLookingForDir = false;
@@ -115,6 +116,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const { log, metrics, network, replica, stallMs } = parts;
     this.#application = hosted?.application;
     this.hasDiscovery = hosted?.member.discovery !== undefined;
+    this.#machineCalls = hosted?.member.application;
     this.#backups = hosted?.member.backups;
     const clock = systemClock();
     const peers = peerAccess(network.call.bind(network));
@@ -236,6 +238,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const conditions = health.conditions(own);
     const trouble = troubleIn(conditions);
     const problems = conditions.filter(isMachineProblem);
+    const versions = this.#machineCalls?.versions;
     return {
       ...numberedStatus(own),
       ...(preferred && { priority: preferred.priorities.own.priority }),
@@ -243,6 +246,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       ...(trouble !== undefined && { trouble }),
       ...(conditions.length > 0 && { conditions }),
       ...(problems.length > 0 && { machineProblems: problems.map(({ text }) => text) }),
+      ...(versions && { versions }),
       address: network.address,
       dir: disk.dir,
       upMs: performance.now() - this.#openedAt,

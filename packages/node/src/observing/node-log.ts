@@ -280,9 +280,11 @@ export class NodeLog {
   }
 
   machine({ kind, subject, text, thrown }: MachineEvent): void {
-    if (["upgraded", "backup", "priority", "members"].includes(kind))
+    if (["backup", "priority", "members"].includes(kind))
       this.#write("info", text, { event: kind });
-    else if (kind === "adopted" || kind === "set-aside") this.#write("warn", text, { event: kind });
+    // These can't be undone, so even the default logger prints each of them.
+    else if (["upgraded", "adopted", "set-aside"].includes(kind))
+      this.#write("warn", text, { event: kind });
     // Each failure of a task is news, and tasks limit their other warnings themselves.
     else if (kind === "task" || this.#isDue(`${kind} ${subject}`)) {
       const error = thrown instanceof Error ? { error: thrown } : {};
@@ -422,7 +424,7 @@ export class NodeLog {
       text: sentence(this.#id, text),
       ...(term !== undefined && { term }),
       ...(leader !== undefined && { leader }),
-      ...((level === "warn" || level === "error") && { isTrouble: true }),
+      ...((level === "warn" || level === "error") && kind !== "upgraded" && { isTrouble: true }),
     });
   }
 }

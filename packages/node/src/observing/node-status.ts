@@ -1,6 +1,6 @@
 /** The status of a running node: plain data. */
 
-import type { BackupStatus, Condition } from "@holdfast/member/internal";
+import type { BackupStatus, Condition, Versions } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
 import type { PeerStats } from "../network/peer.ts";
@@ -28,6 +28,8 @@ export interface NodeStatus extends ReplicaStatus {
    * too, the member can go on serving.
    */
   readonly machineProblems?: readonly string[];
+  /** The version of the machine that runs, and those of the members. Absent without a machine. */
+  readonly versions?: Versions;
   /** Present only with the option `backup`. */
   readonly backup?: BackupStatus;
   /** See the option `priority`. A bare node has none. */

@@ -21,6 +21,7 @@ export function summaryOf(
     clusterId: status.clusterId,
     peerAddress: status.address,
     members,
+    ...(status.versions && { versions: status.versions }),
     state: status.state,
     ...(trouble !== undefined && { trouble: sentence(id, trouble) }),
     ...(snapshotFailure !== undefined && { snapshotFailure }),

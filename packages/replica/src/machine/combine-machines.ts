@@ -33,6 +33,8 @@ export interface EvolvingMachine<R> extends VersionedMachine<R>, Pick<MachineHoo
   readonly savedVersion?: number | undefined;
   /** Snapshots lack it while it has no `savedVersion`. */
   readonly isOptional?: boolean;
+  /** What to do about a snapshot of this higher version. Default: general advice. */
+  remedyFor?(version: number): string | undefined;
 }
 
 type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
@@ -266,7 +268,11 @@ class Combination implements CombinedMachine<string, unknown> {
       if (machine === undefined) refuse(`has machine ${name}, which this member doesn't have`);
       const own = machine.version;
       if (version > own)
-        refuse(`has version ${version} of machine ${name}, this member has ${own}`, own === 0);
+        refuse(
+          `has version ${version} of machine ${name}, this member has ${own}`,
+          own === 0,
+          machine.remedyFor?.(version),
+        );
       return { machine, version };
     });
     for (const { machine, version } of found) {
@@ -334,6 +340,6 @@ async function readTable(chunks: SectionReader): Promise<ReadonlyMap<string, num
   return new Map(rows.list(() => [rows.ascii(rows.byte()), rows.count()]));
 }
 
-function refuse(why: string, isMissing = false): never {
-  throw new MachineVersionError(`A snapshot ${why}`, isMissing);
+function refuse(why: string, isMissing?: boolean, remedy?: string): never {
+  throw new MachineVersionError(`A snapshot ${why}`, isMissing, remedy);
 }

@@ -42,6 +42,7 @@ export class TestProcess {
     this.port = {
       application: {
         run: (...args) => this.#call(() => application.run(...args)),
+        activate: (...args) => this.#call(() => application.activate(...args)),
         ask: (...args) => this.#call(() => application.ask(...args)),
         watch: (...args) => this.#follow(application.watch(...args)),
       },
