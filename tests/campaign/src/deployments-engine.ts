@@ -1,5 +1,6 @@
 /** The engine that simulates two deployments whose members inherit each other's IP addresses. */
 
+import { Activation } from "./deployments/activation.ts";
 import { Episodes } from "./deployments/episodes.ts";
 import { OldCluster } from "./deployments/old-cluster.ts";
 import {
@@ -23,6 +24,7 @@ export const engine: Engine<DeploymentsPlan> = {
 };
 
 function run(plan: DeploymentsPlan, observer: Observer): Promise<CountedOutcome> {
+  if (plan.rollouts !== undefined) return runWith(Activation, plan.rollouts, plan, observer);
   if (plan.meetings !== undefined) return runWith(OldCluster, plan.meetings, plan, observer);
   return plan.disasters === undefined
     ? runWith(Episodes, plan.episodes, plan, observer)

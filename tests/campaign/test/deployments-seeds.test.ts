@@ -45,6 +45,14 @@ test("fault:restored-beside-living random seeds pass, with a list and with disco
   }
 });
 
+test("application-21 random seeds pass in which versions are activated and taken back", async () => {
+  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
+  for (const seed of [from, from + 1]) {
+    const marks = await passes(seed, { recipe: "activation" });
+    assert.ok(marks.includes("activation: the status shows what waits"));
+  }
+});
+
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
   for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray", "wait"]) {

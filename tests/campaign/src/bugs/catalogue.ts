@@ -1,5 +1,6 @@
 /** The list of all planted bugs. */
 
+import { ACTIVATION_BUGS } from "./activation.ts";
 import { AUTH_BUGS } from "./auth.ts";
 import type { PlantedBug } from "./bug.ts";
 import { CACHE_BUGS } from "./cache.ts";
@@ -74,6 +75,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,
   ...SERVER_BUGS,
+  ...ACTIVATION_BUGS,
   ...DEPLOYMENT_BUGS,
   ...DISCOVERY_BUGS,
   ...DISCOVERY_RESTORE_BUGS,

@@ -65,9 +65,9 @@ export class Episodes {
     heir.disks.delete(number);
     stage.start(heir, number, ip);
     stage.complete(from, number);
-    await this.#disturb(from, dice.between(0, 10_000));
+    await this.#stage.disturb(from, dice.between(0, 10_000));
     stage.complete(heir);
-    await this.#disturb(heir, dice.between(0, 10_000));
+    await this.#stage.disturb(heir, dice.between(0, 10_000));
     from.keepsLastAddresses = false;
   }
 
@@ -124,7 +124,7 @@ export class Episodes {
       if (isListed || dice.chance(60)) deployment.disks.delete(number);
       const pod = stage.start(deployment, number);
       // A directory that was removed can't know better before it has reached a member.
-      const faults = clock.sleep(1000).then(() => this.#disturb(deployment, 10_000));
+      const faults = clock.sleep(1000).then(() => this.#stage.disturb(deployment, 10_000));
       for (let ms = 0; ms < 12_000 && deployment.pods.get(number) === pod; ms += 50) {
         const { trouble = "" } = pod.parts?.member.replica.status() ?? {};
         judge.expect("wait: advises no command", !ADVICE.test(trouble), pod.program, () => trouble);
@@ -202,7 +202,7 @@ export class Episodes {
 
   async #removeAmidFaults(deployment: Deployment, number: number): Promise<void> {
     const { dice, clock } = this.#stage;
-    const faults = this.#disturb(deployment, 5000);
+    const faults = this.#stage.disturb(deployment, 5000);
     await clock.sleep(dice.between(0, 3000));
     const isRemoved = await this.#remove(deployment, number, deployment.numbers);
     await faults;
@@ -244,26 +244,6 @@ export class Episodes {
     };
     const late = this.#stage.clock.sleep(CALL_MS).then(() => false);
     return Promise.race([change.then(made, refused), late]);
-  }
-
-  /** Lets this time pass. If the plan has faults, a member meanwhile restarts or is away. */
-  async #disturb(deployment: Deployment, forMs: number): Promise<void> {
-    const { dice, clock, plan, judge, hardware } = this.#stage;
-    const pod = deployment.pods.get(dice.pick(deployment.numbers));
-    if (!plan.hasFaults || pod === undefined) return await clock.sleep(forMs);
-    const fault = dice.pick(["restart", "pause", "out", "both"] as const);
-    const beforeMs = dice.between(0, forMs);
-    hardware.setFaulty(true);
-    await clock.sleep(beforeMs);
-    if (fault === "restart") await hardware.aimAt(pod.disk);
-    judge.say(pod.program, `fault: ${fault}`);
-    if (fault === "restart") this.#stage.stop(deployment, pod.number);
-    else if (fault === "pause") pod.program.process.pause();
-    else pod.network.cut = fault;
-    await clock.sleep(forMs - beforeMs);
-    hardware.setFaulty(false);
-    pod.program.process.resume();
-    pod.network.cut = "none";
   }
 
   /** Starts and adds the members that are missing. Then each must serve the deployment's data. */

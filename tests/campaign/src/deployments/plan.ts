@@ -59,6 +59,17 @@ const MEETINGS = ["present", "absent", "minority", "practice"] as const;
 
 export type Meeting = (typeof MEETINGS)[number];
 
+/**
+ * For the recipe `activation`. In each, all members first run a new version's code for a while.
+ * - `back`: the members return to the old code.
+ * - `restore`: all disks are lost, and the old code restores a backup that the new code wrote.
+ * - `activate`: a member or a client activates the version.
+ * - `late`: a member then gets the old code, and the operator follows the advice in its error.
+ */
+const ROLLOUTS = ["back", "restore", "activate", "late"] as const;
+
+export type Rollout = (typeof ROLLOUTS)[number];
+
 /** The recipes of seeds that are given none, by the last digit of the seed. */
 const RECIPES: Readonly<Record<number, string>> = {
   5: "old-cluster",
@@ -80,6 +91,7 @@ export interface DeploymentsPlan extends PodsPlan {
   /** In place of episodes. */
   readonly disasters?: readonly Disaster[];
   readonly meetings?: readonly Meeting[];
+  readonly rollouts?: readonly Rollout[];
   /** Only with meetings: the members find each other by one DNS name. */
   readonly hasDiscovery?: boolean;
 }
@@ -90,8 +102,9 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
-  if (only !== recipe && recipe !== "restore" && recipe !== "old-cluster") {
-    throw new PlanError("recipe", `must be one of ${all},restore,old-cluster`, recipe);
+  const recipes = [...all, "restore", "old-cluster", "activation"];
+  if (recipe !== undefined && !recipes.includes(recipe)) {
+    throw new PlanError("recipe", `must be one of ${recipes}`, recipe);
   }
   const draw = (from: readonly Episode[]): Episode => dice.pick(only ? [only] : from);
   const hasShortNames = dice.chance(50);
@@ -118,6 +131,10 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
       meetings: dice.shuffled(MEETINGS).slice(0, profile.recipe === undefined ? 2 : undefined),
     };
   }
+  if (recipe === "activation") {
+    const rollouts = dice.shuffled(ROLLOUTS).slice(0, 2);
+    return { ...common, hasFaults: faults !== "none", episodes: [], rollouts };
+  }
   if (recipe === "restore") {
     return { ...common, episodes: [], disasters: [dice.pick(DISASTERS), dice.pick(DISASTERS)] };
   }
@@ -134,7 +151,7 @@ export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[
   const names = plan.hasShortNames ? "the same host names" : "different host names";
   return [
     `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${plan.hasDiscovery ? "discovery" : names}`,
-    `${(plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    `${(plan.rollouts ?? plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
     ...(plan.hasDefaults ? ["default options"] : []),
   ];
 }

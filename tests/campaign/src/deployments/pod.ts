@@ -181,7 +181,7 @@ export class Pod {
 }
 
 /** Within the target's process, so that a call is encoded and served like one from a socket. */
-function dialerTo(port: PeerPort): Dialer {
+export function dialerTo(port: PeerPort): Dialer {
   const drained = async (): Promise<void> => {};
   return {
     dial(_, events) {

@@ -36,7 +36,16 @@ export const DEPLOYMENT_CHECKS = [
   "wait: advises no command",
 ] as const;
 
-export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number];
+/** Only the recipe `activation` reaches these, and no seed draws that recipe by itself. */
+type ActivationCheck =
+  | "activation: no switch without a call"
+  | "activation: the active version runs"
+  | "activation: the data is whole"
+  | "activation: the switch is logged"
+  | "activation: the status shows what waits"
+  | "activation: a late rollback names the remedy";
+
+export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number] | ActivationCheck;
 
 const TICK_MS = 100;
 
@@ -204,6 +213,26 @@ export class Stage {
       const { ip } = deployment.pods.get(number) ?? this.start(deployment, number);
       deployment.zone.set(deployment.addressOf(number), ip);
     }
+  }
+
+  /** Lets this time pass. If the plan has faults, a member meanwhile restarts or is away. */
+  async disturb(deployment: Deployment, forMs: number): Promise<void> {
+    const { dice, clock, plan, judge, hardware } = this;
+    const pod = deployment.pods.get(dice.pick(deployment.numbers));
+    if (!plan.hasFaults || pod === undefined) return await clock.sleep(forMs);
+    const fault = dice.pick(["restart", "pause", "out", "both"] as const);
+    const beforeMs = dice.between(0, forMs);
+    hardware.setFaulty(true);
+    await clock.sleep(beforeMs);
+    if (fault === "restart") await hardware.aimAt(pod.disk);
+    judge.say(pod.program, `fault: ${fault}`);
+    if (fault === "restart") this.stop(deployment, pod.number);
+    else if (fault === "pause") pod.program.process.pause();
+    else pod.network.cut = fault;
+    await clock.sleep(forMs - beforeMs);
+    hardware.setFaulty(false);
+    pod.program.process.resume();
+    pod.network.cut = "none";
   }
 
   /** Fails the check unless the condition becomes true in time. */

@@ -41,7 +41,12 @@ const WORLDS: readonly World[] = [
     seedsFile: LIBRARY_SEEDS_FILE,
     recipes: ["api", "deploys", "malformed", "mishaps", "operators", "requests"],
   },
-  { flag: "deployments", engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE },
+  {
+    flag: "deployments",
+    engine: DEPLOYMENTS_ENGINE,
+    seedsFile: DEPLOYMENTS_SEEDS_FILE,
+    recipes: ["activation"],
+  },
   { flag: "discovery", engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE },
 ];
 
