@@ -70,6 +70,14 @@ const PRESENCES: readonly (readonly [string, Presence, ...Period[]])[] = [
   ["was back", "silent", { seconds: 99 }, { seconds: 1, isConnected: true }, { seconds: 59 }],
   ["is missed by a member without a leader", "silent", { seconds: 99, hasLeader: false }],
   ["is missed by a paused leader", "silent", { seconds: 300, term: 1, stepMs: 100_000 }],
+  [
+    "may have left only after this member's pause",
+    "silent",
+    { seconds: 1, isConnected: true },
+    { seconds: 12, stepMs: 12_000 },
+    { seconds: 60 },
+  ],
+  ["is missed by a member that keeps stalling", "gone", { seconds: 130, stepMs: 2000 }],
 ];
 
 for (const [what, presence, ...periods] of PRESENCES) {

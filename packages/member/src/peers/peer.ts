@@ -26,7 +26,10 @@ export interface Peer {
   readonly id: NodeId;
   /** The number of the peer's start, as of its last hello. */
   readonly start: number | undefined;
-  /** For how long there has been no connection to it. Undefined while there is one. */
+  /**
+   * For how long there has been no connection to it. Undefined while there is one, and negative
+   * while a pause of this member leaves that in doubt.
+   */
   readonly awayMs: number | undefined;
   /** Since when one process of it has been there, apart from short stalls. */
   readonly upSince: number;
@@ -120,7 +123,10 @@ export function observe(last: Peer | undefined, seen: Sighting, moment: Moment):
   const isSameProcess = last !== undefined && last.start === start;
   const { match = 0, heardMsAgo = 0 } = following?.progress ?? {};
   const isThere = isConnected || (match > 0 && heardMsAgo <= timeoutMs);
-  const missedMs = isSameProcess && last.awayMs !== undefined ? last.awayMs + ranMs : 0;
+  // Right after a pause, even a live connection has no recent acknowledgment. So an absence that
+  // seems to begin then counts only once the peer has had time to send one.
+  const firstMs = moment.sinceLastMs > timeoutMs ? -timeoutMs : 0;
+  const missedMs = isSameProcess && last.awayMs !== undefined ? last.awayMs + ranMs : firstMs;
   const awayMs = isThere ? undefined : missedMs;
   const stalledMs = Math.max(awayMs ?? 0, heardMsAgo);
   const upSince = isSameProcess && stalledMs <= STALL_TIMEOUTS * timeoutMs ? last.upSince : now;
