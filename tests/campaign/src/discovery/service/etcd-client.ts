@@ -15,6 +15,8 @@ export class EtcdClient {
   readonly #operator: Operator;
   readonly #judge: ServiceJudge;
   readonly #api: EtcdApi;
+  /** The keys of the puts that were refused for overload. */
+  readonly #refused: string[] = [];
   #puts = 0;
 
   constructor(caller: Caller, operator: Operator, judge: ServiceJudge) {
@@ -25,11 +27,13 @@ export class EtcdClient {
   }
 
   /** From then on, the operator expects each replica to have the key. */
-  async put(): Promise<void> {
+  async put(isOverloaded: () => boolean): Promise<void> {
+    const wasOverloaded = isOverloaded();
     const { acknowledged, fleet } = this.#operator;
     const key = `${fleet.name}/${this.#caller.program.name}/${this.#puts++}`;
     const answer = await this.#call("KV/Put", { key: bytesOf(key), value: bytesOf(VALUE) }, "root");
     if (!(answer instanceof RpcError)) acknowledged.push(key);
+    else if (isBusy(answer) && (wasOverloaded || isOverloaded())) this.#refused.push(key);
     else this.#expect("access: keys", answer.httpStatus >= 503, `root gets ${answer.message}`);
   }
 
@@ -52,6 +56,8 @@ export class EtcdClient {
     const keys = new Set(whole.map(({ key }) => textOf(key)));
     const lost = wanted.filter((key) => !keys.has(key));
     this.#expect("KV: a read has the keys of its revision", lost.length === 0, `lacks [${lost}]`);
+    const extra = this.#refused.filter((key) => keys.has(key));
+    this.#expect("KV: a read has the keys of its revision", extra.length === 0, `has [${extra}]`);
     const isDenied = (await this.#call("KV/Range", range, undefined)) instanceof RpcError;
     this.#expect("access: keys", isDenied === hasAuth, `a stranger is denied: ${isDenied}`);
     type List = { members: readonly { id: number }[] };
@@ -89,4 +95,9 @@ export class EtcdClient {
   #expect(check: ServiceCheck, isKept: boolean, detail: string): void {
     this.#judge.expect(check, isKept, this.#caller.program, () => detail);
   }
+}
+
+/** A full store has the same status, so only the message shows an overload. */
+function isBusy({ message }: RpcError): boolean {
+  return message === "etcdserver: too many requests";
 }

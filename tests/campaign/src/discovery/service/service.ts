@@ -180,7 +180,7 @@ export class Service {
     if (this.plan.etcd === "none") return;
     const client = new EtcdClient(caller, this.operator, judge);
     this.#clients.set(caller, client);
-    this.#repeat(caller, 5000, () => client.put());
+    this.#repeat(caller, 5000, () => client.put(() => this.commandMs > 0));
   }
 
   /** All replicas together make about one call in `gapMs`, however many they are. */
