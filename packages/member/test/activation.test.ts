@@ -72,7 +72,12 @@ test("an activation whose upgrade throws can be repeated once the data is correc
 
 test("an activation reports an upgrade that fails on a state that can't be copied for a trial", () =>
   withMembers(async (stage) => {
-    const opaque = { ...v1, snapshot: () => [Uint8Array.of(1)], restore: () => ({ euros: -1 }) };
+    const opaque = {
+      ...v1,
+      state: () => ({ euros: -1 }),
+      snapshot: () => [Uint8Array.of(1)],
+      restore: () => ({ euros: -1 }),
+    };
     await (await stage.startAll(opaque))[0].cluster.do.add(0);
     const { cluster } = await deploy(stage, { ...v2, previous: opaque });
     for (const _ of [1, 2]) await assert.rejects(cluster.activate(2), /raise the version again/);
