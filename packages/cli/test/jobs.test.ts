@@ -73,6 +73,28 @@ test("an operator starts runs, and sees them run, retry, fail and succeed", asyn
   assert.doesNotMatch((await jobs("--json")).stdout.trimEnd(), /\p{C}/u);
 });
 
+test("an operator sees who holds a run and cancels it, also after its schedule is removed", async (t) => {
+  const { member, jobs, all, reaches } = await scene(t);
+  const signals: AbortSignal[] = [];
+  member.schedule("export", LATER, async ({ signal }) => {
+    signals.push(signal);
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+  });
+  await reaches("export", "new");
+  assert.match((await jobs("cancel", "export")).stderr, /There is no run of export/);
+
+  for (const [nth, state] of ["failed", "new"].entries()) {
+    await jobs("run", "export");
+    await eventually("the task runs", () => signals.length > nth);
+    if (state === "new") await jobs("remove", "export");
+    assert.match((await jobs()).stdout, new RegExp(`export +running .* ${process.pid} `));
+    assert.equal((await jobs("cancel", "export", "--json")).stdout, '{"canceled":"export"}\n');
+    await eventually("its signal fires", () => signals[nth]?.aborted === true);
+    await reaches("export", state);
+    assert.equal((await all())[0]?.run, null);
+  }
+});
+
 test("a schedule that no process has is overdue until an operator removes it", async (t) => {
   const { member, jobs, all, reaches, leave } = await scene(t);
   member.schedule("kept", LATER, () => {});

@@ -178,6 +178,27 @@ for (const [what, missed, deployments, expected] of [
     [6],
   ],
   [
+    "a time that was rolled back doesn't run at the second rollout",
+    "all",
+    [
+      ["2", 0, 3],
+      ["2,4", 3, 3.1],
+      ["2", 3.1, 3.2],
+      ["2,4", 5, 6],
+    ],
+    [2],
+  ],
+  [
+    "a time that has passed under another rule isn't missed",
+    "latest",
+    [
+      ["2", 0, 1],
+      ["9", 1, 3],
+      ["2", 3, 4],
+    ],
+    [],
+  ],
+  [
     "the fourth rule in a row has its plan",
     "latest",
     [

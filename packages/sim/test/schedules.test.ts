@@ -244,6 +244,31 @@ test("a task that throws is tried again with growing pauses, then the schedule g
   assert.match(cluster.warnings[4] ?? "", /"sweep" .*attempt 5.*gives up: The database is away/);
 });
 
+test("schedules-5 the attempts go through all processes until one succeeds, which keeps the job", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const tried: number[] = [];
+  for (const nth of [1, 2, 3, 4, 5]) {
+    const task = () => assert.ok(tried.push(nth) >= 5);
+    cluster.connect().schedule("export", EACH_MINUTE, task, { retryMs: 0 });
+  }
+  await cluster.advance(MINUTE);
+  assert.deepEqual(tried.toSorted(), [1, 2, 3, 4, 5]);
+  await cluster.advance(MINUTE);
+  assert.equal(tried[5], tried[4]);
+});
+
+test("schedules-6 after its time limit, a task fails by throwing or hanging, but may still return", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const tasks = [untilAborted, forever, (run: ScheduledRun) => untilAborted(run).catch(() => {})];
+  const starts: number[] = [];
+  const task = (run: ScheduledRun) => tasks[starts.push(cluster.now() - MINUTE) - 1]?.(run);
+  cluster.schedule("export", EACH_MINUTE, task, { timeoutMs: 2500, retryMs: 0 });
+  await cluster.advance(1.5 * MINUTE);
+  assert.deepEqual(starts, [0, 2500, 10_000]);
+  assert.equal((await cluster.schedules.list())[0]?.state, "ok");
+  assert.match(cluster.warnings.join(), /limit of 2500 ms,.*no longer waits.*limit of 2500 ms$/);
+});
+
 test("whatever a task or its rule throws is only logged", async () => {
   await using cluster = await testCluster({ date: 0 });
   const thrown = [undefined, Object.create(null), new Error("\u0000\ud800".repeat(1e6))];
@@ -388,6 +413,7 @@ test("schedule says at once what is wrong with an argument", async () => {
     [["a", EACH_MINUTE, task, { missed: true }], /missed/],
     [["a", EACH_MINUTE, task, { attempts: 0 }], /attempts/],
     [["a", EACH_MINUTE, task, { retryMs: -1 }], /retryMs/],
+    [["a", EACH_MINUTE, task, { timeoutMs: 0 }], /timeoutMs/],
     [["a", EACH_MINUTE, task, { ttlMs: 5 }], /ttlMs/],
     [["a", EACH_MINUTE, task, { retries: 3 }], /unknown option/],
   ];

@@ -45,6 +45,20 @@ export const jobsRun: Command = {
   },
 };
 
+export const jobsCancel: Command = {
+  call: "holdfast jobs cancel",
+  summary: "End the current run of a schedule, without further attempts",
+  operands: ["NAME"],
+  flags: CLIENT_FLAGS,
+  examples: ["holdfast jobs cancel report"],
+  async run(settings, [name = ""]) {
+    await change(settings, name, "cancel");
+    const text = `Canceled the run of ${shown(name)}. A task that ignores its signal may still work.`;
+    printLine(settings.has("json") ? jsonOf({ canceled: name }) : text);
+    return 0;
+  },
+};
+
 export const jobsRemove: Command = {
   call: "holdfast jobs remove",
   summary: "Delete the record of a schedule that no process has any more",
@@ -75,10 +89,15 @@ export const jobsRepair: Command = {
   },
 };
 
-async function change(settings: Settings, name: string, call: "run" | "remove"): Promise<void> {
+async function change(
+  settings: Settings,
+  name: string,
+  call: "run" | "cancel" | "remove",
+): Promise<void> {
   if (name === "") throw new UsageError("NAME is empty");
   if (await withClient(settings, (client, limits) => client.schedules[call](name, limits))) return;
-  throw new CliError(`There is no schedule ${shown(name)}: holdfast jobs lists the names`);
+  const missing = call === "cancel" ? "run of" : "schedule";
+  throw new CliError(`There is no ${missing} ${shown(name)}: holdfast jobs lists the names`);
 }
 
 function textOf(all: readonly ScheduleStatus[], now: number): string {
@@ -106,6 +125,7 @@ function stateOf({ state, run, overdueMs, aheadMs }: ScheduleStatus, now: number
   if (state === "stuck") return `stuck, ${duration(aheadMs)} ahead`;
   if (state === "overdue") return `overdue by ${duration(overdueMs)}`;
   if (state === "retrying") return `retrying in ${duration((run?.retryAt ?? now) - now)}`;
+  if (state === "interrupted") return `interrupted on ${cell(run?.holder ?? "")}`;
   if (state !== "running" || run === null) return state;
   return `running for ${duration(now - run.beganAt)} on ${cell(run.holder)}`;
 }

@@ -11,8 +11,6 @@ export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt">;
 export const INTERRUPTIONS_MAX = 10;
 /** A record of more than 1024 bytes couldn't be written to a full store. */
 const MESSAGE_BYTES_MAX = 300;
-/** Without a runner, an attempt begins up to 750 ms late, which only a long pause can afford. */
-const OPEN_PAUSE_MS = 1000;
 
 /** Any run that begins fulfills the request of an operator. */
 export function begun(record: ScheduleRecord, dueAt: number, holder: Holder): ScheduleRecord {
@@ -57,9 +55,7 @@ export function threw(
 ): ScheduleRecord {
   if (pauseMs === undefined) return ended(record, run, now, message);
   const paused = { ...run, failures: run.failures + 1, retryAt: now + pauseMs };
-  // The cause may lie in this process, so any may make the next attempt if that is in no hurry.
-  const runner = pauseMs < OPEN_PAUSE_MS ? record.runner : undefined;
-  return { ...record, run: paused, runner, error: errorOf(message, now) };
+  return { ...record, run: paused, error: errorOf(message, now) };
 }
 
 /** The pause if the running attempt throws, in ms; undefined if it is the last. */

@@ -9,21 +9,21 @@ import { knownArguments } from "../known-options.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { checkName } from "../recipes/lease-options.ts";
 import { readKeys } from "../recipes/read-keys.ts";
-import { answerOf } from "../recipes/store-answer.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
 import type { Change } from "./followed-record.ts";
 import {
   holderKey,
   RECORD_KEYS,
+  REMOVED_KEYS,
   readRecord,
-  recordKey,
   type ScheduleRecord,
   type Stored,
   scheduleName,
   storedIn,
   swapRecord,
 } from "./record.ts";
+import { cancelRun, removeRecord } from "./run-control.ts";
 import type { Schedule } from "./schedule.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
@@ -48,7 +48,7 @@ export class Schedules {
   }
 
   /**
-   * All schedules, in the order of their names.
+   * All schedules, in the order of their names. Removed ones that are still running come last.
    *
    * @example
    * ```ts
@@ -58,7 +58,15 @@ export class Schedules {
   list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]> {
     return this.#publisher.call("schedules.list", "", async () => {
       const [options = {}] = knownArguments("schedules.list", args, 1);
-      return this.#mapAll(options, (name, stored, limits) => this.#status(name, stored, limits));
+      const found = new Map<string, ScheduleStatus>();
+      const visit = this.#status.bind(this);
+      for (const one of await this.#mapAll(options, visit)) found.set(one.name, one);
+      for (const one of await this.#mapAll(options, this.#ifRunning.bind(this), REMOVED_KEYS)) {
+        // A process that still has the schedule has made a new record, which waits for this run.
+        const { name, state, run } = one;
+        found.set(name, { ...(found.get(name) ?? one), state, run });
+      }
+      return [...found.values()];
     });
   }
 
@@ -84,8 +92,26 @@ export class Schedules {
   }
 
   /**
+   * Ends the current run as failed, without further attempts. Its task loses the name at once, and
+   * its signal fires. Later times still run. Resolves with false if there is no such run.
+   *
+   * @example
+   * ```ts
+   * if (!(await cluster.schedules.cancel("backup"))) console.log("It wasn't running");
+   * ```
+   */
+  cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
+    return this.#publisher.call("schedules.cancel", args[0], async () => {
+      const [name, options = {}] = knownArguments("schedules.cancel", args, 2);
+      checkName(name);
+      return cancelRun(this.#platform, name, await this.#begin(options, []));
+    });
+  }
+
+  /**
    * Deletes what is stored of a schedule. A process that still has it starts it as a new one, so
-   * first abort the `signal` in its options. Resolves with false if there is no such schedule.
+   * first abort the `signal` in its options. A task that is running stays in `list` until it ends
+   * or is canceled. Resolves with false if there is no such schedule.
    *
    * @example
    * ```ts
@@ -97,10 +123,9 @@ export class Schedules {
       const [name, options = {}] = knownArguments("schedules.remove", args, 2);
       checkName(name);
       const limits = await this.#begin(options, this.#scheduler.named(name));
-      const command = { kind: "delete-range", key: recordKey(name) } as const;
-      const response = await this.#platform.store.execute(command, limits);
+      const isRemoved = await removeRecord(this.#platform.store, name, limits);
       if (this.#scheduler.named(name).length > 0) this.#scheduler.log.removedButKept(name);
-      return answerOf("delete-range", response).deleted > 0;
+      return isRemoved;
     });
   }
 
@@ -142,10 +167,11 @@ export class Schedules {
   async #mapAll<T>(
     options: CallOptions,
     visit: (name: string, stored: Stored, limits: CallOptions) => Promise<T | undefined>,
+    range = RECORD_KEYS,
   ): Promise<T[]> {
     const results: T[] = [];
-    let limits = await this.#begin(options, this.#scheduler.all());
-    for (let keys = RECORD_KEYS; ; limits = this.#limits(options)) {
+    let limits = await this.#begin(options, range === RECORD_KEYS ? this.#scheduler.all() : []);
+    for (let keys = range; ; limits = this.#limits(options)) {
       const page = await readKeys(this.#platform.store, keys, limits, { limit: PAGE_KEYS });
       const visitKey = (kv: KeyValue): Promise<T | undefined> =>
         visit(scheduleName(kv.key), storedIn(kv, page.revision), limits);
@@ -172,6 +198,18 @@ export class Schedules {
     // Without its key the run was interrupted, unless it has ended since the record was read.
     const isRunning = count > 0 || (await readRecord(store, name, limits)).version !== version;
     return scheduleStatus({ name, record, isRunning }, date());
+  }
+
+  /** The copy of a removed record can outlast its run, if an operator has taken the name away. */
+  async #ifRunning(
+    name: string,
+    { record }: Stored,
+    limits: CallOptions,
+  ): Promise<ScheduleStatus | undefined> {
+    if (record?.run === undefined) return undefined;
+    const { store, date } = this.#platform;
+    const { count } = await store.range({ key: holderKey(name, record.run) }, limits);
+    return count > 0 ? scheduleStatus({ name, record, isRunning: true }, date()) : undefined;
   }
 
   /** Applies `change` to the newest record. Resolves with undefined if there is none. */

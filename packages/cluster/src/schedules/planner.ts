@@ -5,6 +5,10 @@
  * time was missed only if a process had planned it, which means that it had stored it as its next
  * time. If this rule gives the same answer as that plan, it continues the plan, and so the times
  * after the planned one were missed, too. Rules are never compared in any other way (schedules-3).
+ *
+ * The plan of a release that was rolled back must go, or a second rollout would take its time for
+ * missed. A process drops such a plan when it starts with an earlier rule, or when it sees the
+ * planned time pass without a run.
  */
 
 import type { Plan, ScheduleRecord } from "./record.ts";
@@ -96,13 +100,19 @@ export class Planner {
       if (!isStored || !isShown) return -NEVER;
       this.#plannedAfter = after;
     }
+    if (run !== undefined) return NEVER;
     // The time that operators see will be skipped, or is from a rule that no process has any more.
-    return run === undefined && next !== null && next < upcoming ? next + SLACK_MS : NEVER;
+    const skippedAt = next !== null && next < upcoming ? next + SLACK_MS : NEVER;
+    const earlier = plansOf(record).filter((plan) => plan.next < upcoming);
+    return Math.min(skippedAt, ...earlier.map((plan) => this.#expiresAt(plan, now)));
   }
 
   /** The record with this process's plan, or a new record. Call `stored` once it is written. */
   planned(record: ScheduleRecord | undefined, now: number): ScheduleRecord {
-    if (record !== undefined) return this.#withPlan(record, this.#since(record, now));
+    if (record !== undefined) {
+      const plans = this.#plansToKeep(record, now);
+      return this.#withPlan({ ...record, next: null, plans }, this.#since(record, now));
+    }
     const [createdAt, after] = [this.#from, this.#from];
     const first = { createdAt, after, next: null, rules: [], runs: 0, failedRuns: 0 };
     return this.#withPlan(first, after);
@@ -110,6 +120,22 @@ export class Planner {
 
   stored({ after }: ScheduleRecord): void {
     this.#plannedAfter = after;
+  }
+
+  #plansToKeep(record: ScheduleRecord, now: number): Plan[] {
+    const plans = plansOf(record);
+    // If a new process continues a plan, the rules that were deployed after it are rolled back.
+    const isNew = this.#plannedAfter === undefined;
+    const own = isNew ? plans.findLastIndex((plan) => this.#continues(plan)) : -1;
+    return plans.filter((plan, at) =>
+      plan.next > now ? own < 0 || at <= own : this.#expiresAt(plan, now) > now,
+    );
+  }
+
+  /** After an outage, a process that has the planned time may start a moment after this one. */
+  #expiresAt({ next }: Plan, now: number): number {
+    const isOwnTime = next <= now && this.#timetable.next(next - 1) === next;
+    return isOwnTime ? NEVER : Math.max(next, this.#from) + SLACK_MS;
   }
 
   #withPlan(record: ScheduleRecord, since: number): ScheduleRecord {

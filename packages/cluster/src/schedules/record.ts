@@ -90,6 +90,16 @@ export const RECORD_KEYS: Required<KeyRange> = {
   rangeEnd: concatBytes([PREFIX, Uint8Array.of(0xff)]),
 };
 
+/** The keys of the copies that `remove` keeps of running schedules. Older versions ignore them. */
+export const REMOVED_KEYS: Required<KeyRange> = {
+  key: concatBytes([PREFIX, Uint8Array.of(0xff)]),
+  rangeEnd: concatBytes([PREFIX, Uint8Array.of(0xff, 0xff)]),
+};
+
+export function removedKey(name: string): Uint8Array {
+  return concatBytes([REMOVED_KEYS.key, bytesOf(name)]);
+}
+
 export function recordKey(name: string): Uint8Array {
   return concatBytes([PREFIX, bytesOf(name)]);
 }
@@ -99,9 +109,9 @@ export function holderKey(name: string, { lease }: Run): Uint8Array {
   return bytesOf(`${name}/${lease}`);
 }
 
-/** The name of the schedule, for a key in `RECORD_KEYS`. */
+/** The name of the schedule, for a key in `RECORD_KEYS` or `REMOVED_KEYS`. */
 export function scheduleName(key: Uint8Array): string {
-  return textOf(key.subarray(PREFIX.length));
+  return textOf(key.subarray(PREFIX.length + Number(key[PREFIX.length] === 0xff)));
 }
 
 /** Undefined if the value is not a record: clients of etcd can write to any key. */
@@ -151,18 +161,20 @@ export interface Swap {
   readonly version: number;
   readonly record: ScheduleRecord;
   readonly guard?: Compare | undefined;
+  /** Further writes that take effect with it. */
+  readonly also?: readonly Operation[];
 }
 
 /** Resolves with what the store has afterwards. Rejects with `Refused`, `NotDone` or `Unknown`. */
 export async function swapRecord(
   store: StorePort,
-  { name, version, record, guard }: Swap,
+  { name, version, record, guard, also = [] }: Swap,
   limits: CallOptions,
 ): Promise<Stored & { readonly isWritten: boolean }> {
   const key = recordKey(name);
   const isSame: Compare = { key, target: "mod", result: "equal", operand: version };
   const value = bytesOf(JSON.stringify(record));
-  const success: Operation[] = [{ kind: "put", key, value, lease: GRANT.id }];
+  const success: Operation[] = [{ kind: "put", key, value, lease: GRANT.id }, ...also];
   const failure: Operation[] = [{ kind: "range", key }];
   const compare = guard === undefined ? [isSame] : [isSame, guard];
   const txn = { kind: "txn", compare, success, failure } as const;

@@ -24,8 +24,10 @@ import { dateOf } from "./dates.ts";
 import type { Change, FollowedRecord } from "./followed-record.ts";
 import type { Planner } from "./planner.ts";
 import type { Run, ScheduleRecord } from "./record.ts";
+import { Rotation } from "./rotation.ts";
 import type { ScheduleLog } from "./schedule-log.ts";
 import type { Policy, ScheduledRun } from "./schedule-options.ts";
+import { supervise } from "./supervise.ts";
 
 /** What the schedules of a process share. */
 export interface RunnerHost {
@@ -58,6 +60,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
 
 export class Runner {
+  readonly rotation: Rotation = new Rotation();
   readonly #host: RunnerHost;
   readonly #parts: ScheduleParts;
   readonly #copy: FollowedRecord;
@@ -165,24 +168,30 @@ export class Runner {
   }
 
   async #attempt(lease: HeldLease, run: Run): Promise<void> {
-    const { platform, log } = this.#host;
-    const { name, task, policy, unwanted } = this.#parts;
+    const { platform, leases, log } = this.#host;
+    const { name, task, policy } = this.#parts;
+    const { timeoutMs } = policy;
+    const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
+    let timeout: Error | undefined;
     this.#isInTask = true;
     try {
-      await task(Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts }));
-    } catch (error) {
-      const isObeying = isAbort(error, lease.signal);
-      // Neither is a failure of the run: the next holder takes over.
-      if (isObeying || unwanted.aborted) {
-        if (!(isObeying && unwanted.aborted)) log.interrupted(name, run, error);
-        return;
+      const outcome = await supervise(() => task(given), {
+        clock: platform.clock,
+        stopped: leases.stopped,
+        timeoutMs,
+        onTimeout() {
+          timeout = new Error(`The attempt has reached its time limit of ${timeoutMs} ms`);
+          lease.fire(`has reached its time limit of ${timeoutMs} ms`);
+        },
+        // A task that has only lost its lease may still finish its run (schedules-2).
+        isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
+      });
+      if (outcome === "abandoned") {
+        log.abandoned(name, run);
+        return timeout && this.#fail(lease, run, timeout);
       }
-      // In a test cluster, attempts are exactly on time.
-      const jitter = platform.whenSettled === undefined ? this.#host.draw() : 0;
-      const pauseMs = pauseAfter(run, policy, jitter);
-      log.failed(name, run, pauseMs, error);
-      const failure = { now: platform.date(), message: errorText(error) };
-      return this.#end(lease, (record) => threw(record, run, failure, pauseMs));
+    } catch (error) {
+      return this.#fail(lease, run, isAbort(error, lease.signal) ? (timeout ?? error) : error);
     } finally {
       this.#isInTask = false;
     }
@@ -192,6 +201,25 @@ export class Runner {
     const record = this.#copy.record;
     const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
     if (isTakenOver && lease.signal.aborted) log.ranElsewhere(name, run);
+  }
+
+  async #fail(lease: HeldLease, run: Run, error: unknown): Promise<void> {
+    const { platform, log } = this.#host;
+    const { name, policy, unwanted } = this.#parts;
+    const isObeying = isAbort(error, lease.signal);
+    // Neither is a failure of the run: the next holder takes over.
+    if (isObeying || unwanted.aborted) {
+      if (!(isObeying && unwanted.aborted)) log.interrupted(name, run, error);
+      return;
+    }
+    // In a test cluster, attempts are exactly on time.
+    const jitter = platform.whenSettled === undefined ? this.#host.draw() : 0;
+    const pauseMs = pauseAfter(run, policy, jitter);
+    log.failed(name, run, pauseMs, error);
+    const failure = { now: platform.date(), message: errorText(error) };
+    await this.#end(lease, (record) =>
+      this.rotation.failed(threw(record, run, failure, pauseMs), failure.now),
+    );
   }
 
   /**

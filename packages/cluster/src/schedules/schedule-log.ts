@@ -32,8 +32,13 @@ export class ScheduleLog {
   }
 
   interrupted(name: string, run: Run, thrown: unknown): void {
-    const why = errorText(thrown);
-    this.#warn(name, `has stopped ${title(name, run)}, which will begin again: ${why}`);
+    const sequel = "which will begin again unless it was canceled";
+    this.#warn(name, `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`);
+  }
+
+  abandoned(name: string, run: Run): void {
+    const remedy = "it may overlap with later runs, so make the task obey its signal";
+    this.#warn(name, `no longer waits for ${title(name, run)}: ${remedy}`);
   }
 
   ranElsewhere(name: string, run: Run): void {

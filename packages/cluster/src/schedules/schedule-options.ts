@@ -9,11 +9,16 @@ import type { CalendarDate } from "./dates.ts";
 /** Options of `schedule`. Its `signal` ends the schedule in this process. */
 export interface ScheduleOptions extends LeaseOptions {
   /** Which of the times that were missed, as in an outage, still run. Default `"latest"`. */
-  readonly missed?: "latest" | "all" | "none";
+  readonly missed?: "latest" | "all" | "none" | undefined;
   /** How often the task may throw for one due time before the run has failed. Default 5. */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /** The shortest pause between attempts, in ms. Pauses double, up to an hour. Default 1000. */
-  readonly retryMs?: number;
+  readonly retryMs?: number | undefined;
+  /**
+   * The time limit of each attempt, in ms. Then its signal fires, and it has failed unless the task
+   * returns within 5 s. A task that takes longer loses the name. Default: no limit.
+   */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** One attempt of a scheduled task. It holds the name of its schedule, as a lock does. */
@@ -24,7 +29,9 @@ export interface ScheduledRun extends Lease {
   readonly attempt: number;
 }
 
-export type Policy = Required<Omit<ScheduleOptions, "signal">>;
+export type Policy = {
+  readonly [K in Exclude<keyof ScheduleOptions, "signal">]: NonNullable<ScheduleOptions[K]>;
+};
 
 export const RETRY_MS_MAX = 3_600_000;
 const MISSED: readonly unknown[] = ["latest", "all", "none"];
@@ -34,8 +41,9 @@ export function policyOf(options: ScheduleOptions): Policy {
   if (Object.hasOwn(Object(options), "spread")) {
     throw new ConfigError("spread", "belongs to the times, like { everyMs: 60_000, spread: true }");
   }
-  checkNames(options, ["missed", "attempts", "retryMs", "ttlMs", "signal"]);
-  const { missed = "latest", attempts = 5, retryMs = 1000, ...ofLease } = options;
+  checkNames(options, ["missed", "attempts", "retryMs", "timeoutMs", "ttlMs", "signal"]);
+  const { missed = "latest", attempts = 5, retryMs = 1000, ...rest } = options;
+  const { timeoutMs = Number.POSITIVE_INFINITY, ...ofLease } = rest;
   checkOptions(ofLease);
   checkRange("retryMs", retryMs, 0, RETRY_MS_MAX, "an hour");
   if (!MISSED.includes(missed)) {
@@ -44,5 +52,8 @@ export function policyOf(options: ScheduleOptions): Policy {
   if (!Number.isSafeInteger(attempts) || attempts < 1) {
     throw new ConfigError("attempts", `must be a whole number, 1 or more, got ${shown(attempts)}`);
   }
-  return { missed, attempts, retryMs, ttlMs: ofLease.ttlMs ?? TTL_MS };
+  if (typeof timeoutMs !== "number" || !(timeoutMs > 0)) {
+    throw new ConfigError("timeoutMs", `must be a number above 0, got ${shown(timeoutMs)}`);
+  }
+  return { missed, attempts, retryMs, timeoutMs, ttlMs: ofLease.ttlMs ?? TTL_MS };
 }

@@ -6,6 +6,7 @@
  * The record names a runner, which is the process that has made the last attempt. It acts as soon
  * as something is due. The others stand by: each waits for a random pause, and steps in only if the
  * record hasn't changed by then. To do that it makes itself the runner, which only one of them can.
+ * After a failure there is no runner, and `rotation.ts` ranks the processes.
  */
 
 import { assert } from "@holdfast/raft/internal";
@@ -44,7 +45,7 @@ interface HolderKey {
   readonly watch?: JoinedSignal;
 }
 
-/** The pause of a process that stands by is from this to three times this. */
+/** The pause of a process that stands by is up to three times this, plus this for each rank. */
 const STANDBY_MS = 250;
 /** It pauses this often while the name is taken, as the runner may be slow. Then it queues. */
 const STANDBYS_MAX = 20;
@@ -106,6 +107,7 @@ export class Schedule {
     this.#standbys = 0;
     if (record !== undefined) {
       this.#hasHadRecord = true;
+      this.#runner.rotation.see(record, this.#host.id);
       this.stored.open();
     } else if (this.#hasHadRecord) {
       this.#pausedUntil = this.#host.platform.clock.now() + REMOVED_MS;
@@ -141,16 +143,19 @@ export class Schedule {
     return waitMs <= 0 && (!isBackup || this.#hasStoodBy);
   }
 
-  #standBy(): Timer {
+  #standBy(rank = this.#runner.rotation.rank): Timer {
     const { platform, draw } = this.#host;
     const end = (): void => {
       this.#hasStoodBy = true;
       this.wake();
     };
+    const moveUp = (): void => {
+      this.#timer = this.#standBy(rank - 1);
+    };
     // While the name is taken, only the passing of time can change that.
     if (platform.whenSettled !== undefined && this.#standbys === 0)
-      return platform.whenSettled(end);
-    return platform.clock.setTimer(STANDBY_MS * (1 + 2 * draw()), end);
+      return platform.whenSettled(rank > 0 ? moveUp : end);
+    return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + 2 * draw()), end);
   }
 
   /** Takes the steps that are due, up to one run. Never rejects. */

@@ -15,7 +15,7 @@ export type ScheduleTimes =
   | {
       readonly everyMs: number;
       /** Shifts the times by a part of `everyMs` that depends only on the name. Default false. */
-      readonly spread?: boolean;
+      readonly spread?: boolean | undefined;
     }
   | { nextRun(after: CalendarDate): CalendarDate | null | undefined };
 

@@ -15,6 +15,11 @@ function bug(
   return { name, title, cites, changes, ...inLibrary("schedules", expect) };
 }
 
+/** The same for a bug that the recipe `runs` finds. */
+function runsBug(...args: Parameters<typeof bug>): PlantedBug {
+  return { ...bug(...args), recipe: "runs" };
+}
+
 const AGAIN = "schedule: a stored success never runs again";
 const MISSED = "schedule: missed times as stated";
 const RETRIES = "schedule: retries as stated";
@@ -48,7 +53,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-frees-name-early",
     "A run releases the name of its schedule while its task is running",
-    ["schedules/runner", "await task(", "lease.lastWrite = lease.release(); await task("],
+    ["schedules/runner", "task(given)", "(lease.lastWrite = lease.release(), task(given))"],
     "lease.signal:",
     "lock: a free name is granted",
     "close:",
@@ -88,7 +93,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A task that throws because of its signal counts as done",
     [
       "schedules/runner",
-      "if (!(isObeying && unwanted.aborted))\n                    log.interrupted",
+      "if (!(isObeying && unwanted.aborted))\n                log.interrupted",
       "await this.#end(lease, (record) => ended(record, run, 0)); log.interrupted",
     ],
     "schedule: a task that returns is done",
@@ -148,8 +153,67 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-removes-nothing",
     "The removal of a schedule deletes the key of its name instead of its record",
-    ["schedules/operations", "key: recordKey(name)", "key: new TextEncoder().encode(name)"],
+    ["schedules/run-control", '"delete-range", key }', '"delete-range", key: bytesOf(name) }'],
     "schedules.remove:",
+  ),
+  runsBug(
+    "schedule-failure-keeps-runner",
+    "The process whose task has failed also makes the next attempt",
+    ["schedules/rotation", "runner: undefined", ""],
+    "runs: another process",
+  ),
+  runsBug(
+    "schedule-failure-waits-for-others",
+    "A process whose task has failed never steps in again",
+    ["schedules/schedule", "3 + rank", "3e6"],
+    "runs: a lone",
+    "runs: a failed",
+  ),
+  runsBug(
+    "schedule-limit-is-silent",
+    "The time limit of an attempt doesn't fire its signal",
+    ["schedules/runner", "lease.fire(", "void ("],
+    "runs: the time limit",
+  ),
+  runsBug(
+    "schedule-waits-for-hung-task",
+    "A task that ignores its signal stops its schedule",
+    ["schedules/supervise", "clock.now() + GRACE_MS", "Infinity"],
+    "runs: ",
+  ),
+  runsBug(
+    "schedule-cancel-keeps-lock",
+    "A canceled run keeps the name of its schedule",
+    ["schedules/run-control", "[unlock(record.run)]", "[]"],
+    "runs: cancel",
+  ),
+  runsBug(
+    "schedule-remove-hides-run",
+    "The run of a removed schedule isn't listed",
+    ["schedules/run-control", "held !== undefined", "false"],
+    "runs: list",
+  ),
+  runsBug(
+    "schedule-plan-never-expires",
+    "A planned time that has passed without a run stays planned",
+    ["schedules/planner", "Math.max(next, this.#from) + SLACK_MS", "NEVER"],
+    "runs: only the times",
+  ),
+  runsBug(
+    "schedule-rollback-keeps-plan",
+    "A rollback keeps the plan of the release that it replaces",
+    ["schedules/planner", "own < 0 || at <= own", "true"],
+    "runs: only the times",
+  ),
+  runsBug(
+    "schedule-refuses-old-record",
+    "A record without a runner, as version 0.4 wrote it, counts as none",
+    [
+      "schedules/record",
+      "return hasParts &&",
+      "return (rules.length === 0 || record.runner) && hasParts &&",
+    ],
+    "runs: ",
   ),
   bug(
     "close-frees-name-of-late-task",

@@ -8,6 +8,7 @@ import { Mishaps } from "./mishaps/run.ts";
 import { OperatorsRun } from "./operators/run.ts";
 import type { LibraryPlan } from "./plan.ts";
 import { RequestsRun } from "./requests/run.ts";
+import { RunsRun } from "./runs/run.ts";
 
 interface Script {
   readonly figures?: Partial<RunFigures>;
@@ -21,6 +22,7 @@ const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
   api: ApiRun,
   operators: OperatorsRun,
   requests: RequestsRun,
+  runs: RunsRun,
 };
 
 /** Undefined if the plan names no script. Throws `PlanError` if it names an unknown one. */

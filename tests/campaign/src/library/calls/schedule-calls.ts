@@ -122,11 +122,12 @@ export class ScheduleCalls {
     scene.judge.expect("lead: only its signal and close end it", isAsked, program, () => name);
   }
 
-  /** Besides those of its queue, which go with their leases. */
+  /** Besides the keys that go with the leases in its queue. */
   #checkKeys({ spec: { name } }: ScheduleRuns): void {
     const { truth, holders, judge } = this.#scene;
+    const queued = holders.queues.of(name).keys.map(({ lease }) => lease);
     const keys = [...truth.keys.values()].filter(
-      (change) => change.key.includes(name) && holders.queues.nameOf(change) === undefined,
+      (change) => change.key.includes(name) && !queued.includes(change.lease),
     );
     const leases = new Set(
       truth.changes.flatMap((one) => (one.key === keys[0]?.key && one.value ? [one.lease] : [])),

@@ -54,6 +54,12 @@ export class ScheduleOperator {
     const before = program.platform.date();
     await this.#make(program, runs, "list", check, call, (all, seen) => {
       const found = all.find(({ name }) => name === runs.spec.name);
+      // A removed schedule is listed without a next time for as long as its run holds the name.
+      if (found?.nextAt === null) {
+        const isRemovedRun = (one: Seen, at: number): boolean =>
+          one?.run?.beganAt === found.run?.beganAt && runs.history[at + 1] === undefined;
+        return seen === undefined && found.run !== null && runs.history.some(isRemovedRun);
+      }
       if (found === undefined || seen === undefined) return found === seen;
       const latest = Math.max(before, program.platform.date()) + STEPS_MS;
       const isShown = found.aheadMs > 0 || seen.after <= latest + SKEW_MS;

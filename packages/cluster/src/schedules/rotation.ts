@@ -1,0 +1,41 @@
+/**
+ * A task may fail in one process only, so the next attempt should go to another (schedules-5). No
+ * process knows which others have the schedule. So after a failure, the record names no runner, and
+ * all processes stand by. The more recently a process has failed, the longer it stands by.
+ */
+
+import type { ScheduleRecord } from "./record.ts";
+
+/** With the default of five attempts, each can go to a different process. */
+const RANK_MAX = 4;
+/** If no other process has stepped in, this one doesn't wait for them again within this time. */
+const ALONE_MS = 2000;
+
+export class Rotation {
+  /** `RANK_MAX` after a failure in this process, and one less for each later attempt, down to 0. */
+  rank = 0;
+  /** The token of the newest attempt that was seen. */
+  #token: number | undefined;
+  /** This process has failed and given up being the runner, and no attempt has begun since. */
+  #hasYielded = false;
+  /** When the first attempt after that began, if it began here. In ms since 1970. */
+  #aloneAt = Number.NEGATIVE_INFINITY;
+
+  /** Call it with each new state of the record, and the id of this process. */
+  see({ run, runner }: ScheduleRecord, id: string): void {
+    if (run === undefined || run.token === this.#token) return;
+    if (runner !== id) this.#aloneAt = Number.NEGATIVE_INFINITY;
+    else if (this.#hasYielded) this.#aloneAt = run.beganAt;
+    this.#token = run.token;
+    this.#hasYielded = false;
+    this.rank = Math.max(0, this.rank - 1);
+  }
+
+  /** Takes the record with a failure of this process, and returns the record to store. */
+  failed(record: ScheduleRecord, now: number): ScheduleRecord {
+    const nextAt = Math.max(now, record.run?.retryAt ?? record.next ?? now);
+    this.rank = RANK_MAX;
+    this.#hasYielded = Math.abs(nextAt - this.#aloneAt) > ALONE_MS;
+    return this.#hasYielded ? { ...record, runner: undefined } : record;
+  }
+}

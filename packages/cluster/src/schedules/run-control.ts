@@ -1,0 +1,77 @@
+/**
+ * The writes of operators that involve both the record of a schedule and the lock of its run. Each
+ * is one transaction, so a run never holds the name without being listed (schedules-7). All calls
+ * reject like the store.
+ */
+
+import type { Compare, KeyValue, Operation } from "@holdfast/kv";
+import { bytesOf } from "../recipes/keys.ts";
+import type { Platform } from "../recipes/lease.ts";
+import { answerOf } from "../recipes/store-answer.ts";
+import type { StorePort } from "../store-port.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
+import { ended } from "./attempts.ts";
+import {
+  decodeRecord,
+  holderKey,
+  type Run,
+  readRecord,
+  recordKey,
+  removedKey,
+  swapRecord,
+} from "./record.ts";
+
+const CANCELED = "The run was canceled by an operator";
+
+/** See `Schedules.cancel`. The holder needn't take part, so it may be paused or of any version. */
+export async function cancelRun(
+  { store, date }: Platform,
+  name: string,
+  limits: CallOptions,
+): Promise<boolean> {
+  const unlock = (run: Run) => ({ kind: "delete-range", key: holderKey(name, run) }) as const;
+  let { record, version } = await readRecord(store, name, limits);
+  while (record?.run !== undefined) {
+    // Without a runner, all processes stand by, which gives the task a moment to stop.
+    const next = { ...ended(record, record.run, date(), CANCELED), runner: undefined };
+    const swap = { name, version, record: next, also: [unlock(record.run)] };
+    const now = await swapRecord(store, swap, limits);
+    if (now.isWritten) return true;
+    ({ record, version } = now);
+  }
+  const removed = await get(store, removedKey(name), limits);
+  const run = removed && decodeRecord(removed.value)?.run;
+  if (run === undefined) return false;
+  return answerOf("delete-range", await store.execute(unlock(run), limits)).deleted > 0;
+}
+
+/** See `Schedules.remove`. If a run holds the name, its lease gets a copy of the record. */
+export async function removeRecord(
+  store: StorePort,
+  name: string,
+  limits: CallOptions,
+): Promise<boolean> {
+  const key = recordKey(name);
+  for (;;) {
+    const { record, version } = await readRecord(store, name, limits);
+    if (version === 0) return false;
+    const compare: Compare[] = [{ key, target: "mod", result: "equal", operand: version }];
+    const success: Operation[] = [{ kind: "delete-range", key }];
+    const held = record?.run && (await get(store, holderKey(name, record.run), limits));
+    if (held !== undefined) {
+      const value = bytesOf(JSON.stringify({ ...record, next: null }));
+      compare.push({ key: held.key, target: "mod", result: "equal", operand: held.modRevision });
+      success.push({ kind: "put", key: removedKey(name), value, lease: held.lease });
+    }
+    const response = await store.execute({ kind: "txn", compare, success }, limits);
+    if (answerOf("txn", response).succeeded) return true;
+  }
+}
+
+async function get(
+  store: StorePort,
+  key: Uint8Array,
+  limits: CallOptions,
+): Promise<KeyValue | undefined> {
+  return (await store.range({ key }, limits)).kvs[0];
+}
