@@ -1,9 +1,10 @@
 /**
  * An outbox. A command can't send anything, as every member runs it. So it records a message, and
- * the leader sends it. Each message has its own attempts and pauses, and so delays no other.
+ * any worker sends it. Each message has its own attempts and pauses, and so delays no other.
  */
 
-import { type Cluster, type Lease, machine } from "holdfast";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Cluster, machine, NotDone, Unknown } from "holdfast";
 
 export interface Message {
   /** The same in each attempt, so that the receiver can recognize a repetition. */
@@ -13,12 +14,14 @@ export interface Message {
   error?: string;
 }
 
+/** It should end when the signal fires, because it occupies a part of its worker until then. */
 export type Send = (message: Message, signal: AbortSignal) => Promise<void>;
 
-const SENDING_MAX = 16;
 const ATTEMPTS_MAX = 10;
 /** An attempt without a result by then has failed: its process may have died. */
-export const ATTEMPT_MS = 10_000;
+const ATTEMPT_MS = 10_000;
+
+type Failure = Required<Pick<Message, "id" | "attempts" | "error">>;
 
 const state = () => ({
   orders: 0,
@@ -37,14 +40,16 @@ export const shop = machine({
       shop.due.set(id, { id, body: { order: ++shop.orders, item }, attempts: 0 });
       return id;
     },
-    take(shop, _: undefined, at) {
-      const messages = nextMessages(shop);
-      for (const message of messages) {
-        const { id } = message;
-        message.attempts++;
+    /** Commands run one at a time, so no two workers get the same attempt. */
+    take(shop, count: number, at) {
+      const messages: Message[] = [];
+      for (const [id, message] of shop.due) {
+        if (messages.length >= count) break;
+        messages.push(message);
+        const attempts = ++message.attempts;
         shop.due.delete(id);
         shop.sending.set(id, message);
-        const input = { id, error: "The attempt had no result" };
+        const input = { id, attempts, error: "The attempt had no result" };
         at.schedule(id, { afterMs: ATTEMPT_MS, command: "fail", input });
       }
       return messages;
@@ -53,9 +58,10 @@ export const shop = machine({
       for (const messages of [due, sending, failed]) messages.delete(id);
       at.cancel(id);
     },
-    fail({ sending, failed }, { id, error }: { id: string; error: string }, at) {
+    fail({ sending, failed }, { id, attempts, error }: Failure, at) {
       const message = sending.get(id);
-      if (message === undefined) return;
+      // A slow worker may report its failure when another has begun the next attempt.
+      if (message === undefined || message.attempts !== attempts) return;
       sending.delete(id);
       failed.set(id, { ...message, error });
       const afterMs = 500 * 2 ** message.attempts;
@@ -70,38 +76,53 @@ export const shop = machine({
     },
   },
   queries: {
-    next: nextMessages,
+    hasWork: ({ due }) => due.size > 0,
     failed: ({ failed }) => [...failed.values()],
   },
 });
 
-/** Sends the messages whenever this process leads, until `close`. */
-export function runOutbox(cluster: Cluster<typeof shop>, send: Send): Promise<void> {
-  const attempt = async (message: Message, signal: AbortSignal): Promise<void> => {
-    const { id } = message;
-    await send(message, signal).then(
-      () => cluster.do.finish(id),
-      (error) => cluster.do.fail({ id, error: String(error).slice(0, 200) }),
-    );
+/** Sends up to `concurrency` messages at once, until `close`. Run it in any number of processes. */
+export async function runWorker(
+  cluster: Cluster<typeof shop>,
+  send: Send,
+  concurrency = 16,
+): Promise<void> {
+  const sending = new Set<Promise<unknown>>();
+  const attempt = async (message: Message): Promise<void> => {
+    const { id, attempts } = message;
+    try {
+      await send(message, AbortSignal.timeout(ATTEMPT_MS / 2));
+    } catch (error) {
+      return cluster.do.fail({ id, attempts, error: String(error).slice(0, 200) });
+    }
+    await cluster.do.finish(id);
   };
-  const task = async (lease: Lease): Promise<void> => {
-    const leader = cluster.with({ lease });
-    for await (const next of leader.watch.next()) {
-      if (next.length === 0) continue;
-      // If a result can't be recorded, the timer of the attempt brings the message back.
-      for (const message of await leader.do.take()) {
-        attempt(message, lease.signal).catch(console.error);
+  const drain = async (): Promise<void> => {
+    for (;;) {
+      if (sending.size >= concurrency) await Promise.race(sending);
+      const messages = await cluster.do.take(concurrency - sending.size);
+      if (messages.length === 0) return;
+      for (const message of messages) {
+        // If a result can't be recorded, the timer of the attempt brings the message back.
+        const done: Promise<unknown> = attempt(message)
+          .catch(console.error)
+          .finally(() => sending.delete(done));
+        sending.add(done);
       }
     }
   };
-  return cluster.lead("outbox", task, { retryMs: 1000 });
+  for (;;) {
+    try {
+      for await (const hasWork of cluster.watch.hasWork()) if (hasWork) await drain();
+      return;
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === "closed") return;
+      if (!isOutage(error)) throw error;
+      await sleep(1000 + 1000 * Math.random());
+    }
+  }
 }
 
-function nextMessages({ due, sending }: ReturnType<typeof state>): Message[] {
-  const messages: Message[] = [];
-  for (const message of due.values()) {
-    if (sending.size + messages.length >= SENDING_MAX) break;
-    messages.push(message);
-  }
-  return messages;
+function isOutage(error: unknown): boolean {
+  return error instanceof Unknown || (error instanceof NotDone && error.reason !== "failed");
 }

@@ -2,7 +2,7 @@
 
 import Fastify from "fastify";
 import { fromEnv, open } from "holdfast";
-import { ATTEMPT_MS, runOutbox, shop } from "./outbox.ts";
+import { runWorker, shop } from "./outbox.ts";
 
 const url = process.env["WEBHOOK_URL"];
 if (url === undefined) throw new Error("Set WEBHOOK_URL to where the orders go");
@@ -15,12 +15,12 @@ app.post<{ Params: { id: string } }>("/failed/:id", ({ params }) => cluster.do.r
 app.delete<{ Params: { id: string } }>("/failed/:id", ({ params }) => cluster.do.finish(params.id));
 console.log(await app.listen({ port: Number(process.env["PORT"] ?? 3000) }));
 
-await runOutbox(cluster, async ({ id, body }, signal) => {
+await runWorker(cluster, async ({ id, body }, signal) => {
   const response = await fetch(url, {
     method: "POST",
     headers: { "content-type": "application/json", "idempotency-key": id },
     body: JSON.stringify(body),
-    signal: AbortSignal.any([signal, AbortSignal.timeout(ATTEMPT_MS / 2)]),
+    signal,
   });
   await response.body?.cancel();
   if (!response.ok) throw new Error(`The receiver has answered ${response.status}`);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random } from "@holdfast/virtual";
 import { testCluster } from "holdfast/sim";
-import { type Message, runOutbox, type Send, shop } from "../outbox/outbox.ts";
+import { type Message, runWorker, type Send, shop } from "../outbox/outbox.ts";
 
 const HOUR = 3_600_000;
 const NEVER = new Promise<void>(() => {});
@@ -17,7 +17,7 @@ test("messages that fail or hang delay no other, and wait for a person in the en
   await using cluster = await testCluster({ machine: shop });
   const sent: unknown[] = [];
   let isRepaired = false;
-  void runOutbox(cluster, async (message) => {
+  void runWorker(cluster, async (message) => {
     const item = itemOf(message);
     if (!isRepaired && item === "hanging") await NEVER;
     if (!isRepaired && item === "bad") throw new Error("It is refused");
@@ -42,6 +42,39 @@ test("messages that fail or hang delay no other, and wait for a person in the en
   assert.deepEqual(sent, [...good, "hanging"]);
 });
 
+test("workers share the messages, and a late failure doesn't end another worker's attempt", async () => {
+  await using cluster = await testCluster({ machine: shop });
+  const open: { worker: number; id: string; fail: () => void }[] = [];
+  for (const worker of [1, 2, 3]) {
+    const send: Send = ({ id }) => new Promise((_, fail) => open.push({ worker, id, fail }));
+    void runWorker(cluster.connect(), send, 2);
+  }
+  for (let nth = 0; nth < 5; nth++) await cluster.do.order(nth);
+  await cluster.advance(100);
+  assert.equal(new Set(open.map(({ worker }) => worker)).size, 3);
+  assert.deepEqual([open.length, new Set(open.map(({ id }) => id)).size], [5, 5]);
+
+  await cluster.advance(14_000);
+  assert.equal(open.length, 6);
+  open.find(({ id }) => id === open[5]?.id)?.fail();
+  await cluster.advance(100);
+  assert.deepEqual([open.length, await cluster.ask.failed()], [7, []]);
+});
+
+test("the pause between attempts doubles, and a worker ends with its cluster", async () => {
+  await using cluster = await testCluster({ machine: shop, date: 0 });
+  const [client, seconds] = [cluster.connect(), Array.of<number>()];
+  const working = runWorker(client, () => {
+    seconds.push(Math.round(cluster.now() / 1000));
+    throw new Error("The receiver is down");
+  });
+  await cluster.do.order("tea");
+  await cluster.advance(20_000);
+  assert.deepEqual(seconds, [0, 1, 3, 7, 15]);
+  await client.close();
+  await working;
+});
+
 test("every message arrives although senders die, and twice only if one died with it", async () => {
   for (const seed of [1, 2, 3]) {
     await using cluster = await testCluster({ machine: shop });
@@ -62,7 +95,7 @@ test("every message arrives although senders die, and twice only if one died wit
         sender.kill();
         startSender();
       };
-      void runOutbox(sender, send);
+      void runWorker(sender, send);
     };
     startSender();
     startSender();
@@ -82,6 +115,6 @@ test("every message arrives although senders die, and twice only if one died wit
       [],
       `seed ${seed}`,
     );
-    assert.deepEqual([await cluster.ask.next(), await cluster.ask.failed()], [[], []]);
+    assert.deepEqual([await cluster.ask.hasWork(), await cluster.ask.failed()], [false, []]);
   }
 });
