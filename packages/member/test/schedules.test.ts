@@ -176,7 +176,8 @@ test("a full store keeps a schedule and its longest error, and an operator start
     for (let nth = 0; nth < 3; nth++) {
       await stage.clock.sleep(1000);
       assert.equal(await cluster.schedules.run("report"), true);
-      await stage.clock.sleep(1000);
+      // After a failure, the process first waits for another one to step in.
+      await stage.clock.sleep(2000);
       const [{ run, last, nextAt, error } = assert.fail()] = await cluster.schedules.list();
       states.push([run?.attempts, last?.hasFailed, nextAt, error?.message.slice(-1)]);
     }
