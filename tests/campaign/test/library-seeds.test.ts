@@ -124,6 +124,12 @@ test("operators change the members, adopt a file, read large values and import k
     await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
 });
 
+test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
+  const profile = { recipe: "runs" };
+  for (const seed of [4, 5, 6, 7, 8])
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+});
+
 test("all kinds of values, bad input, bad releases and large maps pass while members crash", async () => {
   const profile = { recipe: "api" };
   // One seed for each episode except the slowest. Seed 12 once ran out of planned disk space.
