@@ -8,7 +8,7 @@ import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
 import { init } from "./init.ts";
-import { jobs, jobsRemove, jobsRepair, jobsRun } from "./jobs.ts";
+import { jobs, jobsCancel, jobsRemove, jobsRepair, jobsRun } from "./jobs.ts";
 import { del, get, put, watch } from "./keys.ts";
 import { locks } from "./locks.ts";
 import {
@@ -41,6 +41,7 @@ export const COMMANDS: readonly Command[] = [
   locks,
   jobs,
   jobsRun,
+  jobsCancel,
   jobsRemove,
   jobsRepair,
   state,
