@@ -37,8 +37,13 @@ import {
  * curves of certificates must be among them.
  */
 const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256:P-384:P-521" : "auto";
-/** What members use in TLS 1.2 by default: forward secrecy, and no CBC. */
-const PEER_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20";
+/**
+ * What members use in TLS 1.2 by default: forward secrecy, and no CBC. Each suite has its full
+ * name, because Deno doesn't know OpenSSL's patterns.
+ */
+const PEER_CIPHERS = ["AES256-GCM-SHA384", "AES128-GCM-SHA256", "CHACHA20-POLY1305"]
+  .map((cipher) => `ECDHE-ECDSA-${cipher}:ECDHE-RSA-${cipher}`)
+  .join(":");
 
 /** Files in PEM or DER. They are read again every second, and used if they have changed. */
 export interface TlsOptions extends TlsRules {

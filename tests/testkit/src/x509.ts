@@ -78,8 +78,12 @@ export function encodeRevocations(
 ): Buffer {
   const algorithm = sequence(objectId("ed25519"));
   const now = Date.now();
+  // Deno prints a serial number without its leading zero.
   const entries = serials.map((serial) =>
-    sequence(der(TAG.integer, Buffer.from(serial, "hex")), time(now)),
+    sequence(
+      der(TAG.integer, Buffer.from("0".repeat(serial.length % 2) + serial, "hex")),
+      time(now),
+    ),
   );
   const signed = sequence(
     der(TAG.integer, Buffer.of(1)),

@@ -40,6 +40,8 @@ let starting: Promise<SpareThread | undefined> | undefined;
 
 /** The one of this process. Undefined if it may not or can't have another thread. */
 export function spareThread(): Promise<SpareThread | undefined> {
+  // A worker of Deno can't use the file descriptors of the main thread.
+  if ("deno" in process.versions) return Promise.resolve(undefined);
   starting ??= startSpareThread(forget).catch(() => {
     setTimeout(forget, RETRY_MS).unref();
     return undefined;

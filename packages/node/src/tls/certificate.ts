@@ -82,17 +82,24 @@ function isValidFor(certificate: X509Certificate, host: string): boolean {
   // OpenSSL expands a star only before two labels, to rule out `*.com`. With a private CA,
   // `*.service` names the pods of a StatefulSet, so the wildcard is also looked up literally.
   const forms = [host, name, name.replace(/^[^.]+\./, "*.")];
-  return forms.some((form) => certificate.checkHost(form, { subject: "never" }) !== undefined);
+  if (forms.some((form) => lists(certificate, form))) return true;
+  // OpenSSL also matches `db*.example`. Deno ignores `subject`, and may match the common name.
+  return forms.some((form) =>
+    lists(certificate, certificate.checkHost(form, { subject: "never" })),
+  );
 }
 
 /** Without what only OpenSSL matches: `db*.example` in a certificate, or `.example` as a host. */
 function isExactlyFor(certificate: X509Certificate, host: string): boolean {
   const name = withoutFinalDot(host.replace(/^\[(.*)\]$/, "$1")).toLowerCase();
   if (isIP(name) !== 0) return isValidFor(certificate, name);
-  const literally = { subject: "never", wildcards: false } as const;
-  return [name, name.replace(/^[^.]+\./, "*.")].some(
-    (form) => certificate.checkHost(form, literally)?.toLowerCase() === form,
-  );
+  return [name, name.replace(/^[^.]+\./, "*.")].some((form) => lists(certificate, form));
+}
+
+/** Whether `host` is literally one of the alternative names. */
+function lists({ subjectAltName = "" }: X509Certificate, host: string | undefined): boolean {
+  const names = subjectAltName.toLowerCase().split(", ");
+  return host !== undefined && names.includes(`dns:${host.toLowerCase()}`);
 }
 
 function hostsOf(certificate: X509Certificate): string {

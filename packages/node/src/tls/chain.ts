@@ -2,8 +2,11 @@
 
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import { extensionOf, fieldAt, partsOf } from "./der.ts";
 
-const SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
+/** Object identifiers, encoded. */
+const EXTENDED_KEY_USAGE = "551d25";
+const SERVER_AUTHENTICATION = "2b06010505070301";
 
 export interface Link {
   readonly certificate: X509Certificate;
@@ -23,7 +26,9 @@ export function fromDer(der: Buffer): X509Certificate {
 }
 
 export function pemText(label: string, der: Buffer): string {
-  const lines = der.toString("base64").replace(/.{1,64}/g, "$&\n");
+  // Deno gives a peer's certificate as a plain Uint8Array, whatever the types say.
+  const base64 = Buffer.from(der).toString("base64");
+  const lines = base64.replace(/.{1,64}/g, "$&\n");
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
 }
 
@@ -87,8 +92,15 @@ export function allowsServer(chain: readonly Link[]): boolean {
 }
 
 export function isForServers({ certificate }: Link): boolean {
-  // Despite its name and type, `keyUsage` has the extended usages, and is undefined without any.
-  return certificate.keyUsage?.includes(SERVER_AUTHENTICATION) ?? true;
+  try {
+    // Node has these usages in `keyUsage`, but Deno doesn't, and would take a client for a member.
+    const extension = extensionOf(certificate, EXTENDED_KEY_USAGE);
+    const usages = extension && partsOf(fieldAt(extension, 0));
+    return usages?.some(({ body }) => body.toString("hex") === SERVER_AUTHENTICATION) ?? true;
+  } catch {
+    // OpenSSL accepts some encodings that aren't DER.
+    return false;
+  }
 }
 
 export function isSelfIssued({ subject, issuer }: X509Certificate): boolean {

@@ -1,5 +1,7 @@
 /** Splits DER (ITU-T X.690), the encoding of certificates, keys and revocation lists. */
 
+import type { X509Certificate } from "node:crypto";
+
 /** A value in DER. */
 export interface Field {
   readonly tag: number;
@@ -13,6 +15,8 @@ export const BITS = 0x03;
 export const SHORT_TIME = 0x17;
 export const LONG_TIME = 0x18;
 export const SEQUENCE = 0x30;
+const VERSION = 0xa0;
+const CERTIFICATE_EXTENSIONS = 0xa3;
 
 /** The value that begins at `at`. Throws `RangeError` unless it is complete. */
 export function fieldAt(bytes: Buffer, at: number): Field {
@@ -60,6 +64,22 @@ export function tagged(fields: readonly Field[], tag: number): Field | undefined
 /** The object identifier with which a sequence begins, encoded and in hex. */
 export function idOf(sequence: Field | undefined): string {
   return partsOf(sequence)[0]?.body.toString("hex") ?? "";
+}
+
+/** The signed fields of a certificate, from the serial number on. */
+export function contentOf({ raw }: X509Certificate): readonly Field[] {
+  const fields = partsOf(partsOf(fieldAt(raw, 0))[0]);
+  return fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
+}
+
+/** The encoded values of extensions, by their identifiers. */
+export function extensionsIn(list: Field | undefined): ReadonlyMap<string, Buffer | undefined> {
+  return new Map(list && partsOf(list).map((one) => [idOf(one), partsOf(one).at(-1)?.body]));
+}
+
+/** The encoded value of the extension with this identifier, if the certificate has it. */
+export function extensionOf(certificate: X509Certificate, id: string): Buffer | undefined {
+  return extensionsIn(tagged(contentOf(certificate), CERTIFICATE_EXTENSIONS)).get(id);
 }
 
 /** Throws `RangeError` if the input doesn't meet the condition. */

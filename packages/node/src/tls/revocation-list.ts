@@ -7,6 +7,9 @@ import type { X509Certificate } from "node:crypto";
 import { isSelfIssued, type Link } from "./chain.ts";
 import {
   BITS,
+  contentOf,
+  extensionOf,
+  extensionsIn,
   type Field,
   fieldAt,
   fieldsIn,
@@ -39,9 +42,7 @@ export interface Serial {
   readonly authority: Authority | undefined;
 }
 
-const VERSION = 0xa0;
 const LIST_EXTENSIONS = 0xa0;
-const CERTIFICATE_EXTENSIONS = 0xa3;
 const KEY_ID = 0x80;
 /** Object identifiers of extensions, encoded. */
 const SUBJECT_KEY = "551d0e";
@@ -136,9 +137,8 @@ export function serialsOf(chain: readonly Link[]): readonly Serial[] {
 }
 
 export function authorityOf(certificate: X509Certificate): Authority {
-  const content = contentOf(certificate);
-  const [, , , , subject, key] = content;
-  const keyId = extensionsIn(tagged(content, CERTIFICATE_EXTENSIONS)).get(SUBJECT_KEY);
+  const [, , , , subject, key] = contentOf(certificate);
+  const keyId = extensionOf(certificate, SUBJECT_KEY);
   return {
     certificate,
     name: nameIn(subject),
@@ -146,17 +146,6 @@ export function authorityOf(certificate: X509Certificate): Authority {
     // It is a short string of bytes, after its tag and length.
     keyId: keyId?.toString("hex", 2),
   };
-}
-
-/** The signed fields, from the serial number on. */
-function contentOf({ raw }: X509Certificate): readonly Field[] {
-  const fields = partsOf(partsOf(fieldAt(raw, 0))[0]);
-  return fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
-}
-
-/** Their encoded values, by their identifiers. */
-function extensionsIn(list: Field | undefined): ReadonlyMap<string, Buffer | undefined> {
-  return new Map(list && partsOf(list).map((one) => [idOf(one), partsOf(one).at(-1)?.body]));
 }
 
 /** Only the values, since some CAs use other types of strings and another order in their lists. */

@@ -48,7 +48,8 @@ export class RevokedSerials {
       // Nearly all other numbers differ in the last byte, which is much cheaper to compare.
       if (to > start && bytes[to - 1] !== entries[end - 1]) continue;
       const first = afterZeros(entries, bodyAt(entries, other), end);
-      if (bytes.compare(entries, first, end, start, to) === 0) return slot;
+      // In Deno, `compare` throws for valid offsets.
+      if (bytes.subarray(start, to).equals(entries.subarray(first, end))) return slot;
     }
   }
 }
