@@ -20,6 +20,7 @@ import { RealFile } from "./disk-file.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { namingOwner } from "./permissions.ts";
 import { freeBytesAt } from "./volume.ts";
+import { forWindows } from "./windows-file-system.ts";
 
 /** A directory that only this process uses until it is closed. */
 export interface DirectoryDisk extends Disk {
@@ -58,6 +59,7 @@ export async function openDiskOn(
   fileSystem: FileSystem,
   dir: string,
   onSync?: (tookMs: number) => void,
+  isWindows: boolean = process.platform === "win32",
 ): Promise<DirectoryDisk> {
   const path = resolve(dir);
   await attempt(`Cannot create directory ${path}`, () => fileSystem.makeDirectory(path));
@@ -65,11 +67,11 @@ export async function openDiskOn(
     if (error instanceof DirectoryInUseError) throw error;
     throw asDiskError(`Cannot lock directory ${path}`, error);
   });
-  const fs = withReserve(fileSystem);
+  let fs = withReserve(fileSystem);
   try {
+    if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, path));
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
     // Windows can't flush a directory. See the platforms in docs/guide/deploy.md.
-    const isWindows = process.platform === "win32";
     const names = isWindows ? undefined : await RealFile.open(fs, path, "r");
     return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
   } catch (error) {
