@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { quotaBytesFor } from "@holdfast/member/internal";
-import { freeAddresses, tmpDir } from "@holdfast/testkit";
+import { codeKib, freeAddresses, tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
 import { quotaWarning, usableBytes } from "../src/member/memory.ts";
 import { EventLog } from "../src/observing/event-log.ts";
@@ -87,7 +87,7 @@ test("members follow ulimit -d, and warn of a state near the heap limit", {
 
   const { stdout } = await promisify(execFile)(
     "sh",
-    ["-c", 'ulimit -d 750000 && exec "$@"', "sh", ...args],
+    ["-c", `ulimit -d ${750_000 + codeKib()} && exec "$@"`, "sh", ...args],
     { timeout: 60_000 },
   );
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Operation } from "@holdfast/kv";
 import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv/internal";
-import { nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import { codeKib, nodeEval, Program, tmpDir } from "@holdfast/testkit";
 import { GrpcClient, type GrpcStatusError, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
 import { bytes } from "./text.ts";
 
@@ -59,7 +59,7 @@ async function cappedServer(t: TestContext): Promise<GrpcClient> {
   const urls = ["../../../node/dist/src/index.js", "../src/index.js"].map(
     (path) => new URL(path, import.meta.url).href,
   );
-  const capped = ["sh", "-c", 'ulimit -d 500000 && exec "$@"', "sh"];
+  const capped = ["sh", "-c", `ulimit -d ${500_000 + codeKib()} && exec "$@"`, "sh"];
   const server = new Program([...capped, ...nodeEval(PROGRAM, ...urls, dir)], { t });
   const [, address] = await server.prints(/^(\S+)\n/);
   const client = new GrpcClient(`http://${address}`);

@@ -24,6 +24,7 @@ export { missing, missingOpenssl } from "./missing.ts";
 export { holdNetwork, inNetworkOf, isolated, whyNoNamespaces } from "./namespaces.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export {
+  codeKib,
   type Ended,
   type Exit,
   isAlive,

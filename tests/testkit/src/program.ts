@@ -1,7 +1,7 @@
 /** A child process of a test or a benchmark, which doesn't outlive it. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { eventually, WAIT_MAX_MS } from "./eventually.ts";
@@ -135,6 +135,15 @@ export function runCli(t: TestContext, args: readonly string[], cwd?: string): P
 /** The command that runs `code` as a module. The arguments begin at `process.argv[1]`. */
 export function nodeEval(code: string, ...args: readonly string[]): readonly string[] {
   return [process.execPath, "--input-type=module", "--eval", code, ...args];
+}
+
+/** How much of `ulimit -d` this version of Node reserves for code, to the nearest 128 MiB. */
+export function codeKib(): number {
+  const status = 'fs.readFileSync("/proc/self/status", "utf8").match(/VmData:\\s*(\\d+)/)[1]';
+  const [compiling = 0, interpreting = 0] = [[], ["--jitless"]].map((flags) =>
+    Number(spawnSync(process.execPath, [...flags, "-p", status]).stdout),
+  );
+  return Math.round((compiling - interpreting) / 2 ** 17) * 2 ** 17;
 }
 
 /** Kills a program at the end of the test if it still runs. */

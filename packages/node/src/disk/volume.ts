@@ -1,6 +1,7 @@
 /** Measures the file system that has a member's directory. */
 
-import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync, type StatsFs, statfsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /** The files whose space a member frees by itself. That excludes those it has set aside. */
@@ -9,13 +10,20 @@ const OWN_FILE = /^(wal|snapshot|pack)-.*\.(log|snap|pack|tmp)$/;
 const OWN_COPY = /^unfinished$|-unchecked$/;
 /** The unit of `blocks` in the result of `stat`. */
 const BLOCK_BYTES = 512;
+/** The `type` of FUSE in Linux, which includes the shared folders of Docker Desktop. */
+const FUSE = 0x65735546;
+
+type Counts = Pick<StatsFs, "type" | "bsize" | "blocks" | "bavail"> & { readonly frsize?: number };
+
+/** By path, the units that `df` was asked for. */
+const unitsOfDf = new Map<string, number>();
 
 /** The space that this process may still fill; Infinity if the file system doesn't say. */
-export function freeBytesAt(path: string): number {
+export function freeBytesAt(path: string, statfs: (path: string) => Counts = statfsSync): number {
   try {
-    const { blocks, bavail, bsize } = statfsSync(path);
+    const counts = statfs(path);
     // File systems without a size, such as ramfs and some of FUSE, report zeros.
-    return blocks > 0 ? bavail * bsize : Number.POSITIVE_INFINITY;
+    return counts.blocks > 0 ? counts.bavail * unitBytes(path, counts) : Number.POSITIVE_INFINITY;
   } catch {
     // A directory that can't be used gets its own error elsewhere.
     return Number.POSITIVE_INFINITY;
@@ -30,6 +38,22 @@ export function volumeBytesOf(dir: string): number {
   let path = resolve(dir);
   while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
   return freeBytesAt(path) + bytesIn(dir, OWN_FILE) + bytesIn(join(dir, "differing"), OWN_COPY);
+}
+
+/**
+ * `statfs` counts blocks of `frsize` bytes, but older versions of Node report only `bsize`, the
+ * best size of a transfer. With FUSE that can be 256 times as much, so `df` is asked once there.
+ */
+function unitBytes(path: string, { type, bsize, frsize, blocks }: Counts): number {
+  if (frsize || type !== FUSE) return frsize || bsize;
+  let bytes = unitsOfDf.get(path);
+  if (bytes === undefined) {
+    const { stdout } = spawnSync("df", ["-Pk", path], { encoding: "utf8", timeout: 1000 });
+    const totalKib = Number(/ (\d+) +\d+ +\d+ +\d+%/.exec(stdout)?.[1]);
+    bytes = Math.round((totalKib * 1024) / blocks) || bsize;
+    unitsOfDf.set(path, bytes);
+  }
+  return bytes;
 }
 
 function bytesIn(dir: string, names: RegExp): number {

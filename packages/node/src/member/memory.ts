@@ -3,15 +3,21 @@
 import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { quotaBytesFor } from "@holdfast/member/internal";
-import { softLimit } from "../system/soft-limit.ts";
+import { cgroupMemoryBytes } from "../system/cgroup.ts";
+import { reservedCodeBytes, softLimit } from "../system/soft-limit.ts";
 
 /** V8 collects at the latest halfway to its limit, so garbage alone doesn't get this far. */
 const HEAP_WARNING_SHARE = 0.75;
 
 /** The lowest of the machine's memory, the limit of its container, and `ulimit -d`, in bytes. */
 export function usableBytes(): number {
-  const limits = [totalmem(), process.constrainedMemory?.(), softLimit("data size")];
-  return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
+  const dataBytes = softLimit("data size");
+  const limits = [
+    totalmem(),
+    process.constrainedMemory?.(),
+    dataBytes && dataBytes - reservedCodeBytes(),
+  ];
+  return Math.min(cgroupMemoryBytes(), ...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
 }
 
 /** The memory of this process. Without a free descriptor to read that, it is the peak so far. */
