@@ -123,7 +123,8 @@ for (const options of [{ http2: "node" }, { http2: "own" }] as const) {
 
     test("requests that a stalled watch stream doesn't get to are counted", () =>
       withStranger(options, async ({ begin, backlog, service, node }) => {
-        node.apply({ kind: "put", key, value: new Uint8Array(20_000) });
+        // A stream stalls at its high-water mark, which is 64 KiB from Node 22 on.
+        node.apply({ kind: "put", key, value: new Uint8Array(70_000) });
         const stream = begin(WATCH[0]);
         stream.write(
           framed(WATCH[1].encode({ create: { ...create(key).create, startRevision: 2 } })),

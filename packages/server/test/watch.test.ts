@@ -80,9 +80,11 @@ test("a client that reads nothing takes hardly any memory, and misses nothing", 
     const asked = request(`${url}/v3/watch`, { method: "POST", agent: false });
     asked.end(JSON.stringify({ create_request: { key: base64("k") } }));
     const [response] = (await once(asked, "response")) as [IncomingMessage];
+    // With a buffer for each put, the result would depend on when V8 collects them.
+    const value = new Uint8Array(1 << 20);
     const before = process.memoryUsage().arrayBuffers;
     for (let at = 0; at < 60; at++) {
-      node.apply({ kind: "put", key: bytes("k"), value: new Uint8Array(1 << 20).fill(at) });
+      node.apply({ kind: "put", key: bytes("k"), value: value.fill(at) });
     }
     const added = process.memoryUsage().arrayBuffers - before;
     // The history is in the store anyway.

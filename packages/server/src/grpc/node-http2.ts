@@ -23,7 +23,12 @@ import {
 } from "./engine.ts";
 
 const OPTIONS = {
-  settings: { maxConcurrentStreams: STREAMS_MAX, maxHeaderListSize: HEAD_BYTES_MAX },
+  settings: {
+    maxConcurrentStreams: STREAMS_MAX,
+    maxHeaderListSize: HEAD_BYTES_MAX,
+    // `PAUSED_BYTES` relies on this size, so it must not follow Node's default.
+    initialWindowSize: 65_535,
+  },
   maxHeaderListPairs: FIELDS_MAX,
   // In MB. Node would refuse new streams while large responses wait, which `Backlog` bounds.
   maxSessionMemory: 1024,
