@@ -222,7 +222,7 @@ test("a higher version alone doesn't hide that changed code replays old entries"
     await stage.clock.sleep(3000);
     for (const [step, kinds] of [
       [1, []],
-      [2, ["differs", "saved-state"]],
+      [2, ["differs", "upgraded", "saved-state"]],
     ] as const) {
       await stage.crash(1);
       await stage.crash(2);

@@ -30,8 +30,9 @@ export function releaseOf(newest: Version): Release {
 export function undoAdvice(version: number): string {
   return (
     `To undo version ${version}, keep it in the code, and release the old logic under a higher ` +
-    "number: nextVersion(newest, { commands: old.commands }), with an upgrade that converts the " +
-    "state back if its shape has changed"
+    "number: nextVersion(newest, { commands: old.commands }). If the shape of the state has " +
+    "changed, also pass the old queries and an upgrade that converts it back. With manual " +
+    "activation, activate that version after its rollout"
   );
 }
 
