@@ -27,3 +27,35 @@ jobs:
       - run: |
           sudo chown -R root .
           sudo env "PATH=$PATH" bash .ci/run
+
+  newest-node:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: latest
+      - run: |
+          sudo chown -R root .
+          sudo env "PATH=$PATH" npm run consumers -- runtimes
+
+  other-systems:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    # The tests have never run on these systems, so a failure there doesn't block a release.
+    continue-on-error: true
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "24"
+          cache: npm
+      # With CI=true, a test that is skipped because it needs Linux would count as a failure.
+      - run: npm test
+        env:
+          CI: "false"

@@ -23,6 +23,7 @@ import { runProxy } from "./proxies.ts";
 import { HAPROXY, NGINX, TRAEFIK } from "./proxy-programs.ts";
 import { runPython } from "./python.ts";
 import { runIsolated } from "./replicas/isolated.ts";
+import { runRuntimes } from "./runtimes.ts";
 import { Scene } from "./scene.ts";
 
 interface Suite {
@@ -39,6 +40,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   patroni: { needs: ["patroni", "postgresql", "python3-etcd"], run: runPatroni },
   nextjs: { needs: [], run: runNextjs },
   nestjs: { needs: [], run: runNestjs },
+  runtimes: { needs: [], run: runRuntimes },
   prometheus: { needs: [], run: runAlerts },
   nginx: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, NGINX) },
   haproxy: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, HAPROXY) },

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { freeAddresses, freePorts } from "@holdfast/testkit";
 import { WORKING_TREE } from "../checkout.ts";
+import { packedProduct } from "./install.ts";
 import type { Scene } from "./scene.ts";
 
 type Env = Readonly<Record<string, string>>;
@@ -55,8 +56,7 @@ async function build(scene: Scene, example: string): Promise<void> {
     assert.ok(isOk, output);
     return stdout;
   };
-  const pack = join(WORKING_TREE, "tools/dist/src/pack.js");
-  const [tarball = ""] = (await run(process.execPath, pack, "packs")).split("\n");
+  const tarball = await packedProduct(scene);
   cpSync(join(WORKING_TREE, "examples", example), scene.dir, { recursive: true });
   await run("npm", "install", "--include=dev", "--no-audit", "--no-fund", tarball);
   await run("npm", "run", "build");

@@ -6,8 +6,19 @@ import { machine } from "node:os";
 import { dirname, join } from "node:path";
 import { CliError, printLine } from "@holdfast/cli/internal";
 import { WORKING_TREE } from "../checkout.ts";
+import type { Scene } from "./scene.ts";
 
 const KUBERNETES = "kubernetes-server=1.34";
+
+/** Returns the path of the tarball of `holdfast`. `HOLDFAST_TARBALL` may name one that exists. */
+export async function packedProduct(scene: Scene): Promise<string> {
+  const given = process.env["HOLDFAST_TARBALL"];
+  if (given !== undefined && existsSync(given)) return given;
+  const pack = join(WORKING_TREE, "tools/dist/src/pack.js");
+  const { isOk, stdout, output } = await scene.run(process.execPath, [pack, "packs"]);
+  if (!isOk) throw new CliError(`Packing has failed: ${output}`);
+  return stdout.slice(0, stdout.indexOf("\n"));
+}
 
 /** Throws `CliError` with the command to run if it can't. */
 export function installDebian(packages: readonly string[]): void {
