@@ -1,8 +1,17 @@
 /**
  * npm runs this after each `npm install` in a checkout, where it does nothing. For an install from
  * git, npm makes a temporary clone in its cache and runs no `prepack`, so the package is made here.
+ * Yarn 1 and Bun run this in a copy without `.git`, and would install that copy as it is.
  */
 
+import { existsSync } from "node:fs";
 import { run } from "./bootstrap.mjs";
 
-if (import.meta.url.includes("/_cacache/tmp/")) await run("pack", ["--enter"]);
+if (import.meta.url.includes("/_cacache/tmp/")) {
+  await run("pack", ["--enter"]);
+} else if (/^(yarn|bun)\//.test(process.env.npm_config_user_agent ?? "") && !existsSync(".git")) {
+  process.stderr.write(
+    "Only npm can build Holdfast from Git. Run npm pack in its repository, and install that tarball instead\n",
+  );
+  process.exit(1);
+}
