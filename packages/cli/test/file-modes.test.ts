@@ -6,12 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openServer } from "@holdfast/server";
-import { eventually } from "@holdfast/testkit";
+import { eventually, missingOnWindows } from "@holdfast/testkit";
 import { openClusterData } from "../src/local-cluster/cluster-data.ts";
 import { holdfast } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
-const skip = process.platform === "win32";
+const skip = missingOnWindows("file modes");
 
 function assertClosed(home: string, expected: readonly RegExp[]): void {
   const names = readdirSync(home, { recursive: true, encoding: "utf8" });

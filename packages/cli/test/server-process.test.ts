@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { missingOnWindows } from "@holdfast/testkit";
 import { ServerProcess, type ServerProcessOptions } from "../src/local-cluster/server-process.ts";
 import type { ChildMessage } from "../src/local-cluster/supervision.ts";
 
@@ -27,6 +28,7 @@ function scene(script: string): { child: ServerProcess; seen: Seen } {
   return { child: new ServerProcess(options), seen };
 }
 
+const skip = missingOnWindows("signal in an exit status");
 const STAY = "setInterval(() => {}, 1000);";
 
 test("output lines and known messages are passed on, unknown messages are ignored", async (t) => {
@@ -44,7 +46,7 @@ test("output lines and known messages are passed on, unknown messages are ignore
   assert.equal(child.pid, undefined);
 });
 
-test("a killed process is restarted after a second", async (t) => {
+test("a killed process is restarted after a second", { skip }, async (t) => {
   const { child, seen } = scene(`console.log("up"); ${STAY}`);
   t.after(() => child.kill());
   child.start();
@@ -69,7 +71,9 @@ test("restart delays grow while a process keeps ending, and hold() turns restart
   assert.equal(child.pid, undefined);
 });
 
-test("crash() sets the delay of one restart, and start() doesn't wait for it", async (t) => {
+test("crash() sets the delay of one restart, and start() doesn't wait for it", {
+  skip,
+}, async (t) => {
   const { child, seen } = scene(`console.log("up"); ${STAY}`);
   t.after(() => child.kill());
   child.crash(1);

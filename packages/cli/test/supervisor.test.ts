@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { ProcessView, ServerEvent } from "@holdfast/server/internal";
-import { eventually } from "@holdfast/testkit";
+import { eventually, missingOnWindows } from "@holdfast/testkit";
 import { Supervisor } from "../src/local-cluster/supervisor.ts";
 
 interface Scene {
@@ -40,7 +40,9 @@ function textsOf(events: readonly ServerEvent[]): string[] {
   return events.map(({ text }) => text);
 }
 
-test("a server is killed, started, paused, resumed and cut off, with an event for each", async (t) => {
+test("a server is killed, started, paused, resumed and cut off, with an event for each", {
+  skip: missingOnWindows("SIGSTOP"),
+}, async (t) => {
   const { supervisor, events, becomes } = scene(t, LISTEN);
   supervisor.start();
   assert.equal(supervisor.control(1, "kill"), "Member 1 is still starting.");

@@ -33,12 +33,12 @@ test("a missing directory fails only the backup, and gets whole files once it ex
     [file],
   );
   assert.ok(readImage(file, readFileSync(file), undefined).payloadBytes > 9e6);
-  assert.equal(statSync(file).mode & 0o777, 0o600);
+  if (process.platform !== "win32") assert.equal(statSync(file).mode & 0o777, 0o600);
 });
 
 test("a directory that a link puts inside the data directory gets no backups", async (t) => {
   const [real, link] = [tmpDir(t), join(tmpDir(t), "link")];
-  symlinkSync(real, link);
+  symlinkSync(real, link, "junction");
   for (const [dir, to] of [
     [real, link],
     [link, real],

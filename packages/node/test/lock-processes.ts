@@ -68,7 +68,8 @@ export function inUse(
   return (error) => {
     assert.ok(error instanceof DirectoryInUseError, String(error));
     assert.equal(error.dir, dir);
-    assert.match(error.message, holder);
+    // Only a socket in the directory says who holds the lock, and Windows has none.
+    if (process.platform !== "win32") assert.match(error.message, holder);
     return error.message.includes(dir);
   };
 }

@@ -19,6 +19,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { Worker } from "node:worker_threads";
+import { missingOnWindows } from "@holdfast/testkit";
 import { openDirectoryDisk } from "holdfast/internal";
 import { claimDirectory } from "../src/disk/directory-claims.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
@@ -27,6 +28,7 @@ import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-lock-"));
 after(() => rmSync(scratch, { recursive: true, force: true }));
 
+const skip = missingOnWindows("Unix sockets in directories");
 const freshDir = (): string => mkdtempSync(join(scratch, "dir-"));
 
 test("lock: a second lock in the same process is rejected until the first is released", async () => {
@@ -83,7 +85,7 @@ test("lock: a suspended process keeps it even if its connection queue is full", 
   await kill(child);
 });
 
-test("lock: child processes, threads and cluster workers are rejected, too", async () => {
+test("lock: child processes, threads and cluster workers are rejected, too", { skip }, async () => {
   const dir = freshDir();
   const attempt = join(scratch, "attempt.mjs");
   writeFileSync(attempt, takeLock(dir));
@@ -112,7 +114,7 @@ test("lock: a process of an unprivileged user gets the same error", async (t) =>
   await lock.release();
 });
 
-test("lock: all paths to a directory have the same lock, even long ones", async () => {
+test("lock: all paths to a directory have the same lock, even long ones", { skip }, async () => {
   const dir = join(freshDir(), "d".repeat(100), "e".repeat(200));
   mkdirSync(dir, { recursive: true });
   const alias = join(scratch, "alias");
@@ -124,7 +126,9 @@ test("lock: all paths to a directory have the same lock, even long ones", async 
   assert.deepEqual(readdirSync(dir), []);
 });
 
-test("lock: files left by killed processes and older releases are removed, and no others", async () => {
+test("lock: files left by killed processes and older releases are removed, and no others", {
+  skip,
+}, async () => {
   const dir = freshDir();
   await kill(await holder(dir));
   assert.equal(readdirSync(dir).length, 1);
@@ -137,7 +141,9 @@ test("lock: files left by killed processes and older releases are removed, and n
   await lock.release();
 });
 
-test("lock: it is released even if its socket can't be removed, as on a failed disk", async () => {
+test("lock: it is released even if its socket can't be removed, as on a failed disk", {
+  skip,
+}, async () => {
   const dir = freshDir();
   const lock = await lockDirectory(dir);
   const claim = join(dir, readdirSync(dir)[0] ?? "");

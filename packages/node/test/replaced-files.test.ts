@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { tmpDir } from "@holdfast/testkit";
+import { missingOnWindows, tmpDir } from "@holdfast/testkit";
 import { copyFolderIn } from "../src/member/copy-folder.ts";
 import { writeRoster } from "../src/member/roster-file.ts";
 
@@ -42,7 +42,7 @@ for (const [skipped, what] of [
   [1, "its name"],
   [2, "the name of its folder"],
 ] as const) {
-  const skip = process.platform === "win32";
+  const skip = missingOnWindows("sync of a directory");
   test(`application-16 a state counts as kept only when ${what} is synced`, { skip }, async (t) => {
     await failSync(t, skipped);
     await assert.rejects(copyFolderIn(tmpDir(t)).write("state-1", chunksOf("state")), /EIO/);

@@ -2,7 +2,14 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { eventually, freeMembers, nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import {
+  eventually,
+  freeMembers,
+  missingOnWindows,
+  nodeEval,
+  Program,
+  tmpDir,
+} from "@holdfast/testkit";
 import { open } from "holdfast";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -24,7 +31,9 @@ console.log("closed");
 
 describe("close", { concurrency: true }, () => {
   for (const kind of ["member", "client"]) {
-    test(`locks-6 a ${kind} keeps the name of a task, stores its end, and then exits`, async (t) => {
+    test(`locks-6 a ${kind} keeps the name of a task, stores its end, and then exits`, {
+      skip: missingOnWindows("SIGUSR2"),
+    }, async (t) => {
       const members = await freeMembers(3);
       const start = (id: number) => open({ id, dir: tmpDir(t), members, log });
       const options = JSON.stringify({ members, dir: kind === "member" && tmpDir(t) });

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { missingOnWindows } from "@holdfast/testkit";
 import { PlantError, type PlantedBug, planted } from "../src/bugs/bug.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
@@ -149,7 +150,9 @@ test("a bug that doesn't fit the code rejects before its build is used", async (
   await assert.rejects(withPlantedBuild(moved, use), PlantError);
 });
 
-test("a signal that ends a hunt deletes the planted build", async () => {
+test("a signal that ends a hunt deletes the planted build", {
+  skip: missingOnWindows("handler for SIGTERM"),
+}, async () => {
   const builder = new URL("../src/bugs/planted-build.js", import.meta.url);
   const program = `
     const { withPlantedBuild } = await import(${JSON.stringify(builder.href)});

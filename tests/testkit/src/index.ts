@@ -20,7 +20,7 @@ export {
 } from "./guide-page.ts";
 export { firstEvent, httpCall } from "./http.ts";
 export { CLI, INSTALLED } from "./installed.ts";
-export { missing, missingOpenssl } from "./missing.ts";
+export { missing, missingOnWindows, missingOpenssl } from "./missing.ts";
 export { holdNetwork, inNetworkOf, isolated, whyNoNamespaces } from "./namespaces.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export {

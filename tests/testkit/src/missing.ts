@@ -1,4 +1,4 @@
-/** Reasons to skip tests that need other programs than Node, git and sh. */
+/** Reasons to skip tests that need more than Node and git. */
 
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -10,6 +10,11 @@ export function missing(...programs: readonly string[]): string | false {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const absent = programs.find((name) => !folders.some((dir) => existsSync(join(dir, name))));
   return absent !== undefined && `no ${absent}`;
+}
+
+/** Like `missing`, for something that all other systems have, such as sh or SIGSTOP. */
+export function missingOnWindows(what: string): string | false {
+  return process.platform === "win32" && `no ${what} on Windows`;
 }
 
 /** Like `missing`. LibreSSL and older versions have the same name, but lack options. */
