@@ -1,7 +1,8 @@
 /**
  * npm runs this after each `npm install` in a checkout, where it does nothing. For an install from
  * git, npm makes a temporary clone in its cache and runs no `prepack`, so the package is made here.
- * Yarn 1 and Bun run this in a copy without `.git`, and would install that copy as it is.
+ * Yarn 1 and Bun run this in a copy without `.git`, and would install that copy as it is. Yarn 1
+ * usually stops before its long download, at the advice under `engines` in `package.json`.
  */
 
 import { existsSync } from "node:fs";
