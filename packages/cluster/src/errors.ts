@@ -141,7 +141,10 @@ export class Unknown extends Error {
   /** `outcome` ends like the call. Without it, the outcome can't be found out. */
   constructor(
     message: string,
-    options: { readonly cause?: unknown; readonly outcome?: () => Promise<unknown> } = {},
+    options: {
+      readonly cause?: unknown;
+      readonly outcome?: (() => Promise<unknown>) | undefined;
+    } = {},
   ) {
     super(message, "cause" in options ? { cause: options.cause } : undefined);
     this.name = "Unknown";

@@ -25,6 +25,7 @@ import { checkLog, checkObject } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
 import { warnOfVariables } from "./settings/mistakes.ts";
+import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
@@ -41,13 +42,13 @@ export interface ConnectOptions<S, C, Q> {
    * `name:port`, in place of `members`: a DNS name that has an address for each replica. Default:
    * `HOLDFAST_DISCOVER`, if `members` is missing.
    */
-  readonly discover?: string;
+  readonly discover?: string | undefined;
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
-  readonly machine?: Machine<S, C, Q>;
+  readonly machine?: Machine<S, C, Q> | undefined;
   /** Files for TLS, if the members have it. */
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions | undefined;
   /** Default: warnings go to standard error. */
-  readonly log?: Logger;
+  readonly log?: Logger | undefined;
 }
 
 /** A process that uses the cluster and isn't a member. */
@@ -55,7 +56,9 @@ export interface Client<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
   /** Plain data about the connection to the cluster. */
   status(): ClientStatus;
   /** What happens to the connection from now on. Ends when it is closed, or the signal fires. */
-  events(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<ClusterEvent>;
+  events(options?: {
+    readonly signal?: AbortSignal | undefined;
+  }): AsyncIterableIterator<ClusterEvent>;
 }
 
 /** What `status()` of a client returns. */
@@ -87,7 +90,7 @@ export async function connect<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: Partial<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
+>(options: Optional<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
   checkObject(options, ["members", "discover", "machine", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;
   checkLog(log);
@@ -161,7 +164,9 @@ class ConnectedClient<S, C extends object, Q extends object>
     return { member, members, trouble };
   }
 
-  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ClusterEvent> {
+  events(
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): AsyncIterableIterator<ClusterEvent> {
     checkObject(options, ["signal"]);
     return this.#events.follow(options.signal);
   }
@@ -175,7 +180,9 @@ interface ClientParts {
 function nameIn({
   discover,
   members,
-}: Partial<Pick<ConnectOptions<never, never, never>, "discover" | "members">>): string | undefined {
+}: Optional<Pick<ConnectOptions<never, never, never>, "discover" | "members">>):
+  | string
+  | undefined {
   if (discover === undefined) return members === undefined ? discoverFromEnv() : undefined;
   const refuse = (problem: string): Error => new NodeConfigError("discover", problem);
   if (members !== undefined) throw refuse("replaces members: leave out one of the two");

@@ -30,24 +30,24 @@ export interface OpenOptions<S, C, Q>
    * The number of this member, from 1 to 4095. Default 1, if it is the only one in `members`. With
    * `discover`, the default is the number in its directory, and an empty one draws a number.
    */
-  readonly id?: number;
+  readonly id?: number | undefined;
   /**
    * The address of each member as `host:port`, by its number. Later the cluster knows its members,
    * and this only helps to find them. Default: this is the only member.
    */
-  readonly members?: Readonly<Record<number, string>>;
+  readonly members?: Readonly<Record<number, string>> | undefined;
   /**
    * `name:port`, in place of `members`: a DNS name that has an address for each replica. The
    * replicas with the numbers 1 to 3 found a cluster by themselves; others need `holdfast init`.
    */
-  readonly discover?: string;
+  readonly discover?: string | undefined;
   /**
    * `host:port` to listen on. Default: the address of this member; if that has a name instead of an
    * IP address, and with `discover`, its port on all interfaces.
    */
-  readonly listen?: string;
+  readonly listen?: string | undefined;
   /** The state machine, from `machine`. Default: none, for a program that needs only the rest. */
-  readonly machine?: Machine<S, C, Q>;
+  readonly machine?: Machine<S, C, Q> | undefined;
   /** This member writes backups by itself, verifies them and removes old ones. Default: none. */
   readonly backup?: BackupOptions | undefined;
 }

@@ -20,7 +20,7 @@ export interface ServerOptions
   /** As `listen` in `serve`. */
   readonly client: ServeOptions["listen"];
   /** As in `open`. Its commands and queries are for `connect`. Default: none. */
-  readonly machine?: Machine<object, object, object>;
+  readonly machine?: Machine<object, object, object> | undefined;
   /** As in `open`. */
   readonly backup?: BackupOptions | undefined;
 }
@@ -34,8 +34,8 @@ export async function openServer(
     | ServerOptions
     | (Omit<ServerOptions, "id" | "peers" | "listen"> & {
         readonly discover: string;
-        readonly id?: number;
-        readonly listen?: string;
+        readonly id?: number | undefined;
+        readonly listen?: string | undefined;
       }),
 ): Promise<HoldfastServer> {
   checkOptionsOf("openServer", options);

@@ -17,7 +17,7 @@ import { World } from "./world/world.ts";
 export interface RunOptions {
   readonly pump: Pump;
   /** Receives every event as it happens. */
-  readonly trace?: TraceSink;
+  readonly trace?: TraceSink | undefined;
 }
 
 /** A run with more events fails, as it probably loops. */

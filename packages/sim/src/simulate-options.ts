@@ -31,33 +31,33 @@ export interface SimulateOptions<M extends UserMachine> {
   /** Returns the next command. `nth` counts from 0. Use no randomness except `random`. */
   readonly workload: (random: Random, nth: number) => CommandOf<M>;
   /** Determines everything that the other options leave open. Needed unless `plan` is given. */
-  readonly seed?: number | string;
+  readonly seed?: number | string | undefined;
   /** A plan to replay, or its JSON: see `SimulationFailedError`. Replaces `seed`. */
-  readonly plan?: Plan | string;
+  readonly plan?: Plan | string | undefined;
   /** Size of the cluster, 1 to 9. Default: by the seed, mostly 3 or 5. */
-  readonly nodes?: number;
+  readonly nodes?: number | undefined;
   /** Simulated time with faults, in ms. Default 10,000. */
-  readonly durationMs?: number;
+  readonly durationMs?: number | undefined;
   /** Kinds of faults, or `all` or `none`. Default: some, by the seed. */
-  readonly faults?: readonly FaultKind[] | "all" | "none";
+  readonly faults?: readonly FaultKind[] | "all" | "none" | undefined;
   /** One of `RECIPE_NAMES`, or `none`. Default: sometimes one, by the seed. */
-  readonly recipe?: string;
+  readonly recipe?: string | undefined;
   /** Number of clients, and mean pause between two commands of a client, in ms. */
-  readonly clients?: number;
-  readonly thinkMs?: number;
+  readonly clients?: number | undefined;
+  readonly thinkMs?: number | undefined;
   /** Fixed options of the core and the replica. */
-  readonly knobs?: Knobs;
+  readonly knobs?: { readonly [Name in keyof Knobs]?: Knobs[Name] | undefined } | undefined;
   /** Called after each command. Throws if something is wrong with the machine. */
-  readonly invariant?: (machine: M) => void;
+  readonly invariant?: ((machine: M) => void) | undefined;
   /**
    * The data by which replicas are compared and which a snapshot must restore. Default: the
    * machine's `state()` if it has one, or the bytes of its snapshot.
    */
-  readonly state?: (machine: M) => unknown;
+  readonly state?: ((machine: M) => unknown) | undefined;
   /** Maximum number of runs for shrinking a failing plan. Default 200; 0 turns it off. */
-  readonly shrinkRuns?: number;
+  readonly shrinkRuns?: number | undefined;
   /** Runs pending promise jobs between two events. Default: that of the host. */
-  readonly pump?: Pump;
+  readonly pump?: Pump | undefined;
 }
 
 /** Everything that is needed for a run. */
@@ -198,14 +198,15 @@ function sizeOf(ask: UserCode["ask"]): number {
 }
 
 function planOf<M extends UserMachine>(options: SimulateOptions<M>, valueBytes: number): Plan {
-  const { plan, seed = "", nodes, faults, recipe, clients, thinkMs, knobs } = options;
+  const { plan, seed = "", nodes, faults, recipe, clients, thinkMs, knobs = {} } = options;
+  const fixed = Object.entries(knobs).filter(([, value]) => value !== undefined);
   try {
     if (typeof plan === "string") return planFromJson(plan);
     if (plan !== undefined) return checkPlan(plan);
     const drawn = drawPlan(seed, {
-      ...(nodes === undefined ? {} : { nodes }),
-      ...(faults === undefined ? {} : { faults }),
-      ...(recipe === undefined ? {} : { recipe }),
+      nodes,
+      faults,
+      recipe,
       // So that messages and schedules can refer to nodes by id.
       isPlain: true,
       safetyMs: options.durationMs ?? DURATION_MS,
@@ -216,7 +217,7 @@ function planOf<M extends UserMachine>(options: SimulateOptions<M>, valueBytes: 
         ...(clients === undefined ? {} : { clients }),
         ...(thinkMs === undefined ? {} : { thinkMs }),
       },
-      knobs: { ...drawUserKnobs(seed), ...knobs },
+      knobs: { ...drawUserKnobs(seed), ...Object.fromEntries(fixed) },
     });
     // Sized disks test the replica, and end with a snapshot that the user's knobs may rule out.
     const { isSized: _isSized, ...disks } = drawn.disks;

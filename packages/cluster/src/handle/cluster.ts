@@ -38,14 +38,14 @@ export interface ClusterStatus {
 /** What `with` takes: when a call ends, and the lease that it needs. */
 export interface CallOptions {
   /** Ends the wait. */
-  readonly signal?: Signal;
+  readonly signal?: Signal | undefined;
   /**
    * How long to wait for the answer, in ms. Default 5000; up to a minute on a member that has not
    * reached a majority since its start.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** The command is refused unless this lease is still held when it is carried out. */
-  readonly lease?: Lease;
+  readonly lease?: Lease | undefined;
 }
 
 /** What `close` takes. */
@@ -56,7 +56,7 @@ export interface CloseOptions {
    * With `discover`, a voter waits as long for another member to take over its vote, or for the
    * other voters to be a majority without it.
    */
-  readonly graceMs?: number;
+  readonly graceMs?: number | undefined;
 }
 
 /** The calls of a declared machine with commands `C` and queries `Q`. */

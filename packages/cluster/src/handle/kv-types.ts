@@ -82,22 +82,22 @@ export type KvOperation =
 /** Options of `kv.put`, also for a `put` in a transaction. */
 export interface KvPutOptions {
   /** Deletes the key when this lease ends. */
-  readonly lease?: Lease;
+  readonly lease?: Lease | undefined;
   /**
    * Deletes the key after this time, in ms, even if this process has ended. Never earlier, and at
    * most 3 s plus 5 % later. At most 10 years. Not together with `lease`.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
 }
 
 /** What `kv.txn` takes. */
 export interface KvTransaction {
   /** Default: no conditions. */
-  readonly if?: readonly KvCondition[];
+  readonly if?: readonly KvCondition[] | undefined;
   /** Carried out together if all conditions are true. */
-  readonly do?: readonly KvOperation[];
+  readonly do?: readonly KvOperation[] | undefined;
   /** Carried out together otherwise. */
-  readonly else?: readonly KvOperation[];
+  readonly else?: readonly KvOperation[] | undefined;
 }
 
 /** What `kv.txn` resolves with. */
@@ -113,7 +113,7 @@ export interface KvOutcome {
 /** The limits of a call of `kv` or of a map. */
 export interface KvCallOptions {
   /** For the whole call, in ms. Default: 5000; up to a minute on a member that is starting. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Ends the wait. A write that was sent already rejects with `Unknown`. */
-  readonly signal?: Signal;
+  readonly signal?: Signal | undefined;
 }

@@ -89,7 +89,10 @@ export class Kv {
   list(
     ...args: [
       keys: Keys,
-      options?: { readonly limit?: number; readonly after?: Text | undefined } & KvCallOptions,
+      options?: {
+        readonly limit?: number | undefined;
+        readonly after?: Text | undefined;
+      } & KvCallOptions,
     ]
   ): Promise<KvItem[]> {
     return this.#publisher.call("kv.list", args[0], async () => {
@@ -200,7 +203,10 @@ export class Kv {
    * again.
    */
   watch(
-    ...args: [keys: Keys, options?: { readonly revision?: number; readonly signal?: Signal }]
+    ...args: [
+      keys: Keys,
+      options?: { readonly revision?: number | undefined; readonly signal?: Signal | undefined },
+    ]
   ): AsyncGenerator<KvChange, void> {
     const [keys, options = {}] = knownArguments("watch", args, 2);
     checkNames(options, ["revision", "signal"]);

@@ -12,13 +12,13 @@ export interface LockOptions extends LeaseOptions {
    * It has no effect once the name is held. 0: doesn't queue. Default: no limit; a call that is in
    * the queue also waits through an outage.
    */
-  readonly waitMs?: number;
+  readonly waitMs?: number | undefined;
 }
 
 /** Options of `once`. */
 export interface OnceOptions extends LockOptions {
   /** The job counts as done for at least this long, in ms: 1000 to 10 years. Default 30 days. */
-  readonly rememberMs?: number;
+  readonly rememberMs?: number | undefined;
 }
 
 /** Options of `lead` with a task. */
@@ -28,7 +28,7 @@ export interface LeadOptions extends LeaseOptions {
    * one to two times this many ms, from 0 to an hour. The pause doubles with each failure in a row,
    * up to a minute. Default: the call rejects with the error.
    */
-  readonly retryMs?: number;
+  readonly retryMs?: number | undefined;
 }
 
 const DAY_MS = 86_400_000;

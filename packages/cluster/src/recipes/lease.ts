@@ -54,12 +54,12 @@ export interface LeaseOptions {
    * Default 10,000. The holder itself stops earlier: after 7.2 s without the cluster. A member that
    * restarts in the same directory on the same machine frees its former names at once.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /**
    * Ends the wait, and fires the signal of the lease afterwards. A task keeps the name until it
    * ends. A lease without a task is no longer renewed. To limit the wait alone, use `waitMs`.
    */
-  readonly signal?: LeaseSignal;
+  readonly signal?: LeaseSignal | undefined;
 }
 
 /**

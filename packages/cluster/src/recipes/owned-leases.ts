@@ -21,7 +21,7 @@ import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 /** What a call asks for. */
 export interface Claim {
   readonly name: string;
-  readonly options: { readonly ttlMs?: number; readonly signal?: Signal };
+  readonly options: { readonly ttlMs?: number | undefined; readonly signal?: Signal | undefined };
   readonly deadline: QueueDeadline;
   /** Default 1. */
   readonly permits?: number;

@@ -43,12 +43,17 @@ export interface MemberInfo {
 
 /** A change of the members that was requested. */
 export type MemberChange =
-  | { readonly do: "add"; readonly id: NodeId; readonly address: string; readonly votes?: boolean }
+  | {
+      readonly do: "add";
+      readonly id: NodeId;
+      readonly address: string;
+      readonly votes?: boolean | undefined;
+    }
   | { readonly do: "remove"; readonly id: NodeId }
-  | { readonly do: "replace"; readonly id: NodeId; readonly address?: string }
+  | { readonly do: "replace"; readonly id: NodeId; readonly address?: string | undefined }
   | { readonly do: "promote"; readonly id: NodeId }
   | { readonly do: "update"; readonly id: NodeId; readonly address: string }
-  | { readonly do: "lead"; readonly id?: NodeId };
+  | { readonly do: "lead"; readonly id?: NodeId | undefined };
 
 /** The share of the committed log that a learner needs for a vote. As in etcd. */
 const READY_SHARE = 0.9;
@@ -87,7 +92,9 @@ export function requestOf(
   const voters = goal.length > 0 ? goal : members.voters;
   const learners = members.learners.filter((id) => !voters.includes(id));
   const known = recordOf(members, change.id);
-  const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
+  const keepsAddress = change.do === "replace" && change.address === undefined;
+  const address =
+    "address" in change && !keepsAddress ? checkedAddress(change.address) : (known?.address ?? "");
   const taken = takenAddress(members, change);
   if (taken !== undefined) throw taken;
   if (change.do === "add") {
@@ -217,7 +224,7 @@ export function checkCaughtUp(
 
 /** The other members that have the address which the change asks for. */
 function holdersOf(members: Members, change: MemberChange): readonly NodeRecord[] {
-  if (!("address" in change)) return [];
+  if (!("address" in change) || change.address === undefined) return [];
   const wanted = bareAddress(`${change.address}`);
   return recordsOf(members).filter(({ name, address }) => {
     return name !== nameOf(change.id) && isSameAddress(address, wanted);

@@ -267,7 +267,11 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
    * What happens to this node from now on: elections, snapshots, problems and their ends. Ends when
    * the node is closed or `signal` is aborted.
    */
-  events({ signal }: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
+  events({
+    signal,
+  }: {
+    readonly signal?: AbortSignal | undefined;
+  } = {}): AsyncIterableIterator<NodeEvent> {
     return this.#parts.log.events.follow(signal);
   }
 

@@ -39,7 +39,7 @@ export class ClusterMembers {
   async add(
     id: NodeId,
     address: string,
-    options: { readonly votes?: boolean } = {},
+    options: { readonly votes?: boolean | undefined } = {},
   ): Promise<void> {
     checkObject(options, ["votes"]);
     await this.change({ do: "add", id, address, ...options });

@@ -43,7 +43,7 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
   /** What is wrong with this member and why, in sentences. Empty if all is well. */
   explain(): readonly string[];
   /** What happens to this member from now on. Ends when it is closed, or when the signal fires. */
-  events(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<NodeEvent>;
+  events(options?: { readonly signal?: AbortSignal | undefined }): AsyncIterableIterator<NodeEvent>;
   /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
   metrics(): string;
 }
@@ -99,7 +99,9 @@ export class RunningMember<S, C extends object, Q extends object>
     return this.#parts.node.explain();
   }
 
-  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
+  events(
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): AsyncIterableIterator<NodeEvent> {
     checkObject(options, ["signal"]);
     checkSignal(options.signal);
     return this.#parts.node.events(options);

@@ -8,8 +8,11 @@ import type { NetworkReport } from "../network/report.ts";
 import type { Logger } from "../observing/node-log.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 
+/** Like `Partial`, but a field may also be undefined under `exactOptionalPropertyTypes`. */
+export type Optional<T> = { [Name in keyof T]?: T[Name] | undefined };
+
 /** Timeouts in milliseconds. See `RaftConfig` for their meaning and defaults. */
-export type TimingOptions = Partial<
+export type TimingOptions = Optional<
   Pick<
     RaftConfig,
     | "electionTimeoutMs"
@@ -24,23 +27,23 @@ export type TimingOptions = Partial<
    * When a node hasn't been heard for this long, one with the same id and an empty directory may
    * take its place. Default 60,000.
    */
-  readonly replaceAfterMs?: number;
+  readonly replaceAfterMs?: number | undefined;
   /**
    * Pause between two background checks of the node's files, in ms. A check reads about 1 MiB per
    * second. Default 60,000; 0 turns them off.
    */
-  readonly scrubEveryMs?: number;
+  readonly scrubEveryMs?: number | undefined;
 };
 
 /** Limits in bytes or messages. See `RaftConfig` for their meaning and defaults. */
-export type LimitOptions = Partial<
+export type LimitOptions = Optional<
   Pick<
     RaftConfig,
     "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes"
   >
 > & {
   /** Maximum pending calls of `propose`. Default 10,000. */
-  readonly proposalsMax?: number;
+  readonly proposalsMax?: number | undefined;
 };
 
 /** When to take snapshots, and how much of the log to keep. */
@@ -50,32 +53,32 @@ export interface SnapshotPolicyOptions {
    * cluster take turns, so the first interval may be shorter. A state of more than 1 MiB skips its
    * turns until the entries since its last snapshot have as many bytes.
    */
-  readonly everyEntries?: number;
+  readonly everyEntries?: number | undefined;
   /**
    * Bytes of applied entries between automatic snapshots, if that is sooner. Default 64 MiB; 0
    * turns them off. A larger state of more than 1 MiB waits for as many bytes as it has, or until
    * the entries take a quarter of the memory.
    */
-  readonly everyBytes?: number;
+  readonly everyBytes?: number | undefined;
   /**
    * Snapshots kept on disk, together with the log after the oldest of them. If the newest is
    * damaged, the node starts from the one before. Default 2. With 1 the log is shortest, but a node
    * with a damaged snapshot has to be replaced.
    */
-  readonly kept?: number;
+  readonly kept?: number | undefined;
   /**
    * Entries before the newest snapshot that stay in the log, so that a follower that was briefly
    * away can catch up without a snapshot. Default 5,000.
    */
-  readonly trailingEntries?: number;
+  readonly trailingEntries?: number | undefined;
   /** Maximum bytes of these entries. Default 64 MiB. */
-  readonly trailingBytes?: number;
+  readonly trailingBytes?: number | undefined;
   /**
    * Maximum rate at which a snapshot is sent to another node, in bytes per second. Set it if the
    * network or the disks are too busy meanwhile, but well above the rate at which the log grows.
    * Default 0: no limit.
    */
-  readonly bytesPerSecond?: number;
+  readonly bytesPerSecond?: number | undefined;
 }
 
 export interface NodeOptions<M> {
@@ -99,37 +102,37 @@ export interface NodeOptions<M> {
   /** The state machine. Its commands and snapshots are bytes. */
   readonly machine: M;
   /** See `ReplicaOptions.release`. `open` sets it. */
-  readonly release?: Uint8Array;
+  readonly release?: Uint8Array | undefined;
   /** @internal See `ReplicaOptions.foundingMark`. */
   readonly foundingMark?: number | undefined;
   /**
    * Encrypts the connections between the nodes, and accepts only nodes with a certificate. Set it
    * on all nodes or on none. Default: connections are not encrypted, and accepted from anyone.
    */
-  readonly tls?: TlsOptions;
-  readonly timing?: TimingOptions;
-  readonly limits?: LimitOptions;
-  readonly snapshot?: SnapshotPolicyOptions;
+  readonly tls?: TlsOptions | undefined;
+  readonly timing?: TimingOptions | undefined;
+  readonly limits?: LimitOptions | undefined;
+  readonly snapshot?: SnapshotPolicyOptions | undefined;
   /**
    * A pino logger or any object with the same methods. Elections and snapshots are logged at level
    * `info`. By default, warnings and errors go to standard error.
    */
-  readonly log?: Logger;
+  readonly log?: Logger | undefined;
   /** Called for each protocol event. Must not throw. */
-  readonly observe?: (event: RaftEvent) => void;
+  readonly observe?: ((event: RaftEvent) => void) | undefined;
   /** Called for each network event. Must not throw. */
-  readonly report?: (report: NetworkReport) => void;
+  readonly report?: ((report: NetworkReport) => void) | undefined;
   /**
    * Called once if the node stops because of an error. Check `error.code`, and `close` the node.
    */
-  readonly onFailure?: (error: Error) => void;
+  readonly onFailure?: ((error: Error) => void) | undefined;
   /**
    * File to append a trace of the node to. Best outside `dir`. Format:
    * docs/reference/trace-format.md.
    */
-  readonly trace?: string;
+  readonly trace?: string | undefined;
   /** Closes the node when aborted. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The functions that take options. */

@@ -8,9 +8,9 @@ export interface CallOptions {
    * Ends the wait. A read, or a command that was not sent yet, then rejects as `aborted`, any other
    * command with an unknown outcome.
    */
-  readonly signal?: Signal;
+  readonly signal?: Signal | undefined;
   /** Maximum time to wait for the result, in milliseconds. Default 5000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 export const TIMEOUT_MS = 5000;

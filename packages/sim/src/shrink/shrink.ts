@@ -21,11 +21,11 @@ export interface ShrinkOptions {
   readonly failure: Failure;
   readonly run: Runner;
   /** Maximum number of runs. Default 1000. */
-  readonly runsMax?: number;
+  readonly runsMax?: number | undefined;
   /** Number of candidates to run in parallel. Default 1. It doesn't affect the result. */
-  readonly width?: number;
+  readonly width?: number | undefined;
   /** Called after each run. */
-  readonly onProgress?: (progress: ShrinkProgress) => void;
+  readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
 }
 
 /** The smallest plan that was found, and the number of runs it took. */

@@ -29,9 +29,9 @@ import { TestProcess } from "./test-process.ts";
 /** The options of {@link testCluster}. */
 export interface TestClusterOptions<S, C, Q> {
   /** The state machine, from `machine`. Default: none, for locks, maps and so on. */
-  readonly machine?: Machine<S, C, Q>;
+  readonly machine?: Machine<S, C, Q> | undefined;
   /** The date at the start, in ms since 1970. Default: 2030-01-01, 00:00 UTC. */
-  readonly date?: number;
+  readonly date?: number | undefined;
 }
 
 /** A cluster in memory. Its time stands still, except in `advance`. */

@@ -13,9 +13,9 @@ const CRASHED = new DiskError("closed", "The disk has crashed");
 
 export interface DiskCallsOptions {
   readonly random: () => number;
-  readonly clock?: Clock;
-  readonly syncMs?: () => number;
-  readonly process?: Process;
+  readonly clock?: Clock | undefined;
+  readonly syncMs?: (() => number) | undefined;
+  readonly process?: Process | undefined;
 }
 
 type Reject = (error: DiskError) => void;

@@ -27,7 +27,7 @@ export interface DamageOptions {
    * Also damage bytes where no store can distinguish damage from a torn write. Acknowledged data
    * can then be lost without an error. Default false.
    */
-  readonly mayPassForTorn?: boolean;
+  readonly mayPassForTorn?: boolean | undefined;
 }
 
 /** The damage that was done. */

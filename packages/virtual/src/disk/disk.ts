@@ -21,34 +21,34 @@ export interface SimDiskOptions {
    * The clock of the device, not of a node. With it, syncs take `syncMs` and other operations
    * `faults.otherMs`. Without it, all operations end within a microtask.
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Draws how long the next sync takes, in ms. Default: `faults.currentSyncMs` plus jitter. */
-  readonly syncMs?: () => number;
+  readonly syncMs?: (() => number) | undefined;
   /**
    * Maximum sum of file sizes in bytes. Writes beyond it fail with `no-space`. Default: no limit.
    */
-  readonly capacityBytes?: number;
+  readonly capacityBytes?: number | undefined;
   /** Initial value of {@link SimDisk.beforeOperation}. */
-  readonly onOperation?: OperationHook;
+  readonly onOperation?: OperationHook | undefined;
   /**
    * The process that uses the disk. It learns results as `io` events. After its death, operations
    * have no effect and their promises never settle.
    */
-  readonly process?: Process;
+  readonly process?: Process | undefined;
   /** The state of the device, which tests can change at any time. Default: no faults. */
-  readonly faults?: DiskFaults;
+  readonly faults?: DiskFaults | undefined;
 }
 
 export interface CrashOptions {
   /** What happens to unsynced data. */
   readonly keep: Keep;
   /** Default: the generator of the disk. */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
   /**
    * Exactly this many bytes of the latest unsynced write reach the device. See
    * {@link SimDisk.unsyncedWriteBytes}.
    */
-  readonly tornBytes?: number;
+  readonly tornBytes?: number | undefined;
 }
 
 /**

@@ -17,11 +17,11 @@ export type Carrying = "raw" | "connections";
 
 export interface NetworkOptions {
   /** Default `raw`. */
-  readonly carrying?: Carrying;
+  readonly carrying?: Carrying | undefined;
   /** Maximum bytes queued per lane of a clogged, slow or cut link. Default 1 MiB. */
-  readonly queueBytesMax?: number;
+  readonly queueBytesMax?: number | undefined;
   /** Maximum unread bytes in all sockets of a paused process. Default 1 MiB. */
-  readonly socketBytesMax?: number;
+  readonly socketBytesMax?: number | undefined;
   /** How long a connection survives a cut or a silent receiver, in ms. Default 2000. */
-  readonly peerTimeoutMs?: number;
+  readonly peerTimeoutMs?: number | undefined;
 }

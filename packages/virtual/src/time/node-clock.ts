@@ -26,9 +26,9 @@ export interface NodeClockOptions {
   /** Decides how early or late timers fire. */
   readonly random: Random;
   /** Default: no error. */
-  readonly skew?: ClockSkew;
+  readonly skew?: ClockSkew | undefined;
   /** Maximum time by which timers fire early or late, in ms of the node. At most 1. Default 1. */
-  readonly slackMs?: number;
+  readonly slackMs?: number | undefined;
 }
 
 /** Share of timers that fire early, in eighths. */

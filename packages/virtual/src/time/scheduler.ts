@@ -73,9 +73,9 @@ export interface SchedulerOptions {
   /** Maximum number of events. Beyond it the run fails with `SIM_BUDGET`. */
   readonly eventsMax: number;
   /** Shuffles events of equal time. Default: they run in the order in which they were scheduled. */
-  readonly shuffle?: Random;
+  readonly shuffle?: Random | undefined;
   /** Called before each event. Lets several runs take turns in one thread. */
-  readonly enter?: () => void;
+  readonly enter?: (() => void) | undefined;
 }
 
 type Outcome<T> = { readonly value: T } | { readonly error: unknown };
