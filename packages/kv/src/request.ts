@@ -114,6 +114,15 @@ export interface CompactionRequest {
   readonly physical?: boolean | undefined;
 }
 
+/** What the library adds to a transaction. It isn't part of etcd's API. */
+interface KeyTtls {
+  /**
+   * The TTLs of the puts with a negative lease, in whole ms, depth first and `success` first. The
+   * last TTL also serves further puts. The store replaces these leases with its own.
+   */
+  readonly ttlsMs?: readonly number[] | undefined;
+}
+
 export interface LeaseGrantRequest {
   /** In s. */
   readonly ttl: number;
@@ -154,7 +163,8 @@ export interface AlarmRequest extends Alarm {
 
 /** A request that goes through the log. */
 export type Command =
-  | Extract<Operation, { readonly kind: "put" | "delete-range" | "txn" }>
+  | Extract<Operation, { readonly kind: "put" | "delete-range" }>
+  | ({ readonly kind: "txn" } & TxnRequest & KeyTtls)
   | ({ readonly kind: "compact" } & CompactionRequest)
   | ({ readonly kind: "lease-grant" } & LeaseGrantRequest)
   | ({ readonly kind: "lease-revoke" } & LeaseRevokeRequest)

@@ -84,12 +84,21 @@ const CALLED: Message<{ readonly caller: Uint8Array; readonly command: Uint8Arra
 );
 const CALLED_KIND = 0;
 
+/** Only in the log. It has a kind of its own, so that no request of etcd can have its TTLs. */
+const TTL_TXN: Message<Extract<Command, { readonly kind: "txn" }>> = new Message("TtlTxn", {
+  ...TXN_REQUEST.fields,
+  ttlsMs: repeated(4, "ttls_ms", UINT64),
+});
+const TTL_TXN_KIND = 127;
+
 const output = new ProtoWriter();
 
 export function encodeCommand(command: Command): Uint8Array {
   output.reset();
-  writeRequest(command.kind, command);
-  output.varint(KINDS.indexOf(command.kind) + 1, 0);
+  const hasTtls = command.kind === "txn" && command.ttlsMs !== undefined;
+  if (hasTtls) TTL_TXN.writeFields(output, command);
+  else writeRequest(command.kind, command);
+  output.varint(hasTtls ? TTL_TXN_KIND : KINDS.indexOf(command.kind) + 1, 0);
   return output.take();
 }
 
@@ -116,6 +125,7 @@ export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
  */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   const plain = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1)?.command : bytes;
+  if (plain?.[0] === TTL_TXN_KIND) return TTL_TXN.decode(plain, 1);
   const kind = KINDS[(plain?.[0] ?? 0) - 1];
   return plain && kind && MESSAGES[kind].decode(plain, 1);
 }

@@ -18,7 +18,7 @@ import { BOOL, BYTES, enumeration, INT64, LEASE_ID, UINT64 } from "./scalar.ts";
 
 /** The request of this kind. */
 export type RequestOf<K extends (Operation | Command)["kind"]> = Extract<
-  Operation | Command,
+  Operation | Exclude<Command, { readonly kind: "txn" }>,
   { readonly kind: K }
 >;
 

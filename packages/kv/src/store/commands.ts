@@ -19,6 +19,7 @@ import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { StoreErrorCode } from "../store-error.ts";
 import type { Alarms } from "./alarms.ts";
+import { withTtlLeases } from "./key-ttls.ts";
 import { type Leases, RENEWED_MAX, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf, type Step } from "./plan.ts";
 import { ResponseBudget } from "./response-budget.ts";
@@ -79,7 +80,9 @@ export class Commands {
       case "delete-range":
         return yield* this.#deleteRange(command);
       case "txn":
-        return yield* this.#transact(command);
+        return yield* this.#transact(
+          command.ttlsMs ? withTtlLeases(command, command.ttlsMs, this.#leases, timeMs) : command,
+        );
       case "compact":
         return this.#compact(command.revision);
       case "lease-grant":
