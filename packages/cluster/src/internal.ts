@@ -95,7 +95,7 @@ export type {
   StorePort,
 } from "./store-port.ts";
 export { Hash } from "./values/hash.ts";
-export { areEqual } from "./values/value-bytes.ts";
+export { areEqual, latin1Text } from "./values/value-bytes.ts";
 export { decodeState, decodeValue, encodeUpTo, encodeValue } from "./values/value-codec.ts";
 export { type Purpose, pathOf } from "./values/value-errors.ts";
 export * as valueFormat from "./values/value-format.ts";

@@ -7,6 +7,7 @@ import { decodeCommand } from "@holdfast/kv/internal";
 import { NO_NODE } from "@holdfast/raft";
 import { splitCommand } from "@holdfast/replica/internal";
 import type { MemberCalls } from "./member-calls.ts";
+import { unmarked } from "./state/format-mark.ts";
 
 /** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
 export const PACED: readonly Command["kind"][] = [
@@ -19,7 +20,7 @@ export const PACED: readonly Command["kind"][] = [
 
 /** Whether an entry of the member's log has a command of the application, or one of `PACED`. */
 export function isPaced(entry: Uint8Array): boolean {
-  const [part, bytes] = splitCommand(entry);
+  const [part, bytes] = splitCommand(unmarked(entry));
   const kind = part === "store" ? decodeCommand(bytes)?.kind : undefined;
   return kind === undefined ? part === "app" : PACED.includes(kind);
 }

@@ -166,7 +166,7 @@ test("a time to live outlives its writer, and ends neither early nor much later"
     for (let at = 0; at < 60; at++) {
       const ttlMs = [1, 2000, 4500, 70_000][at % 4] ?? 0;
       const key = `map/${at}`;
-      dueAt.set(key, [stage.clock.now() + ttlMs, 3000 + ttlMs * 0.05]);
+      dueAt.set(key, [stage.clock.now() + ttlMs, Math.max(500, ttlMs * 0.02)]);
       if (at % 3 === 0) await client.kv.put(key, "1", { ttlMs });
       else if (at % 3 === 1) await client.kv.txn({ do: [{ put: key, value: "1", ttlMs }] });
       else await map.set(String(at), 1, { ttlMs });

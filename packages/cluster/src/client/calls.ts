@@ -148,12 +148,13 @@ export class Calls {
   /**
    * Yields the answers to a call that has several, until the signal fires or the member ends them.
    * After a lost connection, `request` says where to go on. `accept` sees each answer as soon as it
-   * arrives, and may drop it.
+   * arrives, and may drop it. `wasBusy` says whether the reader has taken time for its last answer.
    */
   async *follow<T>(
     request: Request,
     accept: (value: T) => boolean,
     signal: Signal | undefined,
+    wasBusy?: () => boolean,
   ): AsyncGenerator<T, void, undefined> {
     const arrivals = new Arrivals<T>();
     const id = ++this.#lastId;
@@ -182,7 +183,8 @@ export class Calls {
         const next = await arrivals.next();
         if (next === undefined) return;
         yield next;
-        if (arrivals.isEmpty) this.link.send(encodePacket(id, "more"));
+        const details = wasBusy?.() === true ? [1, true] : [];
+        if (arrivals.isEmpty) this.link.send(encodePacket(id, "more", ...details));
       }
     } finally {
       release();

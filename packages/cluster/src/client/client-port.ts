@@ -8,13 +8,13 @@ import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
-import { areEqual } from "../values/value-bytes.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
 import { CallEnded, Calls } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
 import { Pacing } from "./pacing.ts";
+import { watchQuery } from "./query-watch.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 /** A member sends many events in several parts, which have an `offset`. */
@@ -104,15 +104,7 @@ class ClientApplication implements ApplicationPort {
   }
 
   watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
-    const bytes = encodeInput(input);
-    let last: Uint8Array | undefined;
-    // The next member begins with the answer that this one has given last.
-    const isNew = (answer: Uint8Array): boolean => {
-      const isSame = last !== undefined && areEqual(answer, last);
-      last = answer;
-      return !isSame;
-    };
-    return this.#calls.follow(() => ["watch", name, bytes], isNew, signal);
+    return watchQuery(this.#calls, ["watch", name, encodeInput(input), true], signal);
   }
 }
 
@@ -133,7 +125,11 @@ class ClientStore implements StorePort {
     command: Parameters<StorePort["execute"]>[0],
     options: CallOptions = {},
   ): Promise<CommandResponse> {
-    const args = [encodeCommand(command)];
+    // The TTLs travel beside the command, where a member of an earlier release ignores them.
+    const args =
+      command.kind === "txn" && command.ttlsMs !== undefined
+        ? [encodeCommand({ ...command, ttlsMs: undefined }), command.ttlsMs]
+        : [encodeCommand(command)];
     const send = (limits: CallOptions) => this.#session.run("execute", args, limits);
     // The start of a watch may be waiting for the member that a hedged command is to get around.
     const sent = options.hedgeMs === undefined ? this.#starts.after(options, send) : send(options);

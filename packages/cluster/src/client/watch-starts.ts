@@ -25,6 +25,7 @@ export class WatchStarts {
   readonly #clock: Clock;
   #reading: Start | undefined;
   #next: Start | undefined;
+  #hasRead = false;
 
   constructor(store: StorePort, clock: Clock) {
     this.#store = store;
@@ -45,6 +46,11 @@ export class WatchStarts {
     };
   }
 
+  /** Lets commands wait for a read, as after the call of a watch, unless there has been one. */
+  readOnce(): void {
+    if (!this.#hasRead) this.#join();
+  }
+
   /** Sends a command once the watches before it have their start. Rejects with `NotDone`. */
   after<T>(options: CallOptions, send: (limits: CallOptions) => Promise<T>): Promise<T> {
     const start = this.#next ?? this.#reading;
@@ -61,6 +67,7 @@ export class WatchStarts {
     if (this.#next !== undefined) return this.#next;
     const start = { known: new JoinedSignal(), revision: 0 };
     this.#next = start;
+    this.#hasRead = true;
     // Not at once, so that watches which are called together share the read.
     if (this.#reading === undefined) void Promise.resolve().then(() => this.#readAll());
     return start;

@@ -30,13 +30,14 @@ const VERBS = ["put", "delete", "list"] as const;
 export function writeOf(transaction: KvTransaction, ttlLeases: TtlLeases): Write {
   checkFields("transaction", transaction, ["if", "do", "else"]);
   const leases: TtlLease[] = [];
-  const leaseFor = collecting(leases, ttlLeases);
+  const ttlsMs: number[] = [];
+  const leaseFor = collecting(leases, ttlsMs, ttlLeases);
   const txn = {
     compare: listOf("if", transaction.if).map(compareOf),
     success: listOf("do", transaction.do).map((one) => operationOf(one, leaseFor)),
     failure: listOf("else", transaction.else).map((one) => operationOf(one, leaseFor)),
   };
-  return { txn, leases };
+  return { txn, leases, ttlsMs };
 }
 
 /** Like `writeOf` for one put, whose options are known to be an object without other fields. */
@@ -47,7 +48,9 @@ export function putWriteOf(
   ttlLeases: TtlLeases,
 ): Write {
   const leases: TtlLease[] = [];
-  return { txn: { success: [putOf(key, value, options, collecting(leases, ttlLeases))] }, leases };
+  const ttlsMs: number[] = [];
+  const put = putOf(key, value, options, collecting(leases, ttlsMs, ttlLeases));
+  return { txn: { success: [put] }, leases, ttlsMs };
 }
 
 export function rangeOf(keys: Keys): KeyRange {
@@ -143,11 +146,12 @@ function putOf(
   return { ...put, lease: leaseFor(ttlMs) };
 }
 
-/** Adds each lease that it returns to `leases`. */
-function collecting(leases: TtlLease[], ttlLeases: TtlLeases): LeaseFor {
+/** Adds each lease that it returns to `leases`, and the TTL to `ttlsMs`. */
+function collecting(leases: TtlLease[], ttlsMs: number[], ttlLeases: TtlLeases): LeaseFor {
   return (ttlMs) => {
     const lease = ttlLeases.lasting(ttlMs);
     leases.push(lease);
+    ttlsMs.push(ttlMs);
     return lease.id;
   };
 }

@@ -30,6 +30,8 @@ export interface Write {
   readonly txn: TxnRequest;
   /** The leases in it that come from `TtlLeases`. */
   readonly leases: readonly TtlLease[];
+  /** The TTL of each put that has one of `keyLeases`, in the order of the puts. */
+  readonly ttlsMs?: readonly number[] | undefined;
   /** The keys that it must leave alone. Default: those that `kv` hides. */
   readonly isHidden?: (kv: KeyValue, keys: KeyRange) => boolean;
   /** Returns the transaction that must follow, if this one has found a key taken. */
@@ -108,18 +110,20 @@ export class KeySpace {
 
   /** Carries out a transaction as it is, after the grants that it needs. */
   execute(txn: TxnRequest, leases: readonly TtlLease[], limits: CallOptions): Promise<Written> {
-    return readFrom(this.#send(txn, leases, limits), (response) => answerOf("txn", response));
+    return readFrom(this.#send(txn, { leases }, limits), (response) => answerOf("txn", response));
   }
 
   #send(
     txn: TxnRequest,
-    leases: readonly TtlLease[],
+    write: Pick<Write, "leases" | "ttlsMs">,
     limits: CallOptions,
     tries = 1,
   ): Promise<CommandResponse> {
     const { store } = this.#platform;
     const { compare, success, failure } = txn;
-    const command = { kind: "txn", compare, success, failure } as const;
+    const { leases } = write;
+    const ttlsMs = leases.length === 0 ? undefined : write.ttlsMs?.map(Math.ceil);
+    const command = { kind: "txn", compare, success, failure, ttlsMs } as const;
     if (leases.length === 0) return store.execute(command, limits);
     const grants = [...new Set(leases)].flatMap((lease) =>
       lease.isGranted ? [] : [this.#grant(lease, limits)],
@@ -133,7 +137,7 @@ export class KeySpace {
       if (tries >= GRANTS_MAX && isConfirmed) return response;
       checkTime(limits, "no-answer", "The cluster hasn't granted the time to live in time");
       for (const lease of leases) lease.isGranted = false;
-      return this.#send(txn, leases, limits, tries + 1);
+      return this.#send(txn, write, limits, tries + 1);
     });
   }
 
@@ -171,7 +175,7 @@ export class KeySpace {
       swept === undefined && isUnreadable(error)
         ? this.#attemptAround(write, limits)
         : Promise.reject(error);
-    return readFrom(this.#send(guarded, write.leases, limits), read, otherwise);
+    return readFrom(this.#send(guarded, write, limits), read, otherwise);
   }
 
   /** Finds the hidden keys that are in the way, and spares them. */

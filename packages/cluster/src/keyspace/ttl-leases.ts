@@ -1,6 +1,9 @@
 /**
  * Leases for keys with a time to live. Nothing renews them, so they outlive their process. Keys
  * that end at about the same time share one.
+ *
+ * From cluster format 6 on, the store moves the keys of programs to more exact leases of its own.
+ * A writer can't know which release will take its write, so it always brings one of these along.
  */
 
 import { JUMP_MS, type Platform, SPEED_RATIO } from "../recipes/lease.ts";

@@ -142,12 +142,14 @@ export class LiveMap<V> implements SharedMap<V> {
     if (ttlMs !== undefined) checkTtl(ttlMs);
     const json = encodeJson(value);
     const limits = this.#space.limits(options);
-    const leases = ttlMs === undefined ? [] : [this.#space.keyLeases.lasting(ttlMs)];
+    const ttlsMs = ttlMs === undefined ? [] : [ttlMs];
+    const leases = ttlsMs.map((ms) => this.#space.keyLeases.lasting(ms));
     const id = leases[0]?.id ?? 0n;
     const spare = (done: Written) =>
       hasPut(done) ? undefined : this.#layout.putSpare(key, json, id);
     const instead = this.#layout.isShared(key) ? spare : undefined;
-    const written = this.#write({ txn: this.#layout.put(key, json, id), leases, instead }, limits);
+    const txn = this.#layout.put(key, json, id);
+    const written = this.#write({ txn, leases, ttlsMs, instead }, limits);
     const seen = this.#seen(written, limits, ({ revision }) => this.#revision >= revision);
     return readFrom(seen, () => undefined);
   }

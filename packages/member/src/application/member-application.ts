@@ -3,7 +3,6 @@
 import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationPort,
-  areEqual,
   type CallOptions,
   copyForQuery,
   copyInput,
@@ -32,6 +31,7 @@ import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import type { Versions } from "./activation.ts";
 import { CommandOrder } from "./command-order.ts";
+import { QueryWatches } from "./query-watches.ts";
 import type { Releases } from "./releases.ts";
 
 export interface MemberApplicationParts {
@@ -55,6 +55,7 @@ export class MemberApplication implements ApplicationPort {
   readonly #preparing = new Set<Promise<unknown>>();
   readonly #order: CommandOrder;
   readonly #proposals: PacedProposals;
+  readonly #watches: QueryWatches;
 
   constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
@@ -63,6 +64,7 @@ export class MemberApplication implements ApplicationPort {
     this.#stopped = stopped;
     this.#date = date;
     this.#order = this.newOrder();
+    this.#watches = new QueryWatches(calls, machine);
     // Commands may be slow, and all members may begin at once, before the leader knows their cost.
     this.#proposals = new PacedProposals(calls, { firstLimit: 16 });
   }
@@ -195,10 +197,12 @@ export class MemberApplication implements ApplicationPort {
     }
   }
 
+  /** A client takes a round trip for each answer, so `wasBusy` says whether its reader was busy. */
   async *watch(
     name: string,
     input: unknown,
     signal: Signal | undefined,
+    wasBusy: () => boolean = () => true,
   ): AsyncGenerator<Uint8Array, void> {
     let checked: Valid;
     try {
@@ -208,49 +212,7 @@ export class MemberApplication implements ApplicationPort {
       else if (!hasFired(signal)) throw error;
       return;
     }
-    // First, as commands may be applied before this goes on with the answer.
-    let seen = this.#machine.changes;
-    let last = await this.#firstAnswer(name, checked.input, signal);
-    if (last !== undefined) yield last;
-    while (last !== undefined && !hasFired(signal)) {
-      await this.#changeAfter(seen, signal);
-      await this.#calls.barrier.wait(this.#calls.clock, signal);
-      if (hasFired(signal)) return;
-      if (this.#calls.barrier.why !== undefined) continue;
-      seen = this.#machine.changes;
-      const next = guard(this.#calls.replica, () => this.#machine.ask(name, checked.input));
-      if (areEqual(next, last)) continue;
-      last = next;
-      yield last;
-    }
-  }
-
-  /** The newest answer. Undefined if the signal has fired. */
-  async #firstAnswer(
-    name: string,
-    input: unknown,
-    signal: Signal | undefined,
-  ): Promise<Uint8Array | undefined> {
-    try {
-      return await this.#calls.read(() => this.#machine.ask(name, input), noTimeout(signal));
-    } catch (error) {
-      if (hasFired(signal)) return undefined;
-      throw error;
-    }
-  }
-
-  /** Resolves when the state may be another one than that after `seen` changes. */
-  #changeAfter(seen: number, signal: Signal | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        stop();
-        signal?.removeEventListener("abort", end);
-        resolve();
-      };
-      const stop = this.#machine.watch(end);
-      signal?.addEventListener("abort", end);
-      if (this.#machine.changes !== seen || hasFired(signal)) end();
-    });
+    yield* this.#watches.follow(name, checked.input, signal, wasBusy);
   }
 
   #hasSchema(name: string): boolean {

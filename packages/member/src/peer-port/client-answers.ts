@@ -77,7 +77,7 @@ export class ClientAnswers {
         store.quarantine.state.check();
         return this.#runInOrder(placeIn(args), call);
       case "execute":
-        return this.#execute(placeIn(args), bytes(args[4]), signal);
+        return this.#execute(placeIn(args), bytes(args[4]), args[5], signal);
       case "settle":
         return this.#propose(placeIn(args), undefined, signal);
       case "ask":
@@ -87,7 +87,12 @@ export class ClientAnswers {
           optionsOf(signal, holderIn(args[2], args[3])),
         );
       case "watch":
-        return application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
+        return application.watch(
+          text(args[0]),
+          inputIn(bytes(args[1])),
+          signal,
+          () => call.wasBusy,
+        );
       case "activate":
         return application.tryToActivate(count(args[0]), noTimeout(signal), () => this.#check());
       case "range": {
@@ -134,12 +139,15 @@ export class ClientAnswers {
     return answer.session;
   }
 
-  #execute(place: Place, encoded: Uint8Array, signal: Signal): Promise<unknown> {
+  #execute(place: Place, encoded: Uint8Array, ttls: unknown, signal: Signal): Promise<unknown> {
     const { store } = this.#cluster;
     const known = decodeKnownCommand(encoded);
-    return store.write(valid(known ?? decodeCommand(encoded)), store.contextOf(noTimeout(signal)), {
+    const plain = valid(known ?? decodeCommand(encoded));
+    const ttlsMs = Array.isArray(ttls) ? Array.from(ttls, count) : undefined;
+    const command = plain.kind === "txn" && ttlsMs ? { ttlsMs, ...plain } : plain;
+    return store.write(command, store.contextOf(noTimeout(signal)), {
       // A later release might apply a field that this one doesn't know, so that is left out.
-      encoded: known && encoded.subarray(1),
+      encoded: command === known ? encoded.subarray(1) : undefined,
       propose: (entry) => this.#propose(place, entry, signal),
     });
   }

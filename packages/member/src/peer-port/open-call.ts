@@ -8,6 +8,8 @@ export class OpenCall extends JoinedSignal {
   readonly id: number;
   readonly word: string;
   readonly args: readonly unknown[];
+  /** The reader of a watch has taken time for the last answer. */
+  wasBusy = false;
   /** How many more answers the client can take. */
   #wanted = 1;
   #wake: (() => void) | undefined;
@@ -20,7 +22,8 @@ export class OpenCall extends JoinedSignal {
   }
 
   /** A negative count notes answers that were sent. */
-  more(count: number): void {
+  more(count: number, wasBusy = false): void {
+    this.wasBusy = wasBusy;
     this.#wanted += count;
     this.#wake?.();
   }

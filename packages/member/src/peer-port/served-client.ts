@@ -165,7 +165,7 @@ export class ServedClient {
       this.#calls.take(id);
       open?.cancel();
       this.#answers.forget(id);
-    } else if (word === "more") open?.more(Number(packet[2] ?? 1));
+    } else if (word === "more") open?.more(Number(packet[2] ?? 1), packet[3] === true);
     else if (this.#calls.size >= CALLS_MAX) {
       this.#line.send(encodePacket(id, "later", "overloaded", `More than ${CALLS_MAX} calls`));
     } else {
@@ -244,7 +244,7 @@ export class ServedClient {
       this.#send(call, [call.id, "item", item]);
       // A watch must hold no values while it waits for its reader: neither these nor the next.
       events.length = 0;
-      if (call.word === "events" && !(await call.isWanted())) return;
+      if (isOnDemand(call) && !(await call.isWanted())) return;
     }
     this.#end(call, [call.id, "done"]);
   }
@@ -307,6 +307,11 @@ export class ServedClient {
 
 function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined {
   return word === "operate" ? (args[0] as OperatorRequest) : undefined;
+}
+
+/** Clients up to 0.5 drop a repeated answer, so the member fetches ahead while they are busy. */
+function isOnDemand({ word, args }: OpenCall): boolean {
+  return word === "events" || (word === "watch" && args[2] === true);
 }
 
 function isStream(answer: unknown): answer is AsyncIterable<unknown> {

@@ -19,6 +19,7 @@ import {
   splitCommand,
 } from "@holdfast/replica/internal";
 import { decodeEntry } from "../consistency/ledger-entries.ts";
+import { unmarked } from "../state/format-mark.ts";
 import type { SavedMember } from "./saved-member.ts";
 
 /** No key has this as the revision of its creation. */
@@ -65,7 +66,7 @@ export async function replayStore(
 export function requestIn({ kind, data }: Entry): Command | undefined {
   const service = kind === "service" ? decodeServiceCommand(data) : undefined;
   const command = kind === "command" ? data : service && "command" in service && service.command;
-  const [name, bytes] = splitCommand(command || EMPTY);
+  const [name, bytes] = splitCommand(unmarked(command || EMPTY));
   return name === "store" ? decodeCommand(bytes) : undefined;
 }
 
@@ -77,7 +78,7 @@ async function carryOut(
   doubtful: Index[],
 ): Promise<Uint8Array | undefined> {
   const { machine } = store;
-  const [name, bytes] = splitCommand(command);
+  const [name, bytes] = splitCommand(unmarked(command));
   if (name === "store") {
     const request = decodeCommand(bytes);
     if (request !== undefined && store.isDoubtful(request)) doubtful.push(at.index);

@@ -30,6 +30,7 @@ import type { HistoryLimit } from "../store/history-limit.ts";
 import type { Quota } from "../store/quota.ts";
 import { ApplicationPart } from "./application-part.ts";
 import { Calendar } from "./calendar.ts";
+import { marked, unmarked } from "./format-mark.ts";
 import type { LocalReads } from "./local-reads.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
 import type { ValueSources } from "./other-copies.ts";
@@ -62,14 +63,17 @@ export class MemberMachine {
   /** These two are set as soon as the replica exists. */
   snapshots: SnapshotRequests | undefined;
   valueSources: ValueSources | undefined;
+  /**
+   * Set while queries are watched. It is called before commands or timers run, and after the state
+   * was replaced as a whole.
+   */
+  watcher: ((isReplaced: boolean) => void) | undefined;
   readonly #storePart: StorePart;
   readonly #clock: Clock;
   readonly #isServer: boolean;
   readonly #memoryQuotaBytes: number | undefined;
-  readonly #watchers = new Set<() => void>();
   readonly #replay = new ReplayFilter();
   #runtime: Runtime | undefined;
-  #isWaking = false;
   /** Whether the last command with a lease has found it held. */
   #wasHeld = false;
 
@@ -221,19 +225,14 @@ export class MemberMachine {
   /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
     const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
-    return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
+    const entry = this.combined.command("store", caller ? withCaller(bytes, caller) : bytes);
+    return command.kind === "txn" && command.ttlsMs !== undefined ? marked(entry) : entry;
   }
 
   isHeld({ key, token }: Holder): boolean {
     const found = this.store.store.range({ key, keysOnly: true }, OWNER);
     this.#wasHeld = "kvs" in found && found.kvs[0]?.createRevision === token;
     return this.#wasHeld;
-  }
-
-  /** Calls `wake` after each turn with a change. Returns what ends that. */
-  watch(wake: () => void): () => void {
-    this.#watchers.add(wake);
-    return () => this.#watchers.delete(wake);
   }
 
   ruleOnSnapshot(reason: Reason): SnapshotRuling {
@@ -253,9 +252,9 @@ export class MemberMachine {
       replay: this.#replay,
       clock: this.#clock,
       wasHeld: () => this.#wasHeld,
-      isWatched: () => this.#watchers.size > 0,
+      isWatched: () => this.watcher !== undefined,
       isStoreOnly: () => this.isStoreOnly,
-      changed: () => this.#changed(),
+      changed: () => this.#changed(false),
       agreed: () => this.#runtime?.wake(true),
       needsSnapshot: () => this.#requestSnapshot("pin-state"),
     });
@@ -268,8 +267,10 @@ export class MemberMachine {
     const restore = combined.restore.bind(combined);
     combined.restore = async (chunks, at) => {
       await agreement.restore(at.index, () => restore(chunks, at));
-      this.#changed();
+      this.#changed(true);
     };
+    const apply = combined.apply.bind(combined);
+    combined.apply = (entry, at) => apply(unmarked(entry), at);
     agreement.saved.watch(combined);
     const hooks: MemberHooks = {
       translator: SERVER_DATA,
@@ -297,18 +298,12 @@ export class MemberMachine {
   #adopted(isSaved: boolean): void {
     if (!isSaved) this.#requestSnapshot("pin-state");
     this.#storePart.changed();
-    this.#changed();
+    this.#changed(true);
   }
 
-  /** Commands that follow each other closely wake the watchers once. */
-  #changed(): void {
+  #changed(isReplaced: boolean): void {
+    this.watcher?.(isReplaced);
     this.digests.changes++;
     this.#runtime?.wake(false);
-    if (this.#isWaking || this.#watchers.size === 0) return;
-    this.#isWaking = true;
-    this.#clock.soon(() => {
-      this.#isWaking = false;
-      for (const wake of this.#watchers) wake();
-    });
   }
 }

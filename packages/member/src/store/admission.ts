@@ -19,6 +19,15 @@ export interface Encoding {
 /** Commands that not all members can read until the ledger has begun, with cluster format 2. */
 const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
 
+/** From this cluster format on, all members read the TTLs of a transaction. */
+const KEY_TTLS_FORMAT = 6;
+
+/** The command without its TTLs, unless all members read them. Its leases end its keys then. */
+export function inFormat(command: Command, format: () => number): Command {
+  if (command.kind !== "txn" || command.ttlsMs === undefined) return command;
+  return format() >= KEY_TTLS_FORMAT ? command : { ...command, ttlsMs: undefined };
+}
+
 /** Returns the entry for the log. Throws `NotDone` or `StoreRefused`. */
 export function admit(
   machine: MemberMachine,

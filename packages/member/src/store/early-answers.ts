@@ -12,6 +12,7 @@ import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
 import { decodeEntry } from "../consistency/ledger-entries.ts";
 import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
+import { unmarked } from "../state/format-mark.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
 /** A renewal with its entry, or the read with which a holder checks that it still has its key. */
@@ -102,7 +103,7 @@ function storeCommandsIn(entries: readonly Entry[]): readonly ComingCommand[] | 
   for (const entry of entries) {
     const combined = commandIn(entry);
     if (combined === undefined) continue;
-    const [part, bytes] = splitCommand(combined);
+    const [part, bytes] = splitCommand(unmarked(combined));
     if (part === "ledger" && decodeEntry(bytes).kind === "chunk") return undefined;
     const command = part === "store" ? decodeCommand(bytes) : undefined;
     if (command === undefined) continue;

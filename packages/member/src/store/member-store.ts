@@ -37,7 +37,7 @@ import type { Peers } from "../peers.ts";
 import type { SpaceWatch } from "../space/space-reports.ts";
 import { WriteGate } from "../space/write-gate.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { admit, type Encoding } from "./admission.ts";
+import { admit, type Encoding, inFormat } from "./admission.ts";
 import { rejectUnreadable } from "./disk-values.ts";
 import { writesData } from "./growth.ts";
 import { LargeReads, SMALL_READ_BYTES } from "./large-reads.ts";
@@ -103,6 +103,8 @@ export class MemberStore implements StorePort {
   readonly #burst: ReadBurst;
   /** The calls of `range` that have begun to read, and wait for a turn or for the disk. */
   #reading = 0;
+  /** A member that is still joining doesn't know the others, and would count only itself. */
+  readonly #format = (): number => (this.hasState ? this.#calls.replica.status().format : 0);
 
   constructor(
     calls: MemberCalls,
@@ -224,23 +226,21 @@ export class MemberStore implements StorePort {
   ): Promise<CommandResponse> {
     const { quota } = this.#machine;
     const { identity } = context;
-    const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
     const turn = this.#turnOf(command, context);
     if (turn !== undefined) (await turn)();
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
       if (identity !== this.root) this.#calls.barrier.check();
-      const entry = admit(this.#machine, command, caller, options);
+      const encode = () => admit(this.#machine, inFormat(command, this.#format), caller, options);
+      const entry = encode();
       const reserved = quota.reserve(command);
       let response: CommandResponse;
       let enteredBytes = 0;
       try {
         const entered = this.#enter(command, entry, context);
         enteredBytes = typeof entered === "number" ? entered : await entered;
-        const answer =
-          options.propose?.(entry) ??
-          this.#starts.after(context, (deadline) => proposer.propose(entry, deadline));
+        const answer = options.propose?.(entry) ?? this.#propose(command, entry, encode, context);
         response = (await this.renewals.race(command, caller, answer)) as CommandResponse;
       } catch (error) {
         this.failedWrites++;
@@ -256,6 +256,15 @@ export class MemberStore implements StorePort {
       const isFinal = !isOvertaken(response) || options.propose !== undefined;
       if (isFinal || !this.#isRenewed(identity, authRevision)) return response;
     }
+  }
+
+  /** A member learns the format during its first read, so TTLs that were left out may fit then. */
+  #propose(command: Command, entry: Uint8Array, encode: () => Uint8Array, context: CallContext) {
+    const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
+    const isRough = inFormat(command, this.#format) !== command;
+    if (isRough) this.#starts.readOnce();
+    const send = (limits: CallOptions) => proposer.propose(isRough ? encode() : entry, limits);
+    return this.#starts.after(context, send);
   }
 
   /** See `ReadAhead.turnOf`. */

@@ -18,7 +18,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "member/state/member-machine.js",
-        find: "restore(chunks, at));\n            this.#changed();",
+        find: "restore(chunks, at));\n            this.#changed(true);",
         put: "restore(chunks, at));",
       },
     ],
