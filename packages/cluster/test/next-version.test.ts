@@ -105,6 +105,14 @@ test("the old logic can come back under a higher number", () => {
   });
   assert.deepEqual([back.version, back.commands, back.inputs], [7, commands, inputs]);
   nextVersion(nextVersion(v1, {}), { state, commands, queries });
+  const old = { commands, queries: { cents: null } };
+  nextVersion(v3, { upgrade: ({ cents, notes }) => ({ euros: cents / 100, notes }), ...old });
+  // @ts-expect-error The old commands need the old state.
+  nextVersion(v3, { upgrade: (same) => same, ...old });
+  // @ts-expect-error The same, without an upgrade.
+  nextVersion(v3, old);
+  // @ts-expect-error There is no such field.
+  assert.throws(() => nextVersion(v3, { commands: {}, migrate: () => ({}) }));
 });
 
 test("a version whose parts don't fit together doesn't compile", () => {

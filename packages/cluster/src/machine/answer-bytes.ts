@@ -50,15 +50,15 @@ export function encodeAnswer(result: unknown): Uint8Array {
  * The answer to a command that was carried out. If its result can't be returned, the answer says
  * so, as the state has changed already.
  */
-export function encodeResult(result: unknown): Uint8Array {
+export function encodeResult(result: unknown): { answer: Uint8Array; isError: boolean } {
   try {
     const bytes = encodeListUpTo(RESULT_BYTES_MAX, [result], RESULT);
-    if (bytes !== undefined) return bytes;
+    if (bytes !== undefined) return { answer: bytes, isError: false };
     const reason = "more than 1 MiB can't be returned; return only what the caller needs";
     throw new ValueError("result", reason);
   } catch (error) {
     if (!(error instanceof ValueError)) throw error;
-    return encodeValue([[error.path, error.reason], UNUSABLE], RESULT);
+    return { answer: encodeValue([[error.path, error.reason], UNUSABLE], RESULT), isError: true };
   }
 }
 

@@ -14,14 +14,25 @@ import { encodeAnswer, encodeNotDone, encodeRefusal, textOf } from "./answer-byt
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
+import type { LoggedRelease } from "./command-context.ts";
 import { GuardedState } from "./guarded-state.ts";
+import { lostValidators } from "./inherited.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import { type Observe, unstorable } from "./machine-events.ts";
 import { type Release, releaseOf, undoAdvice } from "./release.ts";
 import { type Outcome, runCommand } from "./run-command.ts";
 import { firingDate, type Scheduled, Timers } from "./timers.ts";
-import { firstState, raised, reportOrphans, trial, upgradeFailure } from "./upgrade.ts";
+import {
+  type Founding,
+  firstState,
+  loadingMistake,
+  raised,
+  repeatedUpgrade,
+  reportOrphans,
+  trial,
+  upgradeFailure,
+} from "./upgrade.ts";
 import { OLD_STATE, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 export interface ApplicationMachineOptions {
@@ -48,9 +59,7 @@ export interface ApplicationMachineOptions {
 }
 
 /** What a member has found that all members have. */
-export interface Proposal extends Release {
-  /** The state of a new cluster. */
-  readonly first?: Uint8Array | undefined;
+export interface Proposal extends Release, Founding {
   /** Runs an `upgrade` although it has failed before. */
   readonly isRetry?: boolean;
   /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
@@ -60,7 +69,7 @@ export interface Proposal extends Release {
 }
 
 /** What the ledger says that all members have. */
-export interface Agreed extends Release {
+export interface Agreed extends LoggedRelease {
   /** The last version whose `upgrade` has failed. */
   readonly failed?: number;
 }
@@ -118,6 +127,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   #builtIns = new BuiltIns();
   /** What `running` was at the last look. */
   #lastRunning = 0;
+  /** Found in a state that was restored before its ledger, which decides whether it counts. */
+  #mistake: Error | undefined;
 
   /** Throws `ConfigError`, or `ValueError` if the initial state can't be stored. */
   constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
@@ -128,6 +139,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.current = new GuardedState(this.newest, this.newest.firstState());
     const flaw = this.current.flaw();
     if (flaw !== undefined) throw flaw;
+    for (const warning of lostValidators(this.newest)) options.observe?.(warning);
   }
 
   get version(): number {
@@ -168,21 +180,25 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** Applies an entry of the ledger: all members have this version and these commands. */
   agree(proposal: Proposal, at: Moment): void {
-    const { version, commands, first, isRetry = false, failure, date } = proposal;
+    const { version, commands, isRetry = false, date } = proposal;
     const { agreed } = this;
+    const format = proposal.format === undefined ? {} : { format: proposal.format };
     const { observe = () => {} } = this.#options;
     if (agreed !== undefined && version === agreed.version) {
-      this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]) };
+      this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]), ...format };
     }
     if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
     const { number, commands: known } = this.current.version;
+    const entry = this.#entryAt(at, date);
+    let { failure } = proposal;
+    // Commands may have changed the state since the trial.
+    if (proposal.format) failure ??= repeatedUpgrade(this.newest, this, version, entry);
     if (failure !== undefined) observe(upgradeFailure(number, version, failure));
     const isReached =
-      failure === undefined &&
-      (version === 0 || this.#reach(version, this.#entryAt(at, date), first));
+      failure === undefined && (version === 0 || this.#reach(version, entry, proposal));
     this.agreed = isReached
-      ? { version, commands }
-      : { version: number, commands: new Set(known.keys()), ...agreed, failed: version };
+      ? { version, commands, ...format }
+      : { version: number, commands: new Set(known.keys()), ...agreed, failed: version, ...format };
     this.#reportSwitch();
     if (isReached) reportOrphans(this.timers, proposal, observe);
   }
@@ -271,10 +287,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     // The snapshot may have no ledger. If it has one, that decides, whichever part comes first.
     if (this.agreed === undefined) this.isUnused = false;
     const version = this.newest.for(from);
-    this.current = new GuardedState(
-      version,
-      await version.restore(this.#builtIns.seen(chunks), from),
-    );
+    const stored = await version.restore(this.#builtIns.seen(chunks), from);
+    const mistake = loadingMistake(version, stored, from);
+    if (this.agreed?.format && mistake) throw mistake;
+    this.#mistake = this.agreed === undefined ? mistake : undefined;
+    this.current = new GuardedState(version, version.upgraded(stored, from));
     this.logVersion = from;
     this.isConverted = version.converts(from);
   }
@@ -305,6 +322,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
         const [agreed, timers, indexOffset = 0, saved, isUnused = false] = (await decodeChunks(
           chunks,
         )) as SavedLedger<T>;
+        if (!this.agreed && agreed?.format && this.#mistake) throw this.#mistake;
         note?.restored(saved);
         this.indexOffset = indexOffset;
         this.isUnused = isUnused;
@@ -350,7 +368,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */
-  #reach(version: number, entry?: UpgradeEntry, first?: Uint8Array): boolean {
+  #reach(version: number, entry?: UpgradeEntry, first: Founding = {}): boolean {
     const { newest, current } = this;
     const { observe = () => {} } = this.#options;
     if (version > newest.number) {

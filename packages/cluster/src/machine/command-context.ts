@@ -8,6 +8,15 @@ import { fractionOf, oldWords, uuidOf, type Words, wordsAt } from "./random.ts";
 import type { Release } from "./release.ts";
 import type { Timers } from "./timers.ts";
 
+/** A release as the ledger has it. */
+export interface LoggedRelease extends Release {
+  /**
+   * Set from cluster format 6 on. Members then refuse an inherited `upgrade`, and don't compare the
+   * texts of errors. Earlier entries replay under the rules that they ran with.
+   */
+  readonly format?: number | undefined;
+}
+
 /** Where and as what a command runs. */
 export interface Occasion {
   readonly moment: Moment;
@@ -18,7 +27,7 @@ export interface Occasion {
   /** 0 for the command of the entry itself, from 1 for the timers that fire at it. */
   readonly nth: number;
   /** What all members know. Undefined before the ledger begins. */
-  readonly agreed: Release | undefined;
+  readonly agreed: LoggedRelease | undefined;
   readonly timers: Timers;
   /** False once the command has returned. */
   isRunning: boolean;

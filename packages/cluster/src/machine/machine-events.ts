@@ -5,6 +5,7 @@ export interface MachineEvent {
     | "command-failed"
     | "unstorable"
     | "first-state"
+    | "lost-validator"
     | "upgraded"
     | "upgrade-failed"
     | "orphaned-timers"

@@ -1,6 +1,7 @@
 /** What users declare: a state, the commands that change it, and the queries that read it. */
 
 import type { InputOf, OutputOf, Schemas } from "./inputs.ts";
+import { noteOrigins } from "./origins.ts";
 
 /**
  * What a command may know besides the state and its input: the same on every member. `Name` is the
@@ -231,6 +232,7 @@ export function machine<
     readonly inputs?: I | undefined;
   },
 ): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
+  noteOrigins(definition);
   return definition as never;
 }
 

@@ -6,9 +6,10 @@ import { textOf } from "./answer-bytes.ts";
 import { type AnyMachine, checkMachine, FIELDS } from "./check-machine.ts";
 import type { Schema } from "./inputs.ts";
 import type { Machine, NoCalls } from "./machine.ts";
+import { noteOrigins } from "./origins.ts";
 import { Timers } from "./timers.ts";
 import { DERIVED, START, Version } from "./version.ts";
-import type { Changes, Merged, NewState } from "./version-types.ts";
+import type { Changes, Merged, NewState, Unset } from "./version-types.ts";
 
 /**
  * Returns the version after `previous`. It keeps the commands, queries and validators that
@@ -32,16 +33,17 @@ export function nextVersion<
   OldC,
   OldQ,
   S extends object = never,
-  U extends object = Old,
+  U extends object = Old & Unset,
   C = NoCalls,
   Q = NoCalls,
   I extends Readonly<Record<string, Schema | null>> = NoCalls,
   CName extends string = never,
   QName extends string = never,
+  Field extends Exclude<keyof AnyMachine, "previous"> = never,
 >(
   previous: Machine<Old, OldC, OldQ>,
-  changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName>,
-): Machine<NewState<S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
+  changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field>,
+): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
 export function nextVersion(previous: AnyMachine, given: object): AnyMachine {
   const changes: Partial<AnyMachine> = given;
   checkArguments(previous, changes);
@@ -61,6 +63,7 @@ export function nextVersion(previous: AnyMachine, given: object): AnyMachine {
     inputs: merged("inputs", keptInputs(previous, calls), inputs, previous.inputs),
   } as AnyMachine;
   checkMachine(next);
+  noteOrigins(next);
   return Object.defineProperty(next, DERIVED, { value: true });
 }
 

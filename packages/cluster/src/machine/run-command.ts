@@ -7,8 +7,12 @@ import type { Call } from "./call-bytes.ts";
 import { contextOf, type Occasion } from "./command-context.ts";
 import { isPromise } from "./is-promise.ts";
 
+/**
+ * An error may contain the name of a class, which each build of a program minifies differently. So
+ * such an answer is opaque: members compare only that there was an error (application-10).
+ */
 export type Outcome =
-  | { readonly kind: "done" | "refused"; readonly answer: Uint8Array }
+  | { readonly kind: "done" | "refused"; readonly answer: Uint8Array; readonly isOpaque: boolean }
   | { readonly kind: "failed"; readonly answer: Uint8Array; readonly thrown: unknown };
 
 type Command = (...all: unknown[]) => unknown;
@@ -23,12 +27,14 @@ export function runCommand(
   at: Occasion,
   builtIns: BuiltIns,
 ): Outcome {
+  const hasOpaqueErrors = at.agreed?.format !== undefined;
   try {
     const result = guarded(() => command(state, call.input, contextOf(at)), at, builtIns);
     if (isPromise(result)) throw new TypeError("It returned a promise: wait before you call it");
-    return { kind: "done", answer: encodeResult(result) };
+    const { answer, isError } = encodeResult(result);
+    return { kind: "done", answer, isOpaque: isError && hasOpaqueErrors };
   } catch (thrown) {
-    return refused(thrown) ?? failed(call, thrown);
+    return refused(thrown, hasOpaqueErrors) ?? failed(call, thrown);
   }
 }
 
@@ -46,9 +52,11 @@ function end(at: Occasion, builtIns: BuiltIns): void {
   if (builtIns.restore()) throw new TypeError(POLLUTED);
 }
 
-function refused(thrown: unknown): Outcome | undefined {
+function refused(thrown: unknown, isOpaque: boolean): Outcome | undefined {
   try {
-    return isRefused(thrown) ? { kind: "refused", answer: encodeRefusal(thrown) } : undefined;
+    return isRefused(thrown)
+      ? { kind: "refused", answer: encodeRefusal(thrown), isOpaque }
+      : undefined;
   } catch {
     // A getter of it has thrown.
     return undefined;

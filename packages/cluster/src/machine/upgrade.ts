@@ -1,10 +1,12 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
+import { ConfigError } from "@holdfast/raft";
 import { shown } from "../known-options.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
-import { pendingIn } from "./command-context.ts";
+import { type LoggedRelease, pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
+import { secondConversion } from "./inherited.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { Timers } from "./timers.ts";
@@ -14,6 +16,12 @@ import type { UpgradeEntry, Version } from "./version.ts";
 export interface Upgradable {
   readonly current: GuardedState;
   readonly timers: Timers;
+}
+
+/** What the entry that begins a cluster's state has. */
+export interface Founding extends Pick<LoggedRelease, "format"> {
+  /** The state of a new cluster. */
+  readonly first?: Uint8Array | undefined;
 }
 
 /** Keys that a warning names. */
@@ -27,13 +35,16 @@ export function firstState(
   newest: Version,
   unused: GuardedState,
   number: number,
-  logged: Uint8Array | undefined,
+  { first: logged, format }: Founding,
   observe: Observe,
 ): GuardedState {
   const version = newest.for(number);
   const own = version === newest ? unused : new GuardedState(version, version.firstState());
   if (logged === undefined || !version.isPlain) return own;
-  const state = version.upgraded(decodeState(logged) as object, number);
+  const old = decodeState(logged) as object;
+  const mistake = format && loadingMistake(version, old, number);
+  if (mistake) throw mistake;
+  const state = version.upgraded(old, number);
   const [added] = Object.keys(own.value).filter((name) => !Object.hasOwn(state, name));
   if (added !== undefined) {
     const remedy = "raise the version and add it in upgrade, or start with empty directories";
@@ -69,6 +80,8 @@ export function trial(
   number: number,
   entry: UpgradeEntry | undefined,
 ): { readonly failure?: string } | undefined {
+  const failure = repeatedUpgrade(newest, { current, timers }, number, entry);
+  if (failure !== undefined) return { failure };
   const target = newest.for(number);
   const copy = target === current.version ? undefined : copyOf(current);
   if (copy === undefined) return undefined;
@@ -78,6 +91,34 @@ export function trial(
   } catch (thrown) {
     return { failure: textOf(thrown) };
   }
+}
+
+/** Why an inherited `upgrade` on the way to version `number` must not run. Changes nothing. */
+export function repeatedUpgrade(
+  newest: Version,
+  old: Upgradable,
+  number: number,
+  entry: UpgradeEntry | undefined,
+): string | undefined {
+  const target = newest.for(number);
+  if (target.number !== number) return undefined;
+  for (let from = old.current.version; from.number < number; from = target.for(from.number + 1)) {
+    const next = target.for(from.number + 1);
+    if (next.upgradeSource(from.number) === undefined) continue;
+    const { current, timers = old.timers } = preview(old, from, entry);
+    const failure = secondConversion(next, from.number, current, timers);
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
+/**
+ * A machine that lacks version `from` converts a state as it loads it, and has no older code to
+ * stay with. So if its `upgrade` is inherited, the member refuses to start, with this error.
+ */
+export function loadingMistake(version: Version, state: object, from: number): Error | undefined {
+  const why = secondConversion(version, from, new GuardedState(version, state), new Timers());
+  return why === undefined ? undefined : new ConfigError("machine.upgrade", why);
 }
 
 export function upgradeFailure(running: number, target: number, message: string): MachineEvent {
@@ -101,6 +142,17 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
     const remedy = "add it before they are due, or carry them over in the next upgrade";
     const text = `will drop timers (${named.join(", ")}${more}), as ${why}: ${remedy}`;
     observe({ kind: "orphaned-timers", subject: command, text });
+  }
+}
+
+/** The state as it will be at `version`. Empty if that can't be tried. */
+function preview(old: Upgradable, version: Version, entry?: UpgradeEntry): Partial<Upgradable> {
+  if (version === old.current.version) return old;
+  const current = copyOf(old.current);
+  try {
+    return current ? converted({ current, timers: old.timers }, version, entry) : {};
+  } catch {
+    return {};
   }
 }
 

@@ -8,10 +8,35 @@
 import type { InputOf, OutputOf } from "./inputs.ts";
 import type { At, Checked, Fixed, Machine, Output, Sound, StateOf, UpgradeAt } from "./machine.ts";
 
-export type NewState<S, U> = [S] extends [never] ? U : S;
+export type NewState<Old, S, U> = [S] extends [never] ? (IsUnset<U> extends true ? Old : U) : S;
+
+/** Marks the default of `U`. */
+export type Unset = { readonly [UNSET]?: never };
+declare const UNSET: unique symbol;
+type IsUnset<U> = typeof UNSET extends keyof U ? true : false;
+
+/**
+ * The compiler checks functions that have their types already before it has inferred `U`. They must
+ * pass that first check, or it never gets to the second. `Field` is the fields that are given.
+ */
+type Unchecked<S, U, Field> = [S, IsUnset<U>, "upgrade"] extends [never, true, Field]
+  ? object
+  : never;
 
 /** The second argument of `nextVersion`. */
-export type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string> = {
+export type Changes<
+  Old,
+  OldC,
+  OldQ,
+  S,
+  U,
+  C,
+  Q,
+  I,
+  CName extends string,
+  QName extends string,
+  Field extends string,
+> = { readonly [Name in Field]?: unknown } & {
   /** The state of a new cluster. Default: that of the previous version, after `upgrade`. */
   readonly state?: (() => S) | undefined;
   /** Converts the state of the previous version. Default: the state stays as it is. */
@@ -24,19 +49,26 @@ export type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName 
   readonly commands?:
     | (C &
         Sound<C> &
-        Group<NewState<S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>)
+        Group<NewState<Old, S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>)
+    | Unchecked<S, U, Field>
     | undefined;
   /** New and replaced queries. `null` removes a query. */
-  readonly queries?: (Q & Group<NewState<S, U>, OldQ, I, QName, []>) | undefined;
+  readonly queries?:
+    | (Q & Group<NewState<Old, S, U>, OldQ, I, QName, []>)
+    | Unchecked<S, U, Field>
+    | undefined;
   /** New and replaced validators. `null` removes a validator. */
   readonly inputs?: I | undefined;
   /** Default: one above the previous version. Set it to skip a version whose upgrade has failed. */
   readonly version?: number | undefined;
-} & Pick<Machine<Fixed<NewState<S, U>>, C, Q>, "onThrow" | "activation" | "snapshot" | "restore"> &
-  ([Old] extends [NewState<S, Old>] ? unknown : { readonly upgrade: unknown }) &
-  Demand<"commands", Misfits<NewState<S, U>, Omit<OldC, CName>, I>> &
-  Demand<"queries", Misfits<NewState<S, U>, Omit<OldQ, QName>, I>> &
-  ([keyof OldC & CName] extends [never] ? ItemCheck<Old, NewState<S, U>> : unknown);
+} & Pick<
+    Machine<Fixed<NewState<Old, S, U>>, C, Q>,
+    "onThrow" | "activation" | "snapshot" | "restore"
+  > &
+  ([Old] extends [NewState<Old, S, Old>] ? unknown : { readonly upgrade: unknown }) &
+  Demand<"commands", Misfits<NewState<Old, S, U>, Omit<OldC, CName>, I>> &
+  Demand<"queries", Misfits<NewState<Old, S, U>, Omit<OldQ, QName>, I>> &
+  ([keyof OldC & CName] extends [never] ? ItemCheck<Old, NewState<Old, S, U>> : unknown);
 
 /** The commands or queries of the new version, as callers see them. */
 export type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All

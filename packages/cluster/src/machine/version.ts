@@ -6,6 +6,7 @@ import { type AnyMachine, checkState } from "./check-machine.ts";
 import { type Occasion, upgradeContextOf } from "./command-context.ts";
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
+import { ORIGINS } from "./origins.ts";
 import type { Timers } from "./timers.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
@@ -63,6 +64,26 @@ export class Version {
   for(number: number): Version {
     const { previous } = this;
     return previous !== undefined && previous.number >= number ? previous.for(number) : this;
+  }
+
+  get isDerived(): boolean {
+    return Object.hasOwn(this.declared, DERIVED);
+  }
+
+  /** The lower version that has declared this function, whether or not it is a `previous`. */
+  originOf(call: object): Version | undefined {
+    const origin = ORIGINS.get(call) as AnyMachine | undefined;
+    return origin && (origin.version ?? 1) < this.number ? new Version(origin) : undefined;
+  }
+
+  /** The version that has the same `upgrade`, if a state of version `from` is past that version. */
+  upgradeSource(from: number): Version | undefined {
+    const { declared, previous } = this;
+    const { upgrade } = declared;
+    if (upgrade === undefined || from >= this.number || this.isDerived) return undefined;
+    const source = previous?.declared.upgrade === upgrade ? previous : this.originOf(upgrade);
+    // No state has ever been converted to version 1.
+    return source && source.number > 1 && source.number <= from ? source : undefined;
   }
 
   /** The validator of a command or query. Undefined if the function also runs without one. */
@@ -123,11 +144,11 @@ export class Version {
     return own ?? encodeAhead(state, purpose, { resume, pause, bytesMax });
   }
 
-  /** Reads a snapshot that version `from` has taken. */
+  /** Reads a snapshot that version `from` has taken. `upgraded` then converts the result. */
   async restore(chunks: AsyncIterable<Uint8Array>, from: number): Promise<object> {
     const { restore } = this.declared;
     const stored = await (restore?.(chunks, from) ?? decodeChunks(chunks));
     checkState(stored, "restore");
-    return this.upgraded(stored as object, from);
+    return stored as object;
   }
 }

@@ -23,7 +23,7 @@ import {
 import { assert } from "@holdfast/raft/internal";
 import { backoffMs, listed, numberOf } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../capabilities.ts";
-import { LEDGER_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
+import { LEDGER_FORMAT, RELEASE_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { DATES_FORMAT } from "../state/calendar.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -198,11 +198,12 @@ export class Releases {
     return true;
   }
 
-  /** Whether the log has the version and all commands of this member. */
+  /** Whether the log has the version, the format and all commands of this member. */
   get #isComplete(): boolean {
     const { agreed, newest } = this.#machine.application;
     if (agreed === undefined || agreed.version < newest.number) return false;
     if (agreed === this.#complete) return true;
+    if (agreed.version > 0 && agreed.format === undefined) return false;
     const hasAll = [...newest.commands.keys()].every((name) => agreed.commands.has(name));
     if (hasAll) this.#complete = agreed;
     return hasAll;
@@ -248,6 +249,7 @@ export class Releases {
     const mayRetry = heard.size === 0 && !this.#hasRetried && version > agreed.version;
     if (mayRetry) return { ...entry, isRetry: true };
     const hasMore = [...commands].some((name) => !agreed.commands.has(name));
+    if (version === agreed.version && (entry.format ?? 0) > (agreed.format ?? 0)) return entry;
     return version === agreed.version && hasMore ? entry : undefined;
   }
 
@@ -266,7 +268,9 @@ export class Releases {
     const { release, newest } = this.#machine.application;
     const all = commonRelease(release, heard).commands;
     const names = [...newest.for(version).commands.keys()].filter((name) => all.has(name));
-    return { kind: "release", version, commands: new Set(names) };
+    const hasFormat = version > 0 && this.#calls.replica.status().format >= RELEASE_FORMAT;
+    const entry = { kind: "release", version, commands: new Set(names) } as const;
+    return hasFormat ? { ...entry, format: RELEASE_FORMAT } : entry;
   }
 
   #prepared(entry: ReleaseEntry | undefined): ReleaseEntry | undefined {

@@ -32,6 +32,9 @@ export const LEDGER_FORMAT = 2;
 /** The cluster format from which on all members know `CheckEntry.hasChecksums`. */
 export const CHECKSUMS_FORMAT = 5;
 
+/** The cluster format from which on all members know `ReleaseEntry.format`. */
+export const RELEASE_FORMAT = 6;
+
 /** The target of a copy that is for every member. */
 export const ALL: NodeId = 0;
 

@@ -3,17 +3,14 @@
 import { Hash, type Outcome } from "@holdfast/cluster/internal";
 
 /** Adds the outcome of a command to the hash for its name. All releases must do that alike. */
-export function hashOutcome(
-  hashes: Map<string, Hash>,
-  name: string,
-  { kind, answer }: Outcome,
-): void {
+export function hashOutcome(hashes: Map<string, Hash>, name: string, outcome: Outcome): void {
   let hash = hashes.get(name);
   if (hash === undefined) {
     hash = new Hash();
     hashes.set(name, hash);
   }
   // The messages of errors differ between versions of Node.
-  if (kind === "failed") hash.word(0);
-  else hash.bytes(answer);
+  if (outcome.kind === "failed") hash.word(0);
+  else if (outcome.isOpaque) hash.text(outcome.kind);
+  else hash.bytes(outcome.answer);
 }

@@ -186,13 +186,15 @@ export class MemberMachine {
   }
 
   get problems(): readonly Condition[] {
-    const { agreed, version } = this.application;
+    const { agreed, version, newest } = this.application;
+    const isInherited = agreed?.failed === version && newest.upgradeSource(version - 1);
+    const why = isInherited ? " (it is inherited from an earlier version)" : "";
     const { verdicts, problems } = this.agreement;
     const mustRejoin = this.isStoreTooLargeToCopy && verdicts.sourcesOf("store").length > 0;
     return raise("differs-must-rejoin", mustRejoin && MUST_JOIN_AGAIN).concat(
       problems,
       diskProblems(this.store),
-      raise("upgrade-failed", agreed?.failed === version && upgradeFailed(agreed.version, "")),
+      raise("upgrade-failed", agreed?.failed === version && upgradeFailed(agreed.version, why)),
     );
   }
 
