@@ -137,6 +137,12 @@ test("all kinds of values, bad input, bad releases and large maps pass while mem
     await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
 });
 
+test("four versions, an inherited migration and new builds pass while members crash", async () => {
+  const profile = { recipe: "versions" };
+  for (const seed of [1, 2])
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+});
+
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
   const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
   assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);

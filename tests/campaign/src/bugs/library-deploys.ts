@@ -15,7 +15,34 @@ function bug(
   return { name, title, cites: [rule], changes, ...inLibrary("deploys", expect) };
 }
 
+function versionBug(
+  ...[[name, title, rule], [file, find, put], check]: Parameters<typeof bug>
+): PlantedBug {
+  const changes = [{ file: `cluster/machine/${file}.js`, find, put }];
+  return { name, title, cites: [rule], changes, ...inLibrary("versions", [`api: ${check}`]) };
+}
+
 export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
+  versionBug(
+    ["inherited-upgrade-runs", "An inherited migration converts the state again", "application-22"],
+    ["inherited", "source === undefined || isIntended(", "true || isIntended("],
+    "a migration runs once",
+  ),
+  versionBug(
+    ["shared-upgrade-refused", "One upgrade can't serve several versions", "application-22"],
+    ["inherited", "arity >= 2 &&", "false &&"],
+    "a migration runs once",
+  ),
+  versionBug(
+    ["validators-not-kept", "The next version loses the old validators", "application-9"],
+    ["next-version", "schema !== undefined", "false"],
+    "a version keeps its validators",
+  ),
+  versionBug(
+    ["class-names-compared", "A minified build counts as changed code", "application-10"],
+    ["run-command", "at.agreed?.format !== undefined", "false"],
+    "a new build is no change",
+  ),
   bug(
     ["answers-not-recorded", "Only the checks in the log cover a replay", "application-19"],
     ["answer-record", "start.writeRecord(writer.view());", ""],

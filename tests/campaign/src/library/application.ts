@@ -1,6 +1,13 @@
 /** The simulated application: a journal of numbered commands, in two versions. */
 
-import { type At, type Machine, machine, Refused, type UpgradeAt } from "@holdfast/cluster";
+import {
+  type At,
+  type Machine,
+  machine,
+  nextVersion,
+  Refused,
+  type UpgradeAt,
+} from "@holdfast/cluster";
 import { hasDisasters, type LibraryPlan } from "./plan.ts";
 
 export interface State {
@@ -168,16 +175,12 @@ export function applicationOf(
     queries,
     inputs: { checked: DIGITS },
   });
-  const { ring, ...kept } = commands;
-  const second = {
-    ...first,
-    version,
-    commands: { ...commands, note: write },
-    ...(plan.upgrade === "previous" && {
-      previous: first,
-      commands: { ...kept, note: write, arm: armFor("chime"), chime: ring },
-      upgrade,
-    }),
-  };
+  const second: object =
+    version > 1 && plan.upgrade === "previous"
+      ? nextVersion(first, {
+          upgrade,
+          commands: { note: write, arm: armFor("chime"), ring: null, chime: commands.ring },
+        })
+      : { ...first, version, commands: { ...commands, note: write } };
   return (version === 1 ? first : second) as Application;
 }

@@ -213,6 +213,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   priorities: {},
   overload: {},
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
+  versions: { ...SCRIPTED, script: "versions", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
   mishaps: { ...SCRIPTED, script: "mishaps", members: 3 },
   space: { ...SCRIPTED, snapshotEvery: 0 },

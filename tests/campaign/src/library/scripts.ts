@@ -3,6 +3,7 @@
 import { PlanError, type RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import { ApiRun } from "./api/run.ts";
+import { VersionsRun } from "./api/versions.ts";
 import type { Judge } from "./checks/judge.ts";
 import { Mishaps } from "./mishaps/run.ts";
 import { OperatorsRun } from "./operators/run.ts";
@@ -20,6 +21,7 @@ type Setting = [plan: LibraryPlan, scheduler: Scheduler, judge: Judge];
 const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
   mishaps: Mishaps,
   api: ApiRun,
+  versions: VersionsRun,
   operators: OperatorsRun,
   requests: RequestsRun,
   runs: RunsRun,

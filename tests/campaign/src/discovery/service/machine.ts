@@ -1,6 +1,6 @@
 /** The state machine of the replicas, in its first release and in the next one. */
 
-import { type Machine, machine } from "@holdfast/cluster";
+import { type Machine, machine, nextVersion } from "@holdfast/cluster";
 import type { ClusterHandle } from "@holdfast/cluster/internal";
 import type { ServicePlan } from "./plan.ts";
 
@@ -33,11 +33,8 @@ export function machineOf(release: Release, work: () => void): Machine<State, ob
   });
   if (release === "first") return first;
   if (release === "command") return { ...first, commands: { write: adding(1), note: adding(1) } };
-  return {
-    ...first,
-    version: 2,
-    previous: first,
+  return nextVersion(first, {
     upgrade: (old: State) => ({ ...old, upgrades: old.upgrades + 1 }),
     commands: { write: adding(100), note: adding(100) },
-  };
+  });
 }

@@ -1,5 +1,6 @@
 /** Releases of the application that have mistakes. None may cost data, and the next one repairs. */
 
+import { nextVersion } from "@holdfast/cluster";
 import { listOf } from "./samples.ts";
 import { fail, SHELF } from "./shelf.ts";
 import { errorOf, type Handle, type Stage } from "./stage.ts";
@@ -105,8 +106,7 @@ async function upgrade(stage: Stage): Promise<void> {
     shown.map(({ key }) => key),
     keys,
   );
-  const { ring: _, ...commands } = SHELF.commands;
-  await deploy(stage, { ...SHELF, version: 3, previous: SHELF, commands });
+  await deploy(stage, nextVersion(SHELF, { version: 3, commands: { ring: null } }));
   await stage.reports(/will drop timers \("timer 0", .* and 2 more\)/);
   await refuseStart(stage, SHELF, /version 3/);
   await stage.settle();

@@ -1,0 +1,127 @@
+/**
+ * A run of the recipe `versions`: a till goes through four versions while it takes payments. Each
+ * restart brings another build, and version 3 is a spread that inherits a migration.
+ */
+
+import { type Cluster, machine, nextVersion, Refused } from "@holdfast/cluster";
+import type { RunFigures } from "@holdfast/sim";
+import type { Host } from "../world/world.ts";
+import { PATIENT, Stage } from "./stage.ts";
+
+interface Till {
+  money: number;
+  /** Version 1 counts in euros, and each migration makes the unit 100 times smaller. */
+  unitsPerEuro: number;
+}
+
+const rescale = ({ money, unitsPerEuro }: Till): Till => ({
+  money: money * 100,
+  unitsPerEuro: unitsPerEuro * 100,
+});
+
+/** The `upgrade` that versions 2 and 3 share, and the version and unit in which that must end. */
+const UPGRADES: readonly (readonly [(old: Till, from: number) => Till, number, number])[] = [
+  [rescale, 2, 100],
+  [(old, _from) => Object.assign(old, rescale(old)), 2, 100],
+  [(old, from) => (from < 2 ? rescale(old) : old), 3, 100],
+  [(old, from) => (from < 3 ? rescale(old) : old), 3, 10_000],
+  [(old) => old, 3, 1],
+];
+
+const POSITIVE = {
+  "~standard": {
+    validate: (value: unknown) => (Number(value) > 0 ? { value } : { issues: [{ message: "no" }] }),
+  },
+};
+
+/** `name` is what a minifier has called the class of the refusal. */
+function firstVersion(name: string) {
+  return machine({
+    state: (): Till => ({ money: 0, unitsPerEuro: 1 }),
+    inputs: { pay: POSITIVE },
+    commands: {
+      pay(till, euros) {
+        till.money += Number(euros) * till.unitsPerEuro;
+      },
+      refund(): void {
+        throw Object.assign(new Refused("No refunds"), { name });
+      },
+      version: (_till, _input, at) => at.version,
+    },
+  });
+}
+type Release = ReturnType<typeof firstVersion>;
+
+export class VersionsRun extends Stage {
+  #builds = 0;
+  #euros = 0;
+
+  get figures(): Partial<RunFigures> {
+    return { faults: this.faults };
+  }
+
+  async play(): Promise<void> {
+    const [upgrade, reached, unitsPerEuro] = this.dice.pick(UPGRADES);
+    const second = (first: Release): Release => nextVersion(first, { upgrade });
+    const third = (first: Release): Release => {
+      const previous = second(first);
+      return { ...previous, version: 3, previous };
+    };
+    this.release = this.#build();
+    const members = await this.settle();
+    const isAgreed = (): boolean => members.every(({ machine }) => machine.application.agreed);
+    await this.until("the members agree on a version", isAgreed);
+    await this.#deploy(second, 2);
+    await this.#deploy(third, reached);
+    if (reached === 2) await this.reports(/stays at version 2 .* has inherited upgrade/);
+    const running = reached === 2 ? second : third;
+    await this.#deploy((first) => nextVersion(running(first), { version: 4 }), 4);
+    const till = { money: this.#euros * unitsPerEuro, unitsPerEuro };
+    for (const { state } of await this.blackout()) this.equal("a migration runs once", state, till);
+    this.world.end();
+  }
+
+  #build(): Release {
+    return firstVersion(`class${this.#builds++}`);
+  }
+
+  async #deploy(derive: (first: Release) => Release, version: number): Promise<void> {
+    const { world, dice, members } = this;
+    for (const host of dice.shuffled(members)) {
+      if (dice.chance(20)) await host.program?.member?.parts?.replica.snapshot().catch(() => {});
+      const caller = dice.pick(world.hosts.filter((other) => other !== host));
+      const restart = async (): Promise<void> => {
+        await world.clock.sleep(dice.between(0, 20) * world.plan.latencyMs);
+        this.release = derive(this.#build());
+        this.faults.crash++;
+        world.kill(host, dice.pick(["all", "some"]));
+        await this.settle();
+      };
+      await Promise.all([this.#use(caller), restart()]);
+    }
+    const isDecided = (): boolean =>
+      world.members.every(({ member }) => {
+        const { agreed, version } = member.machine.application;
+        return agreed?.version === version || agreed?.failed === version;
+      });
+    await this.until("the members agree on a version", isDecided);
+    this.equal("a migration runs once", await callsOf(dice.pick(members)).version(), version);
+  }
+
+  async #use(host: Host): Promise<void> {
+    const calls = callsOf(host);
+    for (let euros = this.dice.between(1, 4); euros > 0; euros--) {
+      const differences = this.logged.filter((line) => /differ|another effect/.test(line));
+      this.equal("a new build is no change", differences, []);
+      await calls.pay(euros);
+      this.#euros += euros;
+      await this.fails("a refusal arrives", () => calls.refund(), "No refunds");
+      await this.fails("a version keeps its validators", () => calls.pay(-1), "INVALID_INPUT");
+    }
+  }
+}
+
+function callsOf({ program }: Host): Cluster<Release>["do"] {
+  const cluster = program?.cluster as unknown as Cluster<Release>;
+  return cluster.with(PATIENT).do;
+}
