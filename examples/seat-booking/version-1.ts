@@ -27,7 +27,7 @@ export class SeatTaken extends Refused {
 
 const seat = z.int().min(1).max(5000);
 const guest = z.string().min(1).max(100);
-export const holdRequest = z.object({ seat, guest, forMs: z.int().min(1).max(600_000) });
+const holdRequest = z.object({ seat, guest, forMs: z.int().min(1).max(600_000) });
 export const claim = z.object({ seat, hold: z.uuid() });
 
 /** Refuses unless this is the current hold on the seat. */
