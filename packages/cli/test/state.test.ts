@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "@holdfast/testkit";
+import { CertificateAuthority, freePorts } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { type StateChunk, streamAt } from "holdfast/internal";
 import { openNode } from "holdfast/replica";
@@ -96,6 +96,18 @@ test("commands run while a reader waits, and the reader learns of them", async (
   }
   assert.deepEqual([seen[0], seen.at(-1)], [false, true]);
   await member.do.fill(0);
+});
+
+test("with TLS, they all need a certificate", async (t) => {
+  const tls = new CertificateAuthority(dir).sign("all");
+  const secured = await open({ dir: join(dir, "tls"), machine: shop, tls, log });
+  t.after(() => secured.close());
+  const at = `--members=${secured.status().address}`;
+  const flags = [`--tls-certificate=${tls.certificateFile}`, `--tls-key=${tls.keyFile}`];
+  for (const [name = "", ...args] of [["state"], ["do"], ["do", "add", "1"]]) {
+    await assert.rejects(holdfast(name, ...args, at), /it uses TLS/);
+    await holdfast(name, ...args, at, ...flags, `--tls-ca=${tls.caFile}`);
+  }
 });
 
 test("a member that refuses says why, and the next one is asked", async (t) => {
