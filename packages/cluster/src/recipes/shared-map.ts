@@ -42,7 +42,11 @@ export interface SharedMap<V> extends ReadonlyMap<string, V> {
    * Resolves once the cluster has the value and this copy shows it. `ttlMs` and the errors are
    * those of `kv.put`.
    */
-  set(key: string, value: V, options?: { readonly ttlMs?: number } & KvCallOptions): Promise<void>;
+  set(
+    key: string,
+    value: V,
+    options?: { readonly ttlMs?: number | undefined } & KvCallOptions,
+  ): Promise<void>;
   /** Resolves with whether the key existed. */
   delete(key: string, options?: KvCallOptions): Promise<boolean>;
   /**
