@@ -169,13 +169,17 @@ test("ApplyPump: promises are awaited one by one, in order", async () => {
 });
 
 test("E8 ApplyPump: a snapshot is restored after earlier entries and before later ones", async () => {
-  const { pump, log, machine, turn } = scene();
-  pump.apply(entries(1, 1));
+  const { pump, log, machine, hold, turn } = scene();
+  // An earlier entry must still be waiting when the snapshot arrives.
+  const end = hold();
+  pump.apply(entries(1, 2));
   pump.restore(META);
   pump.apply(entries(4, 1));
+  machine.before = undefined;
+  end();
   await turn();
   assert.deepEqual(machine.lines, ["line 1", "line 2", "line 3", "line 4"]);
-  assert.deepEqual(log.slice(2), ["restored 3", "progress 3", "applied 4 -> 4", "progress 4"]);
+  assert.deepEqual(log.slice(-4), ["restored 3", "progress 3", "applied 4 -> 4", "progress 4"]);
 });
 
 test("ApplyPump: if several snapshots wait, only the newest is restored", async () => {

@@ -78,6 +78,10 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     changes: [change("consistency/upkeep", "calls.replica.releases.size > 0", "false")],
     ...inLibrary("differences", [READY]),
     seedsMax: 2000,
+    coveredBy: {
+      file: "packages/member/test/repair.test.ts",
+      name: "application-14 after a start, a member is ready only once all slices are compared",
+    },
   },
   {
     name: "outvoted-state-answers",

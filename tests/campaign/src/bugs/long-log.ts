@@ -37,6 +37,10 @@ export const LONG_LOG_BUGS: readonly PlantedBug[] = [
     changes: [{ file: LOG, find: "this.outline?.truncateFrom(from);", put: "" }],
     expect: [...WRONG, ...STORE, ...STUCK],
     seedsMax: 4000,
+    coveredBy: {
+      file: "packages/raft/test/log-outline.test.ts",
+      name: "space-7 §5.3 entries that replace unloaded ones keep their terms when unloaded",
+    },
   },
   {
     name: "unloaded-members-forgotten",

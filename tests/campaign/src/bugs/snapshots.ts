@@ -108,6 +108,10 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [{ file: PUMP, find: "this.#queue.push(meta);", put: "this.#queue.unshift(meta);" }],
     expect: [...WRONG, ...STORE, ...STUCK],
     seedsMax: 4000,
+    coveredBy: {
+      file: "packages/replica/test/apply-pump.test.ts",
+      name: "E8 ApplyPump: a snapshot is restored after earlier entries and before later ones",
+    },
   },
   {
     name: "restore-skipped",
@@ -436,6 +440,10 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [{ file: HOUSEKEEPER, find: "chunks.dropAbandoned();", put: "" }],
     expect: STUCK,
     seedsMax: 1000,
+    coveredBy: {
+      file: "packages/replica/test/disk-space.test.ts",
+      name: "space-1 both sides remove the files of a transfer that has broken off",
+    },
   },
   {
     name: "trim-beyond-snapshot",
