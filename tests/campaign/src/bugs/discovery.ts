@@ -89,7 +89,7 @@ const ENTRIES: readonly Entry[] = [
     name: "admits-all-at-once",
     title: "The leader admits a replica while another one gets its snapshot",
     expect: ["joining: one transfer"],
-    recipe: "scale",
+    recipe: "slow-join",
     changes: [[POLICY, "from === undefined || isTransferring(cluster)", "from === undefined"]],
   },
   {
@@ -159,8 +159,8 @@ const ENTRIES: readonly Entry[] = [
   {
     name: "vote-for-closing-learner",
     title: "A closing voter may hand over to a learner that is closing too",
-    expect: ["votes: no closing member", "votes: an orderly scale-down"],
-    recipe: "scale",
+    expect: ["votes: no closing member", "votes: an orderly scale-down", "votes: a deployment"],
+    recipe: "redeploy",
     changes: [[POLICY, 'health === "fit") && !isClosing', 'health === "fit")']],
   },
   {

@@ -6,6 +6,7 @@ import type { Fleet, Site } from "./fleet.ts";
 import type { Operator } from "./operator.ts";
 import type { DiscoveryPlan, Episode } from "./plan.ts";
 import { forgetBesideSilence } from "./silent-address.ts";
+import { joinAmidTransfer } from "./slow-join.ts";
 
 const SIZES = [0, 0, 1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7, 8, 9];
 /** Longer than a closing replica waits. */
@@ -47,6 +48,7 @@ export class Episodes {
       add: () => this.#addAbsentVoter(),
       crowd: () => this.#crowd(),
       "silent-address": () => forgetBesideSilence(this.#operator),
+      "slow-join": () => joinAmidTransfer(this.#operator),
       redeploy: () => this.#redeploy(hasFaults),
     };
     await episodes[episode]();

@@ -272,10 +272,15 @@ export class Operator {
   }
 
   #write(): void {
-    const { fleet } = this;
-    const { scheduler, dice, judge } = fleet.site;
     if (this.isDone) return;
-    scheduler.after(WRITE_EVERY_MS, () => this.#write());
+    this.fleet.site.scheduler.after(WRITE_EVERY_MS, () => this.#write());
+    this.put();
+  }
+
+  /** Writes a new key through any working replica, and doesn't wait for the answer. */
+  put(): void {
+    const { fleet } = this;
+    const { dice, judge } = fleet.site;
     const open = fleet.all.filter((one) => one.volume.hasData && one.isWorking && !one.isClosing);
     if (open.length === 0) return;
     const key = `${fleet.name}/${this.#writes++}`;

@@ -16,6 +16,7 @@ import { Random } from "@holdfast/virtual";
  * - `crowd`: there are more replicas than a cluster takes, and then a learner is paused.
  * - `redeploy`: all replicas close at about the same time, and only the first three return.
  * - `silent-address`: a learner is scaled away while DNS has an address that never answers.
+ * - `slow-join`: a replica starts while another one gets its snapshot.
  */
 const WEIGHTS = {
   scale: 36,
@@ -28,12 +29,13 @@ const WEIGHTS = {
   crowd: 0.4,
   redeploy: 10,
   "silent-address": 2,
+  "slow-join": 1,
 } as const;
 
 export type Episode = keyof typeof WEIGHTS;
 
 /** Each is drawn from a fork of its own, so that kept seeds keep their episodes. */
-const APPENDED: readonly Episode[] = ["redeploy", "silent-address"];
+const APPENDED: readonly Episode[] = ["redeploy", "silent-address", "slow-join"];
 
 export interface DiscoveryPlan {
   readonly seed: string;
