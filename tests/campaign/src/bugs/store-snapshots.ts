@@ -16,7 +16,7 @@ export const STORE_SNAPSHOT_BUGS: readonly PlantedBug[] = [
       {
         file: WRITE,
         find: "const { versions, compactedTo } = keys;",
-        put: "const [{ versions }, compactedTo] = [keys, revision];",
+        put: "const [{ versions }, compactedTo] = [keys, content.revision];",
       },
     ],
     ...BY_STORE,
