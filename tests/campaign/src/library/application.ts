@@ -178,6 +178,8 @@ export function applicationOf(
   const second: object =
     version > 1 && plan.upgrade === "previous"
       ? nextVersion(first, {
+          // The state shows an upgrade, and a cluster that begins with this version has had none.
+          state: first.state,
           upgrade,
           commands: { note: write, arm: armFor("chime"), ring: null, chime: commands.ring },
         })

@@ -34,6 +34,8 @@ export function machineOf(release: Release, work: () => void): Machine<State, ob
   if (release === "first") return first;
   if (release === "command") return { ...first, commands: { write: adding(1), note: adding(1) } };
   return nextVersion(first, {
+    // The state shows an upgrade, and a cluster that begins with this version has had none.
+    state: first.state,
     upgrade: (old: State) => ({ ...old, upgrades: old.upgrades + 1 }),
     commands: { write: adding(100), note: adding(100) },
   });
