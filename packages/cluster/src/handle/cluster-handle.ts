@@ -50,12 +50,15 @@ export class ClusterHandle<S, C extends object, Q extends object>
   readonly #publisher: Publisher;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
+  /** Fires with `#end`. An `AbortSignal` searches all its listeners whenever it gets one more. */
+  readonly #endOfWatches: JoinedSignal;
   #closing: Promise<void> | undefined;
 
   constructor(options: ClusterHandleOptions<S, C, Q>) {
     const { port, platform } = options;
     this.#options = options;
     this.#end = platform.createController();
+    this.#endOfWatches = new JoinedSignal(this.#end.signal);
     const withStore = { ...platform, store: port.store };
     this.#recipes = new Recipes(withStore);
     this.#publisher = new Publisher(platform.tracingChannel);
@@ -205,7 +208,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   async *#answers(name: string, input: unknown, call: CallOptions): AsyncGenerator<unknown, void> {
     const { port, platform } = this.#options;
     const { signal, lease, timeoutMs = port.store.timeoutMs ?? TIMEOUT_MS } = call;
-    const stop = new JoinedSignal(signal, lease?.signal, this.#end.signal);
+    const stop = new JoinedSignal(signal, lease?.signal, this.#endOfWatches);
     let isLate = false;
     const timer = platform.clock.setTimer(timeoutMs, () => {
       isLate = !stop.aborted;

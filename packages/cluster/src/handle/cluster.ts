@@ -83,8 +83,9 @@ export interface MachineCalls<C, Q> {
   readonly ask: Calls<Q>;
   /**
    * Yields the answer to a query, and again when it has changed. Of changes that follow each other
-   * closely you may get only the last. Goes on after lost connections. Rejects with `NotDone` if
-   * the first answer doesn't come in time.
+   * closely you may get only the last. If the answer may have changed and changed back while your
+   * loop was busy, you get it again. Goes on after lost connections. Rejects with `NotDone` if the
+   * first answer doesn't come in time.
    *
    * @example
    * ```ts

@@ -84,8 +84,8 @@ export interface KvPutOptions {
   /** Deletes the key when this lease ends. */
   readonly lease?: Lease | undefined;
   /**
-   * Deletes the key after this time, in ms, even if this process has ended. Never earlier, and at
-   * most 3 s plus 5 % later. At most 10 years. Not together with `lease`.
+   * Deletes the key after this time, in ms, even if this process has ended. Never earlier, and in a
+   * healthy cluster at most 500 ms or 2 % later. At most 10 years. Not together with `lease`.
    */
   readonly ttlMs?: number | undefined;
 }

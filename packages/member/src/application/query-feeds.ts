@@ -62,11 +62,10 @@ export class QueryFeeds {
   readonly #trackingShare: TimeShare;
 
   constructor(calls: MemberCalls, machine: MemberMachine) {
-    const visit = (feed: Feed, share: TimeShare): void => this.#visit(feed, share);
     this.#calls = calls;
     this.#machine = machine;
-    this.#active = new Sweep(calls.clock, BURST_MS, visit);
-    this.#idle = new Sweep(calls.clock, IDLE_BURST_MS, visit);
+    this.#active = new Sweep(calls.clock, BURST_MS, (feed) => this.#visitActive(feed));
+    this.#idle = new Sweep(calls.clock, IDLE_BURST_MS, (feed) => this.#visit(feed));
     this.#trackingShare = new TimeShare(calls.clock, BURST_MS);
   }
 
@@ -88,14 +87,16 @@ export class QueryFeeds {
     if (this.#feeds.size === 0) this.#machine.watcher = undefined;
   }
 
-  /** Brings the outcome up to date. The state must not be in quarantine. */
-  refresh(feed: Feed, share?: TimeShare): void {
-    if (feed.seen === this.changes) return;
-    const beganAt = this.#calls.clock.now();
+  /**
+   * Brings the outcome up to date, and returns the ms that its delivery will take. The state must
+   * not be in quarantine.
+   */
+  refresh(feed: Feed): number | "free" {
+    if (feed.seen === this.changes) return 0;
     const outcome = this.#evaluate(feed);
     const hasChanged = !isSame(outcome, feed.outcome);
     if (hasChanged) {
-      if (feed.seen >= 0) feed.activeUntil = beganAt + ACTIVE_MS;
+      if (feed.seen >= 0) feed.activeUntil = this.#calls.clock.now() + ACTIVE_MS;
       feed.outcome = outcome;
       feed.flips++;
       this.#tracked.delete(feed);
@@ -103,9 +104,9 @@ export class QueryFeeds {
     feed.seen = this.changes;
     const woken = hasChanged || feed.isAwaited ? this.#wake(feed) : 0;
     // The changes of a lone watch are never held back, however slow its query is.
-    if (hasChanged && this.#feeds.size === 1 && feed.watches === 1) return;
+    if (hasChanged && this.#feeds.size === 1 && feed.watches === 1) return "free";
     const bytes = outcome instanceof Uint8Array ? outcome.length : 0;
-    share?.charge(beganAt, woken * (DELIVERY_MS + bytes * DELIVERY_MS_PER_BYTE));
+    return woken * (DELIVERY_MS + bytes * DELIVERY_MS_PER_BYTE);
   }
 
   /** Calls `wake` once, when the outcome changes or a quarantine is in the way. */
@@ -127,8 +128,13 @@ export class QueryFeeds {
   endBusy(feed: Feed, hasChanges: boolean): void {
     if (--feed.busyReaders === 0) this.#tracked.delete(feed);
     if (!hasChanges || feed.seen === this.changes) return;
-    if (this.#mayTrack) this.refresh(feed, this.#trackingShare);
-    else feed.gaps++;
+    if (!this.#mayTrack) {
+      feed.gaps++;
+      return;
+    }
+    const beganAt = this.#calls.clock.now();
+    const laterMs = this.refresh(feed);
+    if (laterMs !== "free") this.#trackingShare.charge(beganAt, laterMs);
   }
 
   get #mayTrack(): boolean {
@@ -156,14 +162,17 @@ export class QueryFeeds {
     return differs;
   }
 
-  #visit(feed: Feed, share: TimeShare): void {
-    if (this.#calls.barrier.why !== undefined || feed.waiting.size === 0) this.#wake(feed);
-    else this.refresh(feed, share);
-    if (feed.activeUntil === Number.NEGATIVE_INFINITY) return;
-    if (this.#calls.clock.now() < feed.activeUntil) return;
-    feed.activeUntil = Number.NEGATIVE_INFINITY;
-    this.#active.delete(feed);
-    this.#idle.add(feed);
+  #visit(feed: Feed): number | "free" {
+    const isWanted = this.#calls.barrier.why === undefined && feed.waiting.size > 0;
+    return isWanted ? this.refresh(feed) : this.#wake(feed) * DELIVERY_MS;
+  }
+
+  #visitActive(feed: Feed): number | "free" {
+    if (this.#calls.clock.now() >= feed.activeUntil) {
+      this.#active.delete(feed);
+      this.#idle.add(feed);
+    }
+    return this.#visit(feed);
   }
 
   /** Returns the number of readers that were waiting. */

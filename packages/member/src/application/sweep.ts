@@ -8,10 +8,13 @@ const TURN_MS = 2;
 /** After a shorter wait, the timer would cost about as much as the visits. */
 const WAIT_MS_MIN = 10;
 
+/** Returns the ms of work that follow from it, or "free" if it doesn't count. Never throws. */
+type Visit<T> = (item: T) => number | "free";
+
 export class Sweep<T> {
   readonly #clock: Clock;
   readonly #share: TimeShare;
-  readonly #visit: (item: T, share: TimeShare) => void;
+  readonly #visit: Visit<T>;
   /** In the order of their next visits. */
   readonly #items = new Set<T>();
   /** At most this many items, from the first on, still need a visit. */
@@ -19,8 +22,7 @@ export class Sweep<T> {
   #isQueued = false;
   #timer: Timer | undefined;
 
-  /** `visit` charges its work to the share, and must not throw. */
-  constructor(clock: Clock, burstMs: number, visit: (item: T, share: TimeShare) => void) {
+  constructor(clock: Clock, burstMs: number, visit: Visit<T>) {
     this.#clock = clock;
     this.#share = new TimeShare(clock, burstMs);
     this.#visit = visit;
@@ -52,14 +54,16 @@ export class Sweep<T> {
   }
 
   readonly #run = (): void => {
-    const endsAt = this.#clock.now() + TURN_MS;
+    let now = this.#clock.now();
+    const endsAt = now + TURN_MS;
     this.#isQueued = false;
     this.#timer = undefined;
     for (const item of this.#items) {
       this.#items.delete(item);
       this.#items.add(item);
-      this.#visit(item, this.#share);
-      if (--this.#left <= 0 || this.#share.waitMs > 0 || this.#clock.now() >= endsAt) break;
+      const laterMs = this.#visit(item);
+      now = laterMs === "free" ? this.#clock.now() : this.#share.charge(now, laterMs);
+      if (--this.#left <= 0 || this.#share.waitMs > 0 || now >= endsAt) break;
     }
     this.#left = Math.max(0, Math.min(this.#left, this.#items.size));
     this.#schedule();

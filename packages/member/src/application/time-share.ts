@@ -23,9 +23,11 @@ export class TimeShare {
     return Math.max(0, this.#fullAt - this.#burstMs / SHARE - this.#clock.now());
   }
 
-  /** Counts the work from `beganAt` until now, and `laterMs` of work that will follow from it. */
-  charge(beganAt: number, laterMs = 0): void {
-    const workMs = Math.min(this.#clock.now() - beganAt + laterMs, CHARGE_MS_MAX);
+  /** Counts the work from `beganAt` on, and `laterMs` that follow from it. Returns the time. */
+  charge(beganAt: number, laterMs = 0): number {
+    const now = this.#clock.now();
+    const workMs = Math.min(now - beganAt + laterMs, CHARGE_MS_MAX);
     this.#fullAt = Math.max(this.#fullAt, beganAt) + workMs / SHARE;
+    return now;
   }
 }
