@@ -54,6 +54,7 @@ test("random seeds of the library pass, and the checks look at something", async
 
 for (const [recipe, check] of [
   ["requests", "requests: the history is the model's"],
+  ["waits", "watch: a busy worker wakes"],
   ["malformed", "malformed: a message is refused"],
 ] as const) {
   test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {

@@ -26,6 +26,7 @@ import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
 import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
 import { LIBRARY_SPACE_BUGS } from "./library-space.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
+import { LIBRARY_WAIT_BUGS } from "./library-waits.ts";
 import { LONG_LOG_BUGS } from "./long-log.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { PACK_BUGS } from "./packs.ts";
@@ -71,6 +72,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_OVERLOAD_BUGS,
   ...LIBRARY_SPACE_BUGS,
+  ...LIBRARY_WAIT_BUGS,
   ...LIBRARY_DISASTER_BUGS,
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,

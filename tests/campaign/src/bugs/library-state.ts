@@ -165,6 +165,6 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
         put: "ageMs <= ttlS * 1000",
       },
     ],
-    ...inLibrary("keys", ["ttlMs:"]),
+    ...inLibrary("waits", ["ttlMs:"]),
   },
 ];

@@ -10,6 +10,7 @@ import { OperatorsRun } from "./operators/run.ts";
 import type { LibraryPlan } from "./plan.ts";
 import { RequestsRun } from "./requests/run.ts";
 import { RunsRun } from "./runs/run.ts";
+import { WaitsRun } from "./waits/run.ts";
 
 interface Script {
   readonly figures?: Partial<RunFigures>;
@@ -24,6 +25,7 @@ const SCRIPTS: Readonly<Record<string, new (...setting: Setting) => Script>> = {
   versions: VersionsRun,
   operators: OperatorsRun,
   requests: RequestsRun,
+  waits: WaitsRun,
   runs: RunsRun,
 };
 

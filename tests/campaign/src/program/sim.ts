@@ -39,7 +39,16 @@ const WORLDS: readonly World[] = [
     flag: "library",
     engine: LIBRARY_ENGINE,
     seedsFile: LIBRARY_SEEDS_FILE,
-    recipes: ["api", "deploys", "malformed", "mishaps", "operators", "requests"],
+    recipes: [
+      "api",
+      "deploys",
+      "malformed",
+      "mishaps",
+      "operators",
+      "requests",
+      "versions",
+      "waits",
+    ],
   },
   {
     flag: "deployments",
