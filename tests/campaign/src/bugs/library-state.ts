@@ -152,7 +152,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
         put: "return false;",
       },
     ],
-    ...inLibrary("maps", ["map."]),
+    ...inLibrary("maps", ["map.", "kv.write: sees the newest"]),
   },
   {
     name: "ttl-lease-used-too-long",
