@@ -25,6 +25,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "turns",
     "overload",
     "schedules",
+    "watches",
   ],
   server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped", "reads"],
   simulator: ["sim", "playground"],
