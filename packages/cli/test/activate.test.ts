@@ -63,7 +63,6 @@ test("application-21 an operator goes back, activates, and follows the advice fo
     await portOf().replica.snapshot();
   }
   const undone = nextVersion(newest, {
-    state: old.state,
     upgrade: ({ cents }) => ({ euros: cents / 100 }),
     commands: old.commands,
   });

@@ -2,11 +2,34 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkJobs, checkLock, checkMap, checkWrites } from "../src/upgrade/checks.ts";
+import {
+  checkExpiry,
+  checkJobs,
+  checkLock,
+  checkMap,
+  checkWatches,
+  checkWrites,
+} from "../src/upgrade/checks.ts";
 import type { Record, Seen } from "../src/upgrade/program/records.ts";
 
 const byOld = (seen: Seen): Record => ({ ...seen, by: "A", release: "old" });
 const byNew = (seen: Seen): Record => ({ ...seen, by: "B", release: "new" });
+
+test("a watch that goes back and an early expiry are found", () => {
+  const records = [
+    byOld({ kind: "watched", before: 2, count: 2 }),
+    byNew({ kind: "watched", before: 2, count: 1 }),
+    byNew({ kind: "expired", ttlMs: 1000, afterMs: 999 }),
+  ];
+  assert.deepEqual(
+    [checkWatches, checkExpiry].flatMap((check) => check(records)),
+    [
+      "The watch of B went back from 2 to 1",
+      "A key of B lasted 999 of 1000 ms",
+      "The keys of a release have never expired",
+    ],
+  );
+});
 
 test("writes that are lost, doubled, changed, or done against their answer are found", () => {
   const ids = ["right", "lost", "doubled", "changed"];

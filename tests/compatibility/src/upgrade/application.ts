@@ -7,7 +7,16 @@ import { printLine } from "@holdfast/cli/internal";
 import { freeMembers } from "@holdfast/testkit";
 import type { SnapshotPolicyOptions } from "holdfast";
 import { stage } from "../checkout.ts";
-import { checkJobs, checkLock, checkMap, checkSchedules, checkWrites, only } from "./checks.ts";
+import {
+  checkExpiry,
+  checkJobs,
+  checkLock,
+  checkMap,
+  checkSchedules,
+  checkWatches,
+  checkWrites,
+  only,
+} from "./checks.ts";
 import type { Contents, Message, Record, Release, Request } from "./program/records.ts";
 import { roll, type Site, type Subject } from "./steps.ts";
 
@@ -17,7 +26,7 @@ const TIMERS = "packages/cluster/src/machine/timers.ts";
 /** Version 0.3 lacks it. */
 const SCHEDULES = "packages/cluster/src/schedules";
 /** What each process must do between two steps. */
-const WORK = { acknowledged: 60, held: 2, "job-skipped": 2, "map-set": 2 };
+const WORK = { acknowledged: 60, held: 2, "job-skipped": 2, "map-set": 2, watched: 2 };
 
 /** Resolves with what is wrong. */
 export async function upgradeApplication(
@@ -29,16 +38,24 @@ export async function upgradeApplication(
   return [...(await application.throwInCommands()), ...(await application.finish())];
 }
 
-class Application implements Subject {
+export class Application implements Subject {
   readonly #site: Site;
   readonly #members: { readonly [id: number]: string };
   readonly #snapshot: SnapshotPolicyOptions;
   readonly #hasSchedules: boolean;
+  /** The processes make only a few calls each second. */
+  readonly #isLight: boolean;
   readonly #records: Record[] = [];
   /** The unread answers of each process. */
   readonly #answers = new Map<string, unknown[]>();
 
-  constructor(site: Site, members: { [id: number]: string }, snapshot: SnapshotPolicyOptions) {
+  constructor(
+    site: Site,
+    members: { [id: number]: string },
+    snapshot: SnapshotPolicyOptions,
+    { isLight = false }: { readonly isLight?: boolean } = {},
+  ) {
+    this.#isLight = isLight;
     this.#site = site;
     this.#members = members;
     this.#snapshot = snapshot;
@@ -49,37 +66,44 @@ class Application implements Subject {
     }
   }
 
-  start(id: number, release: Release): void {
+  start(id: number, release: Release, version = 1): void {
     const name = `member-${id}`;
     const dir = join(this.#site.dir, name);
-    this.#launch(name, release, { id, dir, members: this.#members, snapshot: this.#snapshot });
+    this.#launch(name, release, {
+      id,
+      dir,
+      version,
+      members: this.#members,
+      snapshot: this.#snapshot,
+    });
   }
 
   async progress(): Promise<void> {
     const { processes } = this.#site;
     const from = this.#records.length;
     for (const name of processes.names) {
-      for (const [kind, count] of Object.entries(WORK)) {
+      for (const [kind, count] of Object.entries(
+        this.#isLight ? { ...WORK, acknowledged: 6 } : WORK,
+      )) {
         const isWanted = (record: Record): boolean => record.by === name && record.kind === kind;
         const isDone = (): boolean => this.#records.slice(from).filter(isWanted).length >= count;
         await processes.until(`${name} reports "${kind}" ${count} times`, isDone);
       }
-      await processes.until(`${name} is well`, async () => !(await this.#ask(name, "trouble")));
+      await processes.until(`${name} is well`, async () => !(await this.ask(name, "trouble")));
     }
     const runs = (): number => only(this.#records.slice(from), "ran").length;
     if (this.#hasSchedules) await processes.until("the schedules run", () => runs() >= 4);
   }
 
   async lead(id: number): Promise<void> {
-    const leads = async (): Promise<boolean> =>
-      (await this.#ask(`member-${id}`, "lead")) === "done";
+    const leads = async (): Promise<boolean> => (await this.ask(`member-${id}`, "lead")) === "done";
     await this.#site.processes.until(`member ${id} leads`, leads);
   }
 
   async throwInCommands(): Promise<readonly string[]> {
     const faults: string[] = [];
     for (const name of ["old-client", "new-client", "member-1"]) {
-      const outcome = String(await this.#ask(name, "throw"));
+      const outcome = String(await this.ask(name, "throw"));
       printLine(`  a command throws, and ${name} sees ${outcome}`);
       if (!outcome.includes("A bug in a command")) faults.push(`${name} got ${outcome}`);
     }
@@ -90,7 +114,8 @@ class Application implements Subject {
   async finish(): Promise<readonly string[]> {
     const { processes } = this.#site;
     const askAll = (request: Request): Promise<unknown[]> =>
-      Promise.all(processes.names.map((name) => this.#ask(name, request)));
+      Promise.all(processes.names.map((name) => this.ask(name, request)));
+    if (this.#hasSchedules) await this.#passSchedules();
     await askAll("rest");
     let contents: Contents = { writes: [], map: [] };
     // The copies of a map may be a moment late.
@@ -106,14 +131,37 @@ class Application implements Subject {
     printLine(
       `  ${writes} commands, ${holds} holders of the lock, ${jobs} jobs, ${runs} scheduled runs`,
     );
+    printLine(
+      `  ${only(records, "watched").length} answers of watches, ${only(records, "expired").length} expired keys`,
+    );
     return [
       ...checkWrites(records, contents.writes),
       ...checkLock(records),
       ...checkJobs(records),
-      ...(this.#hasSchedules ? checkSchedules(records) : []),
+      ...(this.#hasSchedules
+        ? [checkSchedules, checkExpiry].flatMap((check) => check(records))
+        : []),
+      ...checkWatches(records),
       ...checkMap(records, contents.map),
       ...only(records, "differs").map(({ by, text }) => `${by} reports: ${text}`),
     ];
+  }
+
+  /** A process of version 0.5 keeps a schedule while it lives, so the last old one restarts. */
+  async #passSchedules(): Promise<void> {
+    const { processes } = this.#site;
+    const retries = (release: Release): Promise<unknown> => {
+      const from = this.#records.length;
+      return processes.until(`the ${release} release retries a run`, () =>
+        only(this.#records.slice(from), "ran").some(
+          (run) => run.schedule === "flaky" && run.release === release,
+        ),
+      );
+    };
+    await processes.stop("old-client", "SIGTERM");
+    await retries("new");
+    this.#launch("old-client", "old", { members: Object.values(this.#members) });
+    await retries("old");
   }
 
   #launch(name: string, release: Release, options: object): void {
@@ -125,7 +173,13 @@ class Application implements Subject {
       process.execPath,
       join(dir, release, "user.js"),
       name,
-      JSON.stringify({ ...options, release, hasTimers, hasSchedules: this.#hasSchedules }),
+      JSON.stringify({
+        ...options,
+        release,
+        isLight: this.#isLight,
+        hasTimers,
+        hasSchedules: this.#hasSchedules,
+      }),
     ];
     processes.start(name, command, { hasChannel: true }).child.on("message", (message: Message) => {
       if (message.kind === "answer") answers.push(message.value);
@@ -133,7 +187,7 @@ class Application implements Subject {
     });
   }
 
-  async #ask(name: string, request: Request): Promise<unknown> {
+  async ask(name: string, request: Request): Promise<unknown> {
     const { processes } = this.#site;
     const answers = this.#answers.get(name) ?? [];
     processes.get(name).child.send(request);

@@ -75,6 +75,23 @@ export function checkSchedules(records: readonly Record[]): readonly string[] {
   return faults;
 }
 
+/** The watched count only grows, so a lower answer is an older state. */
+export function checkWatches(records: readonly Record[]): readonly string[] {
+  return only(records, "watched")
+    .filter(({ before, count }) => count < before)
+    .map(({ by, before, count }) => `The watch of ${by} went back from ${before} to ${count}`);
+}
+
+/** Keys of both releases expire, and never early. */
+export function checkExpiry(records: readonly Record[]): readonly string[] {
+  const keys = only(records, "expired");
+  const faults = keys
+    .filter(({ afterMs, ttlMs }) => afterMs < ttlMs)
+    .map(({ by, afterMs, ttlMs }) => `A key of ${by} lasted ${afterMs} of ${ttlMs} ms`);
+  const hasBoth = new Set(keys.map(({ release }) => release)).size === 2;
+  return hasBoth ? faults : [...faults, "The keys of a release have never expired"];
+}
+
 /** Each key has its last acknowledged value, or a later one. */
 export function checkMap(records: readonly Record[], map: Contents["map"]): readonly string[] {
   const stored = new Map(map);

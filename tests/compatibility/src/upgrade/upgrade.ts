@@ -13,6 +13,7 @@ import {
 } from "@holdfast/cli/internal";
 import { ProgramGroup } from "@holdfast/testkit";
 import { buildRelease, commitOf, FIRST_RELEASE, WORKING_TREE } from "../checkout.ts";
+import { upgradeWithActivation } from "./activation.ts";
 import { upgradeApplication } from "./application.ts";
 import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { upgradeRestored } from "./restored.ts";
@@ -28,6 +29,7 @@ const RUNS = new Map<string, Run>([
   ["log", (site) => upgradeApplication(site, { everyEntries: 0, everyBytes: 0 })],
   // Every member that was down needs a snapshot from the leader.
   ["snapshots", (site) => upgradeApplication(site, { everyEntries: 100, trailingEntries: 0 })],
+  ["activation", upgradeWithActivation],
   ["server", upgradeServers],
   ["packs", (site) => upgradeServers(site, { isLarge: true })],
   ["discovery", moveToDiscovery],

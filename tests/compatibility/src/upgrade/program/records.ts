@@ -23,6 +23,9 @@ export type Seen =
       readonly toMs: number;
     }
   | { readonly kind: "map-set"; readonly key: string; readonly value: number }
+  | { readonly kind: "watched"; readonly before: number; readonly count: number }
+  /** The time from before a key's `put` until after the first read that missed it. */
+  | { readonly kind: "expired"; readonly ttlMs: number; readonly afterMs: number }
   | { readonly kind: "differs"; readonly text: string };
 
 export type Release = "old" | "new";
@@ -37,6 +40,6 @@ export interface Contents {
   readonly map: readonly (readonly [string, number])[];
 }
 
-export type Request = "trouble" | "lead" | "throw" | "rest" | "contents";
+export type Request = "trouble" | "lead" | "throw" | "rest" | "contents" | "version" | "activate";
 
 export type Message = Seen | { readonly kind: "answer"; readonly value?: unknown };

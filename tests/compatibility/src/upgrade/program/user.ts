@@ -1,6 +1,7 @@
 /**
- * A member or a client that uses commands, a lock, jobs, schedules and a map until it is told to
- * rest. It runs with the packages of a release, too, so it uses only what the older release has.
+ * A member or a client that uses commands, a watch, a lock, jobs, schedules, keys with a TTL and a
+ * map until it is told to rest. It runs with the packages of a release, too, so it uses only what
+ * the older release has.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,9 +13,10 @@ const JOB_MS = 250;
 const DATES = "dates";
 
 const [name = "", options = ""] = process.argv.slice(2);
-const { id, dir, members, snapshot, release, hasTimers, hasSchedules } = JSON.parse(options);
+const { id, dir, members, snapshot, release, version, isLight, hasTimers, hasSchedules } =
+  JSON.parse(options);
 
-const ledger = machine({
+const first = machine({
   state: () => new Map<string, { times: number; value: string }>(),
   commands: {
     write(writes, id: string, at) {
@@ -31,8 +33,21 @@ const ledger = machine({
       throw new TypeError("A bug in a command");
     },
   },
-  queries: { page: (writes, from: number) => [...writes].slice(from, from + 2000) },
+  queries: {
+    count: (writes) => writes.size,
+    version: (): number => 1,
+    page: (writes, from: number) => [...writes].slice(from, from + 2000),
+  },
 });
+
+const second: typeof first = {
+  ...first,
+  version: 2,
+  previous: first,
+  queries: { ...(first.queries as NonNullable<typeof first.queries>), version: () => 2 },
+  ...(release === "new" && { activation: "manual" }),
+};
+const ledger = version === 2 ? second : first;
 
 const member =
   id === undefined ? undefined : await open({ id, dir, members, snapshot, machine: ledger });
@@ -73,11 +88,33 @@ async function setInMap(value: number): Promise<void> {
   send({ kind: "map-set", key, value });
 }
 
-/** Both releases have the first with the same rule. In the second, the new one has more times. */
+/** The body is slower than the commands, so the answer changes while the loop is busy. */
+async function watch(): Promise<void> {
+  let before = await cluster.ask.count();
+  for await (const count of cluster.watch.count()) {
+    send({ kind: "watched", before, count });
+    before = count;
+    await sleep(100);
+  }
+}
+
+async function expire(round: number): Promise<void> {
+  const [key, ttlMs, fromMs] = [`${process.pid} ${round}`, 1000 + 300 * (round % 4), nowMs()];
+  await cluster.kv.put(key, "code", { ttlMs });
+  while ((await cluster.kv.get(key)) !== undefined) await sleep(100);
+  send({ kind: "expired", ttlMs, afterMs: nowMs() - fromMs });
+}
+
+/** The new release has more times of `changing` than the old one. */
 function schedule(): void {
-  const everyMs = { steady: JOB_MS, changing: release === "old" ? 2000 : 500 };
-  for (const schedule of ["steady", "changing"] as const) {
+  const everyMs = {
+    steady: isLight ? 1000 : JOB_MS,
+    flaky: 1000,
+    changing: release === "old" ? 2000 : 500,
+  };
+  for (const schedule of ["steady", "flaky", "changing"] as const) {
     const task = async (run: { dueAt: Date; attempt: number; signal: AbortSignal }) => {
+      if (schedule === "flaky" && run.attempt === 1) throw new Error("A first attempt fails");
       const ran = { schedule, dueAt: +run.dueAt, attempt: run.attempt, fromMs: nowMs() };
       await sleep(20);
       const toMs = nowMs();
@@ -86,6 +123,7 @@ function schedule(): void {
     };
     cluster.schedule(schedule, { everyMs: everyMs[schedule] }, task, {
       missed: "all",
+      retryMs: 100,
       ttlMs: 5000,
     });
   }
@@ -96,7 +134,7 @@ async function repeat(pauseMs: number, work: (round: number) => Promise<void>): 
     await work(round).catch((error: unknown) => {
       if (![NotDone, Unknown, LeaseEnded].some((type) => error instanceof type)) throw error;
     });
-    await sleep(pauseMs);
+    await sleep(isLight ? 500 : pauseMs);
   }
 }
 
@@ -111,11 +149,14 @@ async function contents(): Promise<Contents> {
 }
 
 if (hasSchedules) schedule();
+// A watch has no more answers once all rest, so nothing waits for its end.
+void repeat(50, watch);
 const loops = Promise.all([
   ...["a", "b"].map((loop) => repeat(5, (n) => write(`${name} ${process.pid} ${loop}${n}`))),
   repeat(10, hold),
   repeat(50, runJob),
   repeat(50, setInMap),
+  hasSchedules && repeat(50, expire),
 ]);
 
 const ANSWERS: { readonly [Name in Request]: () => unknown } = {
@@ -127,6 +168,8 @@ const ANSWERS: { readonly [Name in Request]: () => unknown } = {
     return loops;
   },
   contents,
+  version: () => cluster.with({ timeoutMs: 60_000 }).ask.version(),
+  activate: () => cluster.activate(2, { timeoutMs: 60_000 }).then(() => "done", String),
 };
 
 process.on("message", async (request: Request) => {
