@@ -6,6 +6,8 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Caller, Command } from "@holdfast/kv";
 import { normalizeTxn } from "@holdfast/kv/internal";
+import { receiversOf } from "@holdfast/raft/internal";
+import type { MemberReplica } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { storeRefused } from "./store-refused.ts";
 
@@ -23,9 +25,12 @@ const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
 const KEY_TTLS_FORMAT = 6;
 
 /** The command without its TTLs, unless all members read them. Its leases end its keys then. */
-export function inFormat(command: Command, format: () => number): Command {
+export function inFormat(command: Command, replica: MemberReplica): Command {
   if (command.kind !== "txn" || command.ttlsMs === undefined) return command;
-  return format() >= KEY_TTLS_FORMAT ? command : { ...command, ttlsMs: undefined };
+  const { id, format } = replica.status();
+  // A member that has yet to found or join its cluster knows no others, and counts only itself.
+  const isKnown = receiversOf(replica.members).includes(id);
+  return isKnown && format >= KEY_TTLS_FORMAT ? command : { ...command, ttlsMs: undefined };
 }
 
 /** Returns the entry for the log. Throws `NotDone` or `StoreRefused`. */

@@ -103,8 +103,6 @@ export class MemberStore implements StorePort {
   readonly #burst: ReadBurst;
   /** The calls of `range` that have begun to read, and wait for a turn or for the disk. */
   #reading = 0;
-  /** A member that is still joining doesn't know the others, and would count only itself. */
-  readonly #format = (): number => (this.hasState ? this.#calls.replica.status().format : 0);
 
   constructor(
     calls: MemberCalls,
@@ -226,13 +224,14 @@ export class MemberStore implements StorePort {
   ): Promise<CommandResponse> {
     const { quota } = this.#machine;
     const { identity } = context;
+    const { replica } = this.#calls;
     const turn = this.#turnOf(command, context);
     if (turn !== undefined) (await turn)();
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
       if (identity !== this.root) this.#calls.barrier.check();
-      const encode = () => admit(this.#machine, inFormat(command, this.#format), caller, options);
+      const encode = () => admit(this.#machine, inFormat(command, replica), caller, options);
       const entry = encode();
       const reserved = quota.reserve(command);
       let response: CommandResponse;
@@ -261,7 +260,7 @@ export class MemberStore implements StorePort {
   /** A member learns the format during its first read, so TTLs that were left out may fit then. */
   #propose(command: Command, entry: Uint8Array, encode: () => Uint8Array, context: CallContext) {
     const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
-    const isRough = inFormat(command, this.#format) !== command;
+    const isRough = inFormat(command, this.#calls.replica) !== command;
     if (isRough) this.#starts.readOnce();
     const send = (limits: CallOptions) => proposer.propose(isRough ? encode() : entry, limits);
     return this.#starts.after(context, send);
