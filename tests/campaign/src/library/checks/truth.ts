@@ -131,12 +131,10 @@ export class Truth {
     const { index, term, time } = entry;
     const { store, state } = member;
     const { lines, legacy, rung } = state;
-    // Until the log has a version, each member has the initial state of its own code.
-    const isInitial = member.machine.application.agreed === undefined && legacy === 0;
     const summary = [
       lines.length,
       lines.at(-1),
-      isInitial ? undefined : legacy,
+      legacy,
       rung.length,
       store.revision,
       store.leaseCount,
