@@ -87,6 +87,27 @@ test("a validator stays with its name, follows a renamed command, and goes with 
   1 satisfies Same<ReturnType<typeof v4.state>, Till>;
 });
 
+test("a command that returns from an earlier version brings its validator back", () => {
+  const without = nextVersion(nextVersion(v1, { commands: { add: null } }), {});
+  assert.deepEqual(nextVersion(without, { commands: v1.commands }).inputs, v1.inputs);
+  const unchecked = nextVersion(without, { commands: v1.commands, inputs: { add: null } });
+  assert.deepEqual(nextVersion(unchecked, {}).inputs, without.inputs);
+});
+
+test("a kept command doesn't compile if an optional field of its state is gone", () => {
+  type User = { name: string; nick?: string; friends: User[] };
+  const old = machine({
+    state: (): { users: Map<string, User>; limit?: number } => ({ users: new Map() }),
+    commands: { count: ({ users, limit }) => limit ?? users.size },
+  });
+  nextVersion(old, { upgrade: (state) => ({ ...state, limit: state.limit ?? 0, more: 0 }) });
+  // @ts-expect-error The command would never see a limit again.
+  nextVersion(old, { upgrade: ({ users, limit }) => ({ users, max: limit }) });
+  const users = new Map<string, Omit<User, "nick"> & { alias?: string }>();
+  // @ts-expect-error The same for a field of an item.
+  nextVersion(old, { upgrade: (state) => ({ ...state, users }) });
+});
+
 test("without state, a new cluster begins with the old first state after upgrade", () => {
   assert.deepEqual(v2.state(), { euros: 1, notes: [], isPaused: false });
   const broken = nextVersion(v1, { upgrade: (old) => (old.euros > 1 ? old : assert.fail("oops")) });

@@ -97,13 +97,19 @@ function merged(group: string, old: object = {}, changes: object = {}, removable
   return Object.fromEntries(all.filter(([, value]) => value !== null));
 }
 
-/** A validator stays with its name. It also follows a function that gets a new name. */
+/** A validator stays with its name. It also follows a function that is renamed or comes back. */
 function keptInputs(previous: AnyMachine, calls: Record<"commands" | "queries", object>): object {
   const old = new Version(previous);
   const inputs = [...Object.entries(calls.commands), ...Object.entries(calls.queries)].map(
-    ([name, call]) => [name, old.inputs.get(name) ?? old.validatorOf(call)] as const,
+    ([name, call]) => [name, old.inputs.get(name) ?? lastValidatorOf(call, old)] as const,
   );
   return Object.fromEntries(inputs.filter(([, schema]) => schema !== undefined));
+}
+
+function lastValidatorOf(call: unknown, version: Version | undefined): Schema | undefined {
+  if (version === undefined) return undefined;
+  const hasCall = [...version.commands, ...version.queries].some(([, one]) => one === call);
+  return hasCall ? version.validatorOf(call) : lastValidatorOf(call, version.previous);
 }
 
 /** Without `state`, a new cluster begins as an unused cluster of the old version would continue. */

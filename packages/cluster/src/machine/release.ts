@@ -30,9 +30,9 @@ export function releaseOf(newest: Version): Release {
 export function undoAdvice(version: number): string {
   return (
     `To undo version ${version}, keep it in the code, and release the old logic under a higher ` +
-    "number: nextVersion(newest, { commands: old.commands }). If the shape of the state has " +
-    "changed, also pass the old queries and an upgrade that converts it back. With manual " +
-    "activation, activate that version after its rollout"
+    "number: nextVersion(newest, { commands: old.commands }). Also pass the old queries and " +
+    "inputs if they differ, and if the state was converted, an upgrade that converts it back. " +
+    "With manual activation, activate that version after its rollout"
   );
 }
 

@@ -130,9 +130,30 @@ type Misfits<S, Kept, I> = {
     StateOf<Kept[Name]>,
     Taken<Kept[Name]>,
   ]
-    ? never
+    ? true extends LosesField<StateOf<Kept[Name]>, S>
+      ? Name
+      : never
     : Name;
 }[keyof Kept];
+
+/**
+ * A state that has lost an optional field is still assignable to the old type, so the names are
+ * compared too. The depth is limited, because the type of a state may be recursive.
+ */
+type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5
+  ? false
+  : [Old, New] extends [object, object]
+    ? [Old, New] extends [Items<infer A>, Items<infer B>]
+      ? LosesField<A, B, [...Depth, 0]>
+      : {
+          [Key in keyof Old & string]: Key extends keyof New
+            ? LosesField<NonNullable<Old[Key]>, NonNullable<New[Key]>, [...Depth, 0]>
+            : string extends Key
+              ? false
+              : true;
+        }[keyof Old & string]
+    : false;
+type Items<T> = { values(): Iterable<T> };
 
 /** The compiler reports a missing property, so the name of that property is the message. */
 type Demand<Kind extends string, Name> = [Name] extends [never]
