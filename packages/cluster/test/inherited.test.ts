@@ -9,13 +9,14 @@ import { DATE, Member } from "./lone-machine.ts";
 interface State {
   money: number;
   users: { name: string; tags?: string[] }[];
+  settings: { theme?: string };
   schema?: number;
 }
 type Upgrade = (old: State, from: number, at: UpgradeAt) => State;
 
 const toCents: Upgrade = (old) => ({ ...old, money: old.money * 100 });
 const v1 = machine({
-  state: (): State => ({ money: 0, users: [] }),
+  state: (): State => ({ money: 0, users: [], settings: {} }),
   commands: {
     add: (state, n: number) => (state.money += n),
     join(state, length: number, at) {
@@ -44,7 +45,8 @@ function isRefused(member: ReturnType<typeof memberWith>, bytes: number): boolea
   return failure !== undefined;
 }
 
-const SIZES = [1, 2 << 20];
+const SIZES = [1, 1 << 20];
+const HUGE = 8 << 20;
 
 test("application-22 an inherited upgrade that would change the state or a timer is refused", () => {
   const upgrades: Upgrade[] = [
@@ -61,6 +63,8 @@ test("application-22 an inherited upgrade that would change the state or a timer
     for (const bytes of SIZES)
       for (const from of [1, 2])
         assert.ok(isRefused(memberWith(upgrade, from), bytes), `${upgrade} ${bytes} ${from}`);
+  const ignoresVersion: Upgrade = (old, _from) => ({ ...old, money: old.money * 100 });
+  for (const bytes of SIZES) assert.ok(isRefused(memberWith(ignoresVersion), bytes));
   for (const bytes of SIZES)
     assert.ok(
       isRefused(
@@ -87,7 +91,13 @@ test("application-22 an upgrade may do nothing, or serve several versions on pur
     ...old,
     users: old.users.map((one) => ({ tags: [], ...one })),
   });
-  assert.ok(!isRefused(memberWith(fill), 1));
+  assert.deepEqual(
+    [...SIZES, HUGE].map((bytes) => isRefused(memberWith(fill), bytes)),
+    [false, false, true],
+  );
+  assert.ok(!isRefused(memberWith(fill, 1), 1 << 20));
+  const theme: Upgrade = (old) => ({ ...old, settings: { theme: "dark", ...old.settings } });
+  assert.ok(!isRefused(memberWith(theme), HUGE));
   const twice = new Member(
     nextVersion(nextVersion(v1, { upgrade: toCents }), { upgrade: toCents }),
   );

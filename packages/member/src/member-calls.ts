@@ -45,6 +45,7 @@ export type MemberReplica = Pick<
   | "hasPacks"
   | "request"
   | "broken"
+  | "fail"
 >;
 
 /** People may start the members one after the other, by hand. */

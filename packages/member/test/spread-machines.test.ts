@@ -48,6 +48,30 @@ test("application-22 a copy that doesn't name its source as previous refuses to 
     assert.equal(await (await stage.start(1, v2)).cluster.do.add(0), 2000);
   }));
 
+test("application-22 such a copy also stops on data of format 5, unless it has run already", (t) =>
+  alone(async (stage) => {
+    const { newest } = FORMATS;
+    t.after(() => Object.assign(FORMATS, { newest }));
+    Object.assign(FORMATS, { newest: 5 });
+    const { cluster, replica } = await stage.start(1, v2);
+    await cluster.do.add(2000);
+    await replica.snapshot();
+    const moneyWith = async (declared: typeof v2): Promise<number> => {
+      await stage.kill(1);
+      return (await stage.start(1, declared)).cluster.do.add(0);
+    };
+    const copy = { ...v2, version: 3, previous: undefined };
+    await assert.rejects(moneyWith(copy), /inherited upgrade/);
+    await stage.kill(1);
+    const again = await stage.start(1, v2);
+    assert.equal(await again.cluster.do.add(0), 2000);
+    await again.replica.snapshot();
+    // A function of its own writes the log that an earlier release has written for the copy.
+    await moneyWith({ ...copy, upgrade: (old: { money: number }) => ({ money: old.money * 100 }) });
+    Object.assign(FORMATS, { newest });
+    assert.equal(await moneyWith(copy), 200_000);
+  }));
+
 test("application-10 other class names are no change, also in a cluster that began with format 5", (t) =>
   alone(async (stage) => {
     const run = async (name: string): Promise<void> => {

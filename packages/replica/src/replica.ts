@@ -80,7 +80,7 @@ export class Replica<R> {
     this.#appliedFile = opened.appliedFile;
     this.formatsFile = opened.formatsFile;
     this.#damage = opened.damage;
-    this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
+    this.#parts = new ReplicaParts(options, opened, (error) => this.fail(error));
     this.clients = this.#parts.clients;
     this.backlog = new Backlog(this.#parts);
     this.#parts.start();
@@ -410,8 +410,8 @@ export class Replica<R> {
     }
   }
 
-  /** Stops the replica after an error, and leaves the disk as it is. */
-  #fail(error: Error): void {
+  /** @internal Stops the replica after an error, and leaves the disk as it is. */
+  fail(error: Error): void {
     this.#state = "failed";
     this.#failure = error;
     this.#options.probe?.ended?.(error);

@@ -127,8 +127,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   #builtIns = new BuiltIns();
   /** What `running` was at the last look. */
   #lastRunning = 0;
-  /** Found in a state that was restored before its ledger, which decides whether it counts. */
-  #mistake: Error | undefined;
 
   /** Throws `ConfigError`, or `ValueError` if the initial state can't be stored. */
   constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
@@ -172,6 +170,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   /** The state itself, not a copy. Don't change it. */
   get state(): object {
     return this.current.value;
+  }
+
+  /** A second conversion is accepted if an earlier release has already logged its version. */
+  get mistake(): Error | undefined {
+    return this.logVersion < this.current.version.number ? this.current.mistake : undefined;
   }
 
   get deadline(): number {
@@ -290,8 +293,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const stored = await version.restore(this.#builtIns.seen(chunks), from);
     const mistake = loadingMistake(version, stored, from);
     if (this.agreed?.format && mistake) throw mistake;
-    this.#mistake = this.agreed === undefined ? mistake : undefined;
-    this.current = new GuardedState(version, version.upgraded(stored, from));
+    this.current = new GuardedState(version, version.upgraded(stored, from), mistake);
     this.logVersion = from;
     this.isConverted = version.converts(from);
   }
@@ -322,7 +324,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
         const [agreed, timers, indexOffset = 0, saved, isUnused = false] = (await decodeChunks(
           chunks,
         )) as SavedLedger<T>;
-        if (!this.agreed && agreed?.format && this.#mistake) throw this.#mistake;
+        if (!this.agreed && agreed?.format && this.mistake) throw this.mistake;
         note?.restored(saved);
         this.indexOffset = indexOffset;
         this.isUnused = isUnused;
@@ -373,11 +375,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { observe = () => {} } = this.#options;
     if (version > newest.number) {
       const what = `The log has reached version ${version} of the machine`;
-      throw new MachineVersionError(
-        `${what}, but this member has version ${newest.number}`,
-        newest.number === 0,
-        this.remedyFor(version),
-      );
+      const message = `${what}, but this member has version ${newest.number}`;
+      throw new MachineVersionError(message, newest.number === 0, this.remedyFor(version));
     }
     if (this.logVersion === 0) {
       this.current = firstState(newest, current, version, first, observe);

@@ -19,14 +19,17 @@ export class GuardedState {
   /** The version that the state has, and whose commands and queries run. */
   readonly version: Version;
   value: object;
+  /** Set if an inherited `upgrade` has converted the state again while it was loaded. */
+  readonly mistake: Error | undefined;
   /** How often each query was called. */
   readonly #asked = new Map<string, number>();
   /** The queries that have changed the state before. */
   readonly #caught = new Set<string>();
 
-  constructor(version: Version, value: object) {
+  constructor(version: Version, value: object, mistake?: Error) {
     this.version = version;
     this.value = value;
+    this.mistake = mistake;
   }
 
   /** The whole state. Undefined if it is larger, or if the codec can't store it. */

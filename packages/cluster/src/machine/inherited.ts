@@ -8,16 +8,22 @@
  */
 
 import { shown } from "../known-options.ts";
+import { areEqual } from "../values/value-bytes.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { DATE, OBJECT, tagOf, timeOf } from "../values/value-format.ts";
 import { textOf } from "./answer-bytes.ts";
 import { pendingIn } from "./command-context.ts";
-import { type GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
+import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
 import type { MachineEvent } from "./machine-events.ts";
 import { Timers } from "./timers.ts";
 import { START, type Version } from "./version.ts";
 
 type Pair = readonly [unknown, unknown];
+
+/** Copying this much pauses a member, so it is the last resort before a refusal. */
+export const TRIAL_BYTES_MAX: number = 8 << 20;
+/** A state with more fields is a dictionary of records. */
+const FIELDS_MAX = 64;
 
 const SEALED = new WeakSet<object>();
 
@@ -47,7 +53,7 @@ export function secondConversion(
   const source = version.upgradeSource(from);
   if (source === undefined || isIntended(version, source, from, state, timers)) return undefined;
   const what = `version ${version.number} has inherited upgrade from version ${source.number}`;
-  return `${what}, and would convert the state twice (nextVersion never inherits upgrade)`;
+  return `${what}, and could convert the state twice (derive it with nextVersion instead)`;
 }
 
 function hasLostValidator(version: Version, name: string, call: object): boolean {
@@ -64,10 +70,10 @@ function isIntended(
   from: number,
   state: GuardedState | undefined,
   timers: Timers,
+  bytes = state?.bytes(MEDIUM_BYTES),
 ): boolean {
   const { upgrade } = version.declared;
-  const bytes = state?.bytes(MEDIUM_BYTES);
-  const copy = bytes ? () => decodeState(bytes) as object : sealedCopier(state?.value);
+  const copy = bytes ? () => decodeState(bytes) as object : sealedCopier(state);
   const outcome = (of: object, number: number): unknown => {
     const changed = new Timers(timers.all());
     try {
@@ -84,24 +90,30 @@ function isIntended(
   // The function produces the new shape, so it was written with this version in mind.
   const [old, wanted] = [source.firstState(), version.firstState()];
   if (!isSame(old, wanted) && isSame(outcome(old, from), [wanted, pending])) return true;
+  const needsMore = bytes === undefined && typeof actual === "string";
+  const whole = needsMore && state?.bytes(TRIAL_BYTES_MAX);
+  if (whole) return isIntended(version, source, from, state, timers, whole);
   // The function goes by its second argument. Without a copy, its signature is the only sign.
   const arity = upgrade?.length ?? 0;
-  if (arity === 2 && bytes === undefined) return true;
+  if (arity === 2 && needsMore) return true;
   const others = [source.previous?.number ?? source.number - 1, version.number];
   return arity >= 2 && others.some((other) => !isSame(actual, outcome(copy(), other)));
 }
 
-/** Copies only the top level of a state. Any use of an object below it throws. */
-function sealedCopier(state: object | undefined): () => object {
-  if (state === undefined || tagOf(state) !== OBJECT) {
+/** Copies only the small fields of a state. Any use of another object in it throws. */
+function sealedCopier(state: GuardedState | undefined): () => object {
+  if (state === undefined || tagOf(state.value) !== OBJECT) {
     const whole = sealed();
     return () => whole;
   }
-  const fields = Object.entries(state).map(([name, value]) => [
-    name,
-    Object(value) === value ? sealed() : value,
-  ]);
-  return () => Object.fromEntries(fields);
+  const fields = Object.entries(state.value).map(([name, value], _, { length }) => {
+    if (Object(value) !== value) return () => [name, value];
+    const field = new GuardedState(state.version, value);
+    const bytes = length <= FIELDS_MAX && field.bytes(Math.floor(MEDIUM_BYTES / length));
+    const standIn = sealed();
+    return () => [name, bytes ? decodeState(bytes) : standIn];
+  });
+  return () => Object.fromEntries(fields.map((copy) => copy()));
 }
 
 function sealed(): object {
@@ -125,7 +137,7 @@ function keeps(before: unknown, after: unknown): boolean {
     seen.set(one, (seen.get(one) ?? new Set()).add(other));
     const parts = partsOf(one, other);
     if (parts === undefined) return false;
-    for (const pair of parts) pairs.push(pair);
+    for (const pair of parts) if (pair[0] !== pair[1]) pairs.push(pair);
   }
   return true;
 }
@@ -136,6 +148,8 @@ function partsOf(one: unknown, other: unknown): Pair[] | undefined {
   const tag = SEALED.has(one) || SEALED.has(other) ? undefined : tagOf(one);
   if (tag === undefined || tag !== tagOf(other)) return undefined;
   if (tag === DATE) return [[timeOf(one), timeOf(other)]];
+  if (ArrayBuffer.isView(one))
+    return areEqual(one as Uint8Array, other as Uint8Array) ? [] : undefined;
   if (!(Symbol.iterator in one)) {
     return Object.entries(one).map(([name, value]) => [value, Reflect.get(other, name)]);
   }

@@ -6,7 +6,7 @@ import { decodeState } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
 import { type LoggedRelease, pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
-import { secondConversion } from "./inherited.ts";
+import { secondConversion, TRIAL_BYTES_MAX } from "./inherited.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { Timers } from "./timers.ts";
@@ -42,8 +42,8 @@ export function firstState(
   const own = version === newest ? unused : new GuardedState(version, version.firstState());
   if (logged === undefined || !version.isPlain) return own;
   const old = decodeState(logged) as object;
-  const mistake = format && loadingMistake(version, old, number);
-  if (mistake) throw mistake;
+  const mistake = loadingMistake(version, old, number);
+  if (format && mistake) throw mistake;
   const state = version.upgraded(old, number);
   const [added] = Object.keys(own.value).filter((name) => !Object.hasOwn(state, name));
   if (added !== undefined) {
@@ -51,7 +51,7 @@ export function firstState(
     const text = `ignores ${added} of state(), as the cluster began without it: ${remedy}`;
     observe({ kind: "first-state", subject: added, text });
   }
-  return new GuardedState(version, state);
+  return new GuardedState(version, state, mistake);
 }
 
 /** Converts the state with each `upgrade` on the way. Returns `old` if one of them fails. */
@@ -148,7 +148,7 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
 /** The state as it will be at `version`. Empty if that can't be tried. */
 function preview(old: Upgradable, version: Version, entry?: UpgradeEntry): Partial<Upgradable> {
   if (version === old.current.version) return old;
-  const current = copyOf(old.current);
+  const current = copyOf(old.current, TRIAL_BYTES_MAX);
   try {
     return current ? converted({ current, timers: old.timers }, version, entry) : {};
   } catch {
@@ -157,8 +157,8 @@ function preview(old: Upgradable, version: Version, entry?: UpgradeEntry): Parti
 }
 
 /** `upgrade` may change its argument. Copying a large state would hold up the member too long. */
-function copyOf(state: GuardedState): GuardedState | undefined {
-  const bytes = state.bytes(MEDIUM_BYTES);
+function copyOf(state: GuardedState, bytesMax = MEDIUM_BYTES): GuardedState | undefined {
+  const bytes = state.bytes(bytesMax);
   return bytes && new GuardedState(state.version, decodeState(bytes) as object);
 }
 

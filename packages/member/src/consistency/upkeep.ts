@@ -161,7 +161,12 @@ export class Upkeep {
    * Returns whether there is any data.
    */
   #judgeReplay(readIndex: Index): boolean {
-    const { store, agreement } = this.#machine;
+    const { store, agreement, application } = this.#machine;
+    // Only now is it certain that no later entry has accepted the conversion (application-22).
+    if (application.mistake !== undefined) {
+      this.#calls.replica.fail(application.mistake);
+      throw new NotDone("failed", application.mistake.message);
+    }
     const { digests, verdicts, lineage } = agreement;
     const { id } = this.#calls.replica.coreStatus();
     const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };

@@ -161,7 +161,9 @@ export class ApplicationPart {
 
   #agree(entry: ReleaseEntry, at: Moment): void {
     const { application, needsSnapshot, changed, agreed } = this.#options;
-    const { agreed: before, logVersion } = application;
+    const { agreed: before, logVersion, mistake } = application;
+    // Only an entry of an earlier release accepts a second conversion (application-22).
+    if (entry.format !== undefined && mistake !== undefined) throw mistake;
     application.agree(entry, at);
     this.#stateChanged(at, 0, (shadow) => shadow.application.agree(entry, at));
     const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
