@@ -63,6 +63,18 @@ test("application-13 timers run in short turns, and all of them before the next 
     );
   }));
 
+test("watches-1 a busy reader wakes if timers of one entry change its answer and change it back", () =>
+  withMembers(async (stage) => {
+    const queries = { parity: ({ rung }: { rung: number }) => rung % 2 };
+    const [{ cluster }] = await stage.startAll(machine({ ...alarms, queries }));
+    await cluster.do.plan(2);
+    const answers = cluster.watch.parity()[Symbol.asyncIterator]();
+    await answers.next();
+    await stage.clock.sleep(2000);
+    const next = await Promise.race([answers.next(), stage.clock.sleep(100)]);
+    assert.deepEqual(next, { value: 0, done: false });
+  }));
+
 test("a member that closes between two timers has run each once after its restart", () =>
   withMembers(async (stage) => {
     stage.founding = foundedBy([1]);

@@ -31,7 +31,7 @@ import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import type { Versions } from "./activation.ts";
 import { CommandOrder } from "./command-order.ts";
-import { QueryWatches } from "./query-watches.ts";
+import { hasFired, QueryWatches } from "./query-watches.ts";
 import type { Releases } from "./releases.ts";
 
 export interface MemberApplicationParts {
@@ -271,8 +271,4 @@ export class MemberApplication implements ApplicationPort {
     if (await settles(this.#calls.clock, checked, options)) return await checked;
     throw new NotDone("no-answer", `The validator of ${shown(name)} hasn't answered in time`);
   }
-}
-
-function hasFired(signal: Signal | undefined): boolean {
-  return signal?.aborted === true;
 }

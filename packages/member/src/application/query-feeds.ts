@@ -6,7 +6,7 @@
  * time. Feeds that have changed lately have their own share of it, so idle ones don't delay them.
  *
  * While a reader is busy, the answer may change and change back, as when a worker takes the only
- * job and the next one arrives. So its feed is also evaluated between any two entries, until the
+ * job and the next one arrives. So its feed is also evaluated between any two commands, until the
  * answer differs. That has a share of the time too, beyond which the feed only notes a gap.
  */
 
@@ -154,7 +154,7 @@ export class QueryFeeds {
     this.#idle.request();
   }
 
-  /** The next entry is about to be applied, so no reader gets this answer. */
+  /** The next command is about to run, so no reader gets this answer. */
   #differs(feed: Feed): boolean {
     const beganAt = this.#calls.clock.now();
     const differs = !isSame(this.#evaluate(feed), feed.outcome);

@@ -133,6 +133,6 @@ export class QueryWatches {
   }
 }
 
-function hasFired(signal: Signal | undefined): boolean {
+export function hasFired(signal: Signal | undefined): boolean {
   return signal?.aborted === true;
 }

@@ -50,8 +50,11 @@ export class DueTimers {
   /** Returns whether all have run. */
   #runSome(timers: Timers): boolean {
     const endsAt = this.#clock.now() + TURN_MS;
-    for (let count = 0; count < TURN_TIMERS && this.#clock.now() < endsAt; count++)
+    for (let count = 0; count < TURN_TIMERS && this.#clock.now() < endsAt; count++) {
       if (timers.next().done) return true;
+      // The next timer, or the command of the entry, may change a watched answer back.
+      this.#onChange();
+    }
     return false;
   }
 }
