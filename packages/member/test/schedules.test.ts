@@ -49,6 +49,26 @@ test("after a clock that was a day ahead, a schedule is stuck until it is repair
     await right.cluster.close();
   }));
 
+test("schedules-5 after a canceled run, another process gets the next one", () =>
+  withMembers(async (stage) => {
+    const [{ port, cluster }] = await stage.startAll();
+    const both = [1, 2].map((nth) => processOn(stage, port, 0, nth).cluster);
+    let holders = "";
+    for (const [nth, one] of both.entries()) {
+      one.schedule("export", EVERY, ({ signal }) => {
+        holders += nth;
+        return new Promise((end) => signal.addEventListener("abort", end));
+      });
+    }
+    await stage.clock.sleep(EVERY.everyMs / 2);
+    for (let runs = 0; runs < 6; runs++) {
+      await stage.clock.sleep(EVERY.everyMs);
+      await cluster.schedules.cancel("export");
+    }
+    await Promise.all(both.map((one) => one.close()));
+    assert.match(holders, /010101|101010/);
+  }));
+
 test("a repair by a clock that is behind repeats no run", () =>
   withMembers(async (stage) => {
     const [{ port }] = await stage.startAll();

@@ -16,15 +16,20 @@ export class Rotation {
   rank = 0;
   /** The token of the newest attempt that was seen. */
   #token: number | undefined;
+  /** That attempt has begun in this process. */
+  #isOwn = false;
   /** This process has failed and given up being the runner, and no attempt has begun since. */
   #hasYielded = false;
   /** When the first attempt after that began, if it began here. In ms since 1970. */
   #aloneAt = Number.NEGATIVE_INFINITY;
 
   /** Call it with each new state of the record, and the id of this process. */
-  see({ run, runner }: ScheduleRecord, id: string): void {
+  see({ run, runner, last }: ScheduleRecord, id: string): void {
+    // A run that an operator has canceled has failed, too, but without a call of `failed`.
+    if (run === undefined && this.#isOwn && last?.hasFailed === true) this.rank = RANK_MAX;
     if (run === undefined || run.token === this.#token) return;
-    if (runner !== id) this.#aloneAt = Number.NEGATIVE_INFINITY;
+    this.#isOwn = runner === id;
+    if (!this.#isOwn) this.#aloneAt = Number.NEGATIVE_INFINITY;
     else if (this.#hasYielded) this.#aloneAt = run.beganAt;
     this.#token = run.token;
     this.#hasYielded = false;
