@@ -56,6 +56,7 @@ test("state prints the same JSON as ask, or the part at a path", async () => {
     ".orders[7].0": `"${2n ** 70n}"`,
     '["orders"]["7"]': '"NaN"',
     "orders.8": "null",
+    "['orders']['7']": '"NaN"',
   })) {
     assert.equal(await holdfast("state", path), `${text}\n`);
   }
@@ -66,6 +67,7 @@ test("a wrong path says what there is instead", async () => {
     ["__proto__", 3, /The state has no "__proto__": its keys are total, users, orders, text\n/],
     ["users.a.b", 3, /users has no "a": .* write a key with dots as/],
     ["total.x", 3, /total has no "x": it is 0/],
+    ["total[NaN]", 3, /total has no "NaN"/],
     ["users[", 2, /The path must be like/],
     ['users["\\x"]', 2, /The path must be like/],
   ] as const) {
@@ -81,6 +83,13 @@ test("do runs a command through its validator", async () => {
   await assert.rejects(holdfast("do", "all"), /has no command "all"/);
   assert.equal(await holdfast("do", "fill", "0"), "");
   assert.equal(await holdfast("state", "total"), "5\n");
+});
+
+test("do refuses a whole number that JSON would round", async () => {
+  const id = "12345678901234567891";
+  await assert.rejects(holdfast("do", "add", `{"id":${id}}`), /would become 12345678901234567000/);
+  for (const json of [`"-${id}"`, `-0.${id}`, "-12345678901234567000"])
+    await assert.rejects(holdfast("do", "add", json), /must be positive/);
 });
 
 test("do and ask without a name list what there is", async () => {

@@ -11,6 +11,7 @@ import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
 import { readMachine } from "../remote/read-machine.ts";
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null };
+const STRINGS_AND_NUMBERS = /"(?:[^"\\]|\\.)*"|\d[\d.e+-]*/gi;
 
 export const ask: Command = {
   call: "holdfast ask",
@@ -40,6 +41,7 @@ async function call(
   json: string | undefined,
 ): Promise<number> {
   const input = json === undefined ? undefined : inputIn(json);
+  if (verb === "do" && json !== undefined) checkDigits(json);
   const answer = await withClient(
     settings,
     async (client, limits) => client.with(limits)[verb][name]?.(input),
@@ -60,6 +62,15 @@ async function list(settings: Settings, kind: keyof MachineNames): Promise<numbe
     return true;
   });
   return 0;
+}
+
+/** A long id that `JSON.parse` has rounded would name another record. Throws `UsageError`. */
+function checkDigits(json: string): void {
+  for (const [text] of json.matchAll(STRINGS_AND_NUMBERS)) {
+    if (!/^\d+$/.test(text) || String(Number(text)) === text) continue;
+    const remedy = "write it as text in double quotes, and let the validator convert it";
+    throw new UsageError(`The number ${shown(text)} would become ${Number(text)}: ${remedy}`);
+  }
 }
 
 function inputIn(json: string): unknown {

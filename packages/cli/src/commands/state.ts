@@ -7,8 +7,8 @@ import { harmlessJson, printError, write } from "../program/output.ts";
 import { CLIENT_FLAGS } from "../remote/client.ts";
 import { readMachine } from "../remote/read-machine.ts";
 
-/** `.name`, `["any text"]` or `[7]`. */
-const STEP = /\.([^.[\]"]+)|\.?\[("(?:[^"\\]|\\.)*")\]|\.?\[([^[\]"]+)\]/gsy;
+/** `.name`, `["any text"]`, `['any text']` or `[7]`. */
+const STEP = /\.([^.[\]"]+)|\.?\[("(?:[^"\\]|\\.)*")\]|\.?\['([^']*)'\]|\.?\[([^[\]"]+)\]/gsy;
 const CHANGED =
   "Commands ran while this was printed, so its records are from different moments: " +
   "for a single moment, name a smaller part or ask a query";
@@ -50,9 +50,10 @@ function stepsIn(path: string): readonly (string | number)[] {
   const invalid = `${rule}, got ${shown(path)}`;
   if (steps.map(([text]) => text).join("") !== dotted) throw new UsageError(invalid);
   try {
-    return steps.map(([, name, quoted, bare = ""]) => {
+    return steps.map(([, name, quoted, literal, bare = ""]) => {
       if (quoted !== undefined) return JSON.parse(quoted) as string;
-      return name ?? (String(Number(bare)) === bare ? Number(bare) : bare);
+      const isNumber = Number.isFinite(Number(bare)) && String(Number(bare)) === bare;
+      return name ?? literal ?? (isNumber ? Number(bare) : bare);
     });
   } catch (cause) {
     throw new UsageError(invalid, { cause });
