@@ -44,6 +44,9 @@ test("application-22 a copy that doesn't name its source as previous refuses to 
       await stage.kill(1);
       await assert.rejects(stage.start(1, { ...v2, version: 3, previous }), /inherited upgrade/);
     }
+    const skipping = nextVersion(v1, { version: 3, upgrade: ({ money }) => ({ money: -money }) });
+    await stage.kill(1);
+    await assert.rejects(stage.start(1, skipping), /derive version 3 from version 2/);
     await stage.kill(1);
     assert.equal(await (await stage.start(1, v2)).cluster.do.add(0), 2000);
   }));

@@ -114,9 +114,15 @@ export function repeatedUpgrade(
 
 /**
  * A machine that lacks version `from` converts a state as it loads it, and has no older code to
- * stay with. So if its `upgrade` is inherited, the member refuses to start, with this error.
+ * stay with. So if its `upgrade` is inherited, or was written for the state of another version,
+ * the member refuses to start, with this error.
  */
 export function loadingMistake(version: Version, state: object, from: number): Error | undefined {
+  if (version.isDerived && version.converts(from)) {
+    const what = `converts version ${version.previous?.number}, but the data has version ${from}`;
+    const remedy = `derive version ${version.number} from version ${from}`;
+    return new ConfigError("machine.upgrade", `${what}: ${remedy}`);
+  }
   const why = secondConversion(version, from, new GuardedState(version, state), new Timers());
   return why === undefined ? undefined : new ConfigError("machine.upgrade", why);
 }
