@@ -12,9 +12,9 @@ export interface At<Name extends string = string> {
 }
 
 export interface CallOptions {
-    readonly signal?: Signal;
-    readonly timeoutMs?: number;
-    readonly lease?: Lease;
+    readonly signal?: Signal | undefined;
+    readonly timeoutMs?: number | undefined;
+    readonly lease?: Lease | undefined;
 }
 
 export type Calls<F> = {
@@ -22,11 +22,12 @@ export type Calls<F> = {
 };
 
 export interface CloseOptions {
-    readonly graceMs?: number;
+    readonly graceMs?: number | undefined;
 }
 
 export interface Cluster<C = NoCalls, Q = QueriesOf<C>> extends MachineCalls<C, Q>, AsyncDisposable {
     with(options: CallOptions): MachineCalls<C, Q>;
+    activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
     lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
     lock(name: string, options?: LockOptions): Promise<Lease>;
     tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
@@ -67,7 +68,7 @@ export class Kv {
     list(...args: [
         keys: Keys,
         options?: {
-            readonly limit?: number;
+            readonly limit?: number | undefined;
             readonly after?: Text | undefined;
         } & KvCallOptions
     ]): Promise<KvItem[]>;
@@ -76,15 +77,18 @@ export class Kv {
     txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;
     compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number>;
     lease(...args: [options?: LeaseOptions]): Promise<Lease>;
-    watch(...args: [keys: Keys, options?: {
-        readonly revision?: number;
-        readonly signal?: Signal;
-    }]): AsyncGenerator<KvChange, void>;
+    watch(...args: [
+        keys: Keys,
+        options?: {
+            readonly revision?: number | undefined;
+            readonly signal?: Signal | undefined;
+        }
+    ]): AsyncGenerator<KvChange, void>;
 }
 
 export interface KvCallOptions {
-    readonly timeoutMs?: number;
-    readonly signal?: Signal;
+    readonly timeoutMs?: number | undefined;
+    readonly signal?: Signal | undefined;
 }
 
 export interface KvChange {
@@ -127,18 +131,18 @@ export interface KvOutcome {
 }
 
 export interface KvPutOptions {
-    readonly lease?: Lease;
-    readonly ttlMs?: number;
+    readonly lease?: Lease | undefined;
+    readonly ttlMs?: number | undefined;
 }
 
 export interface KvTransaction {
-    readonly if?: readonly KvCondition[];
-    readonly do?: readonly KvOperation[];
-    readonly else?: readonly KvOperation[];
+    readonly if?: readonly KvCondition[] | undefined;
+    readonly do?: readonly KvOperation[] | undefined;
+    readonly else?: readonly KvOperation[] | undefined;
 }
 
 export interface LeadOptions extends LeaseOptions {
-    readonly retryMs?: number;
+    readonly retryMs?: number | undefined;
 }
 
 export interface Lease extends AsyncDisposable {
@@ -156,25 +160,26 @@ export class LeaseEnded extends Error {
 }
 
 export interface LeaseOptions {
-    readonly ttlMs?: number;
-    readonly signal?: LeaseSignal;
+    readonly ttlMs?: number | undefined;
+    readonly signal?: LeaseSignal | undefined;
 }
 
 export interface LockOptions extends LeaseOptions {
-    readonly waitMs?: number;
+    readonly waitMs?: number | undefined;
 }
 
 export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
     state(): S;
     readonly commands: C;
     readonly queries?: Q;
-    readonly inputs?: Schemas;
-    readonly onThrow?: "fail" | "stop";
-    readonly version?: number;
-    readonly previous?: Machine<Old & object, object, object>;
-    upgrade?(old: Old, version: number, ...rest: Rest): S;
-    snapshot?(state: S, resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
-    restore?(chunks: AsyncIterable<Uint8Array>, version: number): S | Promise<S>;
+    readonly inputs?: Schemas | undefined;
+    readonly onThrow?: "fail" | "stop" | undefined;
+    readonly version?: number | undefined;
+    readonly previous?: Machine<Old & object, object, object> | undefined;
+    readonly activation?: "automatic" | "manual" | undefined;
+    upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
+    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
+    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
 }
 
 export interface MachineCalls<C, Q> {
@@ -211,7 +216,7 @@ export class NotDone extends Error {
 }
 
 export interface OnceOptions extends LockOptions {
-    readonly rememberMs?: number;
+    readonly rememberMs?: number | undefined;
 }
 
 export type Output<F> = F extends (...all: never[]) => infer R ? R : never;
@@ -223,9 +228,10 @@ export class Refused extends Error {
 }
 
 export interface ScheduleOptions extends LeaseOptions {
-    readonly missed?: "latest" | "all" | "none";
-    readonly attempts?: number;
-    readonly retryMs?: number;
+    readonly missed?: "latest" | "all" | "none" | undefined;
+    readonly attempts?: number | undefined;
+    readonly retryMs?: number | undefined;
+    readonly timeoutMs?: number | undefined;
 }
 
 export interface ScheduleStatus {
@@ -257,7 +263,7 @@ export interface ScheduleStatus {
 
 export type ScheduleTimes = {
     readonly everyMs: number;
-    readonly spread?: boolean;
+    readonly spread?: boolean | undefined;
 } | {
     nextRun(after: CalendarDate): CalendarDate | null | undefined;
 };
@@ -272,13 +278,14 @@ export class Schedules {
     constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher);
     list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
     run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
+    cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     repair(...args: [options?: KvCallOptions]): Promise<string[]>;
 }
 
 export interface SharedMap<V> extends ReadonlyMap<string, V> {
     set(key: string, value: V, options?: {
-        readonly ttlMs?: number;
+        readonly ttlMs?: number | undefined;
     } & KvCallOptions): Promise<void>;
     delete(key: string, options?: KvCallOptions): Promise<boolean>;
     changes(): AsyncIterable<MapChange<V>>;
@@ -308,7 +315,7 @@ export class Unknown extends Error {
     readonly statusCode = 504;
     constructor(message: string, options?: {
         readonly cause?: unknown;
-        readonly outcome?: () => Promise<unknown>;
+        readonly outcome?: (() => Promise<unknown>) | undefined;
     });
     outcome(signal?: Signal): Promise<unknown>;
 }
@@ -338,18 +345,22 @@ export function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown
 
 export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8Array, void, void>;
 
-export function machine<S extends object, C extends Commands<S, Name>, Q extends Queries<S> = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, C & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>>, Q & Taking<S, I, []> & Queries<S>, Old, [
+export function machine<S extends object, C extends Commands<S, Name>, Q extends Queries<S> = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, C & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>>, (Q & Taking<S, I, []> & Queries<S>) | undefined, Old, [
     at: UpgradeAt<Fixed<Name>>
 ]> & {
     readonly commands: Sound<C> & {
         readonly [Key in Name]?: unknown;
     };
-    readonly inputs?: I;
-}): Machine<S, Given<S, C, I>, Given<S, Q, I>>;
+    readonly inputs?: I | undefined;
+}): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
+
+export function nextVersion<Old extends object, OldC, OldQ, S extends object = never, U extends object = Old & Unset, C = NoCalls, Q = NoCalls, I extends Readonly<Record<string, Schema | null>> = NoCalls, CName extends string = never, QName extends string = never, Field extends Exclude<keyof AnyMachine, "previous"> = never>(previous: Machine<Old, OldC, OldQ>, changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field>): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
 
 export function simulated<S extends object, C extends object, Q extends object>(declared: Machine<S, C, Q>): SimulatedMachine<S, C>;
 
 // Used above, but not exported:
+
+const UNSET: unique symbol;
 
 interface Issue {
     readonly message: string;
@@ -384,7 +395,29 @@ interface Verdict {
     readonly issues?: readonly Issue[] | undefined;
 }
 
+type AnyMachine = Machine<object, object, object>;
+
 type CalendarDate = Date;
+
+type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
+
+type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string, Field extends string> = {
+    readonly [Name in Field]?: unknown;
+} & {
+    readonly state?: (() => S) | undefined;
+    readonly upgrade?: ([S] extends [never] ? Upgrade<Old, U, keyof OldC | CName> : Upgrade<Old, Fixed<S>, keyof OldC | CName>) | undefined;
+    readonly commands?: (C & Sound<C> & Group<NewState<Old, S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>) | Unchecked<S, U, Field> | undefined;
+    readonly queries?: (Q & Group<NewState<Old, S, U>, OldQ, I, QName, []>) | Unchecked<S, U, Field> | undefined;
+    readonly inputs?: I | undefined;
+    readonly version?: number | undefined;
+} & Pick<Machine<Fixed<NewState<Old, S, U>>, C, Q>, "onThrow" | "activation" | "snapshot" | "restore"> & ([Old] extends [NewState<Old, S, Old>] ? unknown : {
+    readonly upgrade: unknown;
+}) & Demand<"commands", Misfits<NewState<Old, S, U>, Omit<OldC, CName>, I>> & Demand<"queries", Misfits<NewState<Old, S, U>, Omit<OldQ, QName>, I>> & ([keyof OldC & CName] extends [never] ? ItemCheck<Old, NewState<Old, S, U>> : unknown);
+
+type Checked<F, In, Out, Rest extends unknown[]> = F extends unknown ? ([Out] extends [In] ? unknown : (state: StateOf<F>, input: Out, ...rest: Rest) => Output<F>) & {
+    (state: StateOf<F>, input: In, ...rest: Rest): Output<F>;
+    readonly "~validated"?: [In, Out];
+} : never;
 
 type CommandCalls<C> = C extends {
     state(): unknown;
@@ -393,15 +426,35 @@ type CommandCalls<C> = C extends {
 
 type Commands<S, Name extends string = string> = Readonly<Record<string, (state: S, input: never, at: At<Name>) => unknown>>;
 
+type Demand<Kind extends string, Name> = [Name] extends [never] ? unknown : {
+    [Message in `${Kind}.${Name & string} doesn't fit the new state or validator: replace it, or remove it with null`]: never;
+};
+
 type Fixed<T> = [T][T extends unknown ? 0 : never];
 
-type Given<S, F, I> = [Validated<I>] extends [never] ? F : {
-    readonly [Name in keyof F]: Name extends keyof I ? (state: S, input: InputOf<I[Name]>, at: At) => Output<F[Name]> : F[Name];
+type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : {
+    readonly [Name in keyof F]: Name extends keyof I ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest> : F[Name];
 };
+
+type Group<S, Old, I, Names extends string, Rest extends unknown[]> = {
+    readonly [Name in Names]?: unknown;
+} & {
+    readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
+} & Readonly<Record<string, Call<S, never, Rest> | null>>;
+
+type HasNewItems<Old, New> = [Old] extends [New] ? false : Old extends Iterable<unknown> & object ? true : string extends keyof Old ? true : {
+    [Key in keyof Old & keyof New]: HasNewItems<Old[Key], New[Key]>;
+}[keyof Old & keyof New];
 
 type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]] extends [never] ? [] : undefined extends R[0] ? [input?: R[0]] : [input: R[0]];
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
+
+type IsUnset<U> = typeof UNSET extends keyof U ? true : false;
+
+type ItemCheck<Old, New> = true extends HasNewItems<Old, New> ? {
+    "The items of a collection have changed: replace the commands that add them": never;
+} : unknown;
 
 type Known<Given extends string, Name extends string> = NoCalls extends Record<Given, 0> ? Given : Name;
 
@@ -412,6 +465,23 @@ type LeaseSignal = typeof globalThis extends {
 } ? Native : Signal & {
     readonly reason: unknown;
 };
+
+type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All ? {
+    readonly [Name in keyof All as All[Name] extends null ? never : Name]: Revalidated<All[Name], Validation<Old, I, Name>>;
+} : never;
+
+type Method<Args extends unknown[], Result> = {
+    method(...args: Args): Result;
+}["method"];
+
+type Misfits<S, Kept, I> = {
+    [Name in keyof Kept]: [S, Valid<Validation<Kept, I, Name>>] extends [
+        StateOf<Kept[Name]>,
+        Taken<Kept[Name]>
+    ] ? never : Name;
+}[keyof Kept];
+
+type NewState<Old, S, U> = [S] extends [never] ? (IsUnset<U> extends true ? Old : U) : S;
 
 type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
 
@@ -424,14 +494,38 @@ type QueriesOf<C> = C extends {
     readonly queries?: infer Q;
 } ? Q : NoCalls;
 
+type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
+
+type Revalidated<F, V> = V extends [infer In, infer Out] ? Checked<F, In, Out, RestOf<F>> : V extends null ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F> : F;
+
 type Schemas = Readonly<Record<string, Schema>>;
 
 type Sound<C> = {
     readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R ? C[Name] & Problem<[R]> : C[Name];
 };
 
+type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : never;
+
+type Taken<F> = Valid<ValidationOf<F>, F extends (state: never, input: infer In, at: never) => unknown ? In : never>;
+
 type Taking<S, I, Rest extends unknown[]> = {
     readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
 };
 
+type Unchecked<S, U, Field> = [S, IsUnset<U>, "upgrade"] extends [never, true, Field] ? object : never;
+
+type Unset = {
+    readonly [UNSET]?: never;
+};
+
+type Upgrade<Old, New, Name> = (old: Fixed<Old>, version: number, at: UpgradeAt<Fixed<Name & string>>) => New;
+
+type Valid<V, Otherwise = never> = V extends [unknown, infer Out] ? Out : Otherwise;
+
 type Validated<I> = string extends keyof I ? never : keyof I;
+
+type Validated<Old, I, Name = keyof Old | keyof I> = Name extends string ? Validation<Old, I, Name> extends unknown[] ? Name : never : never;
+
+type Validation<Old, I, Name> = string extends keyof I ? undefined : Name extends keyof I ? I[Name] extends null ? null : [InputOf<I[Name]>, OutputOf<I[Name]>] : Name extends keyof Old ? ValidationOf<Old[Name]> : undefined;
+
+type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : undefined;

@@ -62,8 +62,10 @@ export interface Caller {
 }
 
 export type Command = Extract<Operation, {
-    readonly kind: "put" | "delete-range" | "txn";
+    readonly kind: "put" | "delete-range";
 }> | ({
+    readonly kind: "txn";
+} & TxnRequest & KeyTtls) | ({
     readonly kind: "compact";
 } & CompactionRequest) | ({
     readonly kind: "lease-grant";
@@ -621,6 +623,10 @@ interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
     readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
+}
+
+interface KeyTtls {
+    readonly ttlsMs?: readonly number[] | undefined;
 }
 
 interface LeaseRenewRequest {

@@ -34,7 +34,7 @@ export class ClusterMembers {
     constructor(membership: Membership);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
-        readonly votes?: boolean;
+        readonly votes?: boolean | undefined;
     }): Promise<void>;
     remove(id: NodeId): Promise<void>;
     promote(id: NodeId): Promise<void>;
@@ -62,7 +62,9 @@ export class DirectoryInUseError extends Error {
     });
 }
 
-export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "conditions" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems" | "backup">;
+export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "conditions" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems" | "backup"> & {
+    readonly format?: number | undefined;
+};
 
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
     #private;
@@ -83,8 +85,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     snapshot(): Promise<Index>;
     status(): NodeStatus;
     explain(): readonly string[];
-    events({ signal }?: {
-        readonly signal?: AbortSignal;
+    events({ signal, }?: {
+        readonly signal?: AbortSignal | undefined;
     }): AsyncIterableIterator<NodeEvent>;
     get logTimeMs(): number;
     get eventLog(): EventLog;
@@ -108,8 +110,8 @@ export interface LaneStats {
     readonly queuedBytes: number;
 }
 
-export type LimitOptions = Partial<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
-    readonly proposalsMax?: number;
+export type LimitOptions = Optional<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
+    readonly proposalsMax?: number | undefined;
 };
 
 export interface Logger {
@@ -125,14 +127,14 @@ export type MemberChange = {
     readonly do: "add";
     readonly id: NodeId;
     readonly address: string;
-    readonly votes?: boolean;
+    readonly votes?: boolean | undefined;
 } | {
     readonly do: "remove";
     readonly id: NodeId;
 } | {
     readonly do: "replace";
     readonly id: NodeId;
-    readonly address?: string;
+    readonly address?: string | undefined;
 } | {
     readonly do: "promote";
     readonly id: NodeId;
@@ -142,7 +144,7 @@ export type MemberChange = {
     readonly address: string;
 } | {
     readonly do: "lead";
-    readonly id?: NodeId;
+    readonly id?: NodeId | undefined;
 };
 
 export interface MemberInfo {
@@ -236,18 +238,18 @@ export interface NodeOptions<M> {
     readonly listen: string;
     readonly peers: Readonly<Record<NodeId, string>>;
     readonly machine: M;
-    readonly release?: Uint8Array;
+    readonly release?: Uint8Array | undefined;
     readonly foundingMark?: number | undefined;
-    readonly tls?: TlsOptions;
-    readonly timing?: TimingOptions;
-    readonly limits?: LimitOptions;
-    readonly snapshot?: SnapshotPolicyOptions;
-    readonly log?: Logger;
-    readonly observe?: (event: RaftEvent) => void;
-    readonly report?: (report: NetworkReport) => void;
-    readonly onFailure?: (error: Error) => void;
-    readonly trace?: string;
-    readonly signal?: AbortSignal;
+    readonly tls?: TlsOptions | undefined;
+    readonly timing?: TimingOptions | undefined;
+    readonly limits?: LimitOptions | undefined;
+    readonly snapshot?: SnapshotPolicyOptions | undefined;
+    readonly log?: Logger | undefined;
+    readonly observe?: ((event: RaftEvent) => void) | undefined;
+    readonly report?: ((report: NetworkReport) => void) | undefined;
+    readonly onFailure?: ((error: Error) => void) | undefined;
+    readonly trace?: string | undefined;
+    readonly signal?: AbortSignal | undefined;
 }
 
 export interface NodeStatus extends ReplicaStatus {
@@ -259,6 +261,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly unreachable: readonly UnreachablePeer[];
     readonly outdated: readonly NodeId[];
     readonly machineProblems?: readonly string[];
+    readonly versions?: Versions;
     readonly backup?: BackupStatus;
     readonly priority?: number;
     readonly handOver?: string;
@@ -297,21 +300,21 @@ export { ResultCodec }; // from another package
 export { ResultLostError }; // from another package
 
 export interface SnapshotPolicyOptions {
-    readonly everyEntries?: number;
-    readonly everyBytes?: number;
-    readonly kept?: number;
-    readonly trailingEntries?: number;
-    readonly trailingBytes?: number;
-    readonly bytesPerSecond?: number;
+    readonly everyEntries?: number | undefined;
+    readonly everyBytes?: number | undefined;
+    readonly kept?: number | undefined;
+    readonly trailingEntries?: number | undefined;
+    readonly trailingBytes?: number | undefined;
+    readonly bytesPerSecond?: number | undefined;
 }
 
 export { SnapshotProgress }; // from another package
 
 export { TermRun }; // from another package
 
-export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
-    readonly replaceAfterMs?: number;
-    readonly scrubEveryMs?: number;
+export type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
+    readonly replaceAfterMs?: number | undefined;
+    readonly scrubEveryMs?: number | undefined;
 };
 
 export class TlsError extends Error {
@@ -386,6 +389,8 @@ class Inspector {
     look(after: string | undefined, isTrusted: boolean): Promise<Look>;
     store(): Promise<StorePage>;
     machine(): MachineState;
+    state(request: OperatorRequest): AsyncIterable<StateChunk>;
+    names(request: OperatorRequest): Promise<MachineNames>;
     schedules(): readonly ScheduleStatus[];
     keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage>;
     history(key: Uint8Array): Promise<HistoryPage>;
@@ -556,12 +561,18 @@ interface SnapshotProgress {
     readonly share: number;
 }
 
+interface StateChunk {
+    readonly text: string;
+    readonly hasChanged: boolean;
+}
+
 interface StatusPage {
     readonly id: number;
     readonly clusterId: number;
     readonly peerAddress?: string;
     readonly members?: readonly MemberInfo[];
     readonly machine?: MachineStatus;
+    readonly versions?: Versions;
     readonly state: "running" | "failed" | "closed";
     readonly trouble?: string;
     readonly snapshotFailure?: string;
@@ -637,4 +648,13 @@ type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 
+type MachineNames = Readonly<Record<"commands" | "queries", readonly {
+    name: string;
+    hasValidator: boolean;
+}[]>>;
+
 type MembersReason = (typeof MEMBERS_REASONS)[number];
+
+type Optional<T> = {
+    [Name in keyof T]?: T[Name] | undefined;
+};

@@ -43,7 +43,7 @@ export class CallError extends Error {
 export interface Client<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     status(): ClientStatus;
     events(options?: {
-        readonly signal?: AbortSignal;
+        readonly signal?: AbortSignal | undefined;
     }): AsyncIterableIterator<ClusterEvent>;
 }
 
@@ -65,7 +65,7 @@ export class ClusterMembers {
     constructor(membership: Membership);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
-        readonly votes?: boolean;
+        readonly votes?: boolean | undefined;
     }): Promise<void>;
     remove(id: NodeId): Promise<void>;
     promote(id: NodeId): Promise<void>;
@@ -93,10 +93,10 @@ export { ConfigError }; // from another package
 
 export interface ConnectOptions<S, C, Q> {
     readonly members: readonly string[];
-    readonly discover?: string;
-    readonly machine?: Machine<S, C, Q>;
-    readonly tls?: TlsOptions;
-    readonly log?: Logger;
+    readonly discover?: string | undefined;
+    readonly machine?: Machine<S, C, Q> | undefined;
+    readonly tls?: TlsOptions | undefined;
+    readonly log?: Logger | undefined;
 }
 
 export class DirectoryInUseError extends Error {
@@ -117,8 +117,8 @@ export interface EnvOptions {
     readonly priority?: number;
 }
 
-export type LimitOptions = Partial<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
-    readonly proposalsMax?: number;
+export type LimitOptions = Optional<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
+    readonly proposalsMax?: number | undefined;
 };
 
 export interface Logger {
@@ -134,7 +134,7 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     status(): NodeStatus;
     explain(): readonly string[];
     events(options?: {
-        readonly signal?: AbortSignal;
+        readonly signal?: AbortSignal | undefined;
     }): AsyncIterableIterator<NodeEvent>;
     metrics(): string;
 }
@@ -143,14 +143,14 @@ export type MemberChange = {
     readonly do: "add";
     readonly id: NodeId;
     readonly address: string;
-    readonly votes?: boolean;
+    readonly votes?: boolean | undefined;
 } | {
     readonly do: "remove";
     readonly id: NodeId;
 } | {
     readonly do: "replace";
     readonly id: NodeId;
-    readonly address?: string;
+    readonly address?: string | undefined;
 } | {
     readonly do: "promote";
     readonly id: NodeId;
@@ -160,7 +160,7 @@ export type MemberChange = {
     readonly address: string;
 } | {
     readonly do: "lead";
-    readonly id?: NodeId;
+    readonly id?: NodeId | undefined;
 };
 
 export interface MemberInfo {
@@ -202,6 +202,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly unreachable: readonly UnreachablePeer[];
     readonly outdated: readonly NodeId[];
     readonly machineProblems?: readonly string[];
+    readonly versions?: Versions;
     readonly backup?: BackupStatus;
     readonly priority?: number;
     readonly handOver?: string;
@@ -209,11 +210,11 @@ export interface NodeStatus extends ReplicaStatus {
 }
 
 export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace">, MemberSettings {
-    readonly id?: number;
-    readonly members?: Readonly<Record<number, string>>;
-    readonly discover?: string;
-    readonly listen?: string;
-    readonly machine?: Machine<S, C, Q>;
+    readonly id?: number | undefined;
+    readonly members?: Readonly<Record<number, string>> | undefined;
+    readonly discover?: string | undefined;
+    readonly listen?: string | undefined;
+    readonly machine?: Machine<S, C, Q> | undefined;
     readonly backup?: BackupOptions | undefined;
 }
 
@@ -222,17 +223,17 @@ export type Peeks<F> = {
 };
 
 export interface SnapshotPolicyOptions {
-    readonly everyEntries?: number;
-    readonly everyBytes?: number;
-    readonly kept?: number;
-    readonly trailingEntries?: number;
-    readonly trailingBytes?: number;
-    readonly bytesPerSecond?: number;
+    readonly everyEntries?: number | undefined;
+    readonly everyBytes?: number | undefined;
+    readonly kept?: number | undefined;
+    readonly trailingEntries?: number | undefined;
+    readonly trailingBytes?: number | undefined;
+    readonly bytesPerSecond?: number | undefined;
 }
 
-export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
-    readonly replaceAfterMs?: number;
-    readonly scrubEveryMs?: number;
+export type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
+    readonly replaceAfterMs?: number | undefined;
+    readonly scrubEveryMs?: number | undefined;
 };
 
 export class TlsError extends Error {
@@ -266,7 +267,7 @@ export interface UnreachablePeer {
     readonly why: string;
 }
 
-export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Partial<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
+export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Optional<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
@@ -423,18 +424,18 @@ interface NodeOptions<M> {
     readonly listen: string;
     readonly peers: Readonly<Record<NodeId, string>>;
     readonly machine: M;
-    readonly release?: Uint8Array;
+    readonly release?: Uint8Array | undefined;
     readonly foundingMark?: number | undefined;
-    readonly tls?: TlsOptions;
-    readonly timing?: TimingOptions;
-    readonly limits?: LimitOptions;
-    readonly snapshot?: SnapshotPolicyOptions;
-    readonly log?: Logger;
-    readonly observe?: (event: RaftEvent) => void;
-    readonly report?: (report: NetworkReport) => void;
-    readonly onFailure?: (error: Error) => void;
-    readonly trace?: string;
-    readonly signal?: AbortSignal;
+    readonly tls?: TlsOptions | undefined;
+    readonly timing?: TimingOptions | undefined;
+    readonly limits?: LimitOptions | undefined;
+    readonly snapshot?: SnapshotPolicyOptions | undefined;
+    readonly log?: Logger | undefined;
+    readonly observe?: ((event: RaftEvent) => void) | undefined;
+    readonly report?: ((report: NetworkReport) => void) | undefined;
+    readonly onFailure?: ((error: Error) => void) | undefined;
+    readonly trace?: string | undefined;
+    readonly signal?: AbortSignal | undefined;
 }
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
@@ -492,6 +493,10 @@ type NetworkEvent =
 
 type NetworkReport = NetworkEvent & {
     readonly repeats: number;
+};
+
+type Optional<T> = {
+    [Name in keyof T]?: T[Name] | undefined;
 };
 
 type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";

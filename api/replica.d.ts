@@ -11,8 +11,8 @@ export class BrokenInvariantError extends Error {
 }
 
 export interface CallOptions {
-    readonly signal?: Signal;
-    readonly timeoutMs?: number;
+    readonly signal?: Signal | undefined;
+    readonly timeoutMs?: number | undefined;
 }
 
 export type ClientAnswer<R> = Answer<R> | {
@@ -145,7 +145,7 @@ export class MachineError extends Error {
 export class MachineVersionError extends Error {
     readonly code = "MACHINE_VERSION";
     readonly isMissing: boolean;
-    constructor(what: string, isMissing?: boolean);
+    constructor(what: string, isMissing?: boolean, remedy?: string);
 }
 
 export interface Moment extends Position {

@@ -20,7 +20,7 @@ export interface ServeOptions {
 
 export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen">, MemberSettings {
     readonly client: ServeOptions["listen"];
-    readonly machine?: Machine<object, object, object>;
+    readonly machine?: Machine<object, object, object> | undefined;
     readonly backup?: BackupOptions | undefined;
 }
 
@@ -30,8 +30,8 @@ export { StorePage }; // from another package
 
 export function openServer(options: ServerOptions | (Omit<ServerOptions, "id" | "peers" | "listen"> & {
     readonly discover: string;
-    readonly id?: number;
-    readonly listen?: string;
+    readonly id?: number | undefined;
+    readonly listen?: string | undefined;
 })): Promise<HoldfastServer>;
 
 export function serve(member: Member, options: ServeOptions): Promise<HoldfastServer>;

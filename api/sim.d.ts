@@ -77,19 +77,21 @@ export class SimulateOptionError extends Error {
 export interface SimulateOptions<M extends UserMachine> {
     readonly machine: () => M;
     readonly workload: (random: Random, nth: number) => CommandOf<M>;
-    readonly seed?: number | string;
-    readonly plan?: Plan | string;
-    readonly nodes?: number;
-    readonly durationMs?: number;
-    readonly faults?: readonly FaultKind[] | "all" | "none";
-    readonly recipe?: string;
-    readonly clients?: number;
-    readonly thinkMs?: number;
-    readonly knobs?: Knobs;
-    readonly invariant?: (machine: M) => void;
-    readonly state?: (machine: M) => unknown;
-    readonly shrinkRuns?: number;
-    readonly pump?: Pump;
+    readonly seed?: number | string | undefined;
+    readonly plan?: Plan | string | undefined;
+    readonly nodes?: number | undefined;
+    readonly durationMs?: number | undefined;
+    readonly faults?: readonly FaultKind[] | "all" | "none" | undefined;
+    readonly recipe?: string | undefined;
+    readonly clients?: number | undefined;
+    readonly thinkMs?: number | undefined;
+    readonly knobs?: {
+        readonly [Name in keyof Knobs]?: Knobs[Name] | undefined;
+    } | undefined;
+    readonly invariant?: ((machine: M) => void) | undefined;
+    readonly state?: ((machine: M) => unknown) | undefined;
+    readonly shrinkRuns?: number | undefined;
+    readonly pump?: Pump | undefined;
 }
 
 export class SimulationFailedError extends Error {
@@ -124,8 +126,8 @@ export interface TestCluster<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q
 }
 
 export interface TestClusterOptions<S, C, Q> {
-    readonly machine?: Machine<S, C, Q>;
-    readonly date?: number;
+    readonly machine?: Machine<S, C, Q> | undefined;
+    readonly date?: number | undefined;
 }
 
 export type UserMachine = Machine<unknown> | BoundMachine;
@@ -434,13 +436,13 @@ export { Process }; // from another package
 export type ProcessFault = Pause | Stop | ClockJump | ClockDrift | WrongList;
 
 export interface Profile {
-    readonly nodes?: number | readonly number[];
-    readonly isPlain?: boolean;
-    readonly safetyMs?: number;
-    readonly faults?: readonly FaultKind[] | "none" | "all";
-    readonly recipe?: string;
-    readonly load?: Partial<Load>;
-    readonly knobs?: Knobs;
+    readonly nodes?: number | readonly number[] | undefined;
+    readonly isPlain?: boolean | undefined;
+    readonly safetyMs?: number | undefined;
+    readonly faults?: readonly FaultKind[] | "none" | "all" | undefined;
+    readonly recipe?: string | undefined;
+    readonly load?: Partial<Load> | undefined;
+    readonly knobs?: Knobs | undefined;
 }
 
 export interface Progress {
@@ -491,7 +493,7 @@ export { Resolve }; // from another package
 
 export interface RunOptions {
     readonly pump: Pump;
-    readonly trace?: TraceSink;
+    readonly trace?: TraceSink | undefined;
 }
 
 export type Runner = (plan: Plan) => Promise<Failure | undefined>;
@@ -518,9 +520,9 @@ export interface ShrinkOptions {
     readonly plan: Plan;
     readonly failure: Failure;
     readonly run: Runner;
-    readonly runsMax?: number;
-    readonly width?: number;
-    readonly onProgress?: (progress: ShrinkProgress) => void;
+    readonly runsMax?: number | undefined;
+    readonly width?: number | undefined;
+    readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
 }
 
 export interface ShrinkProgress {

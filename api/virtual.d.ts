@@ -13,8 +13,8 @@ export interface Corruption {
 
 export interface CrashOptions {
     readonly keep: Keep;
-    readonly random?: () => number;
-    readonly tornBytes?: number;
+    readonly random?: (() => number) | undefined;
+    readonly tornBytes?: number | undefined;
 }
 
 export type Damage = "flip-bit" | "zero-sector" | "noise-sector" | "truncate" | "misdirected-write";
@@ -30,7 +30,7 @@ export interface DamageDone {
 export type DamageKind = "flip" | "miss" | "add" | "repeat";
 
 export interface DamageOptions {
-    readonly mayPassForTorn?: boolean;
+    readonly mayPassForTorn?: boolean | undefined;
 }
 
 export type DiskArea = "wal" | "snapshot" | "identity";
@@ -112,10 +112,10 @@ export interface NetworkObserver {
 }
 
 export interface NetworkOptions {
-    readonly carrying?: Carrying;
-    readonly queueBytesMax?: number;
-    readonly socketBytesMax?: number;
-    readonly peerTimeoutMs?: number;
+    readonly carrying?: Carrying | undefined;
+    readonly queueBytesMax?: number | undefined;
+    readonly socketBytesMax?: number | undefined;
+    readonly peerTimeoutMs?: number | undefined;
 }
 
 export class NodeClock implements Clock {
@@ -135,8 +135,8 @@ export interface NodeClockOptions {
     readonly scheduler: Scheduler;
     readonly process: Process;
     readonly random: Random;
-    readonly skew?: ClockSkew;
-    readonly slackMs?: number;
+    readonly skew?: ClockSkew | undefined;
+    readonly slackMs?: number | undefined;
 }
 
 export type OperationHook = (count: number, operation: DiskOperation, name: string) => DiskErrorCode | undefined;
@@ -201,8 +201,8 @@ export type SchedulerErrorCode = "SIM_STALLED" | "SIM_BUDGET";
 
 export interface SchedulerOptions {
     readonly eventsMax: number;
-    readonly shuffle?: Random;
-    readonly enter?: () => void;
+    readonly shuffle?: Random | undefined;
+    readonly enter?: (() => void) | undefined;
 }
 
 export type Shape = 
@@ -274,12 +274,12 @@ export class SimDisk implements Disk, FileOwner {
 
 export interface SimDiskOptions {
     readonly random: () => number;
-    readonly clock?: Clock;
-    readonly syncMs?: () => number;
-    readonly capacityBytes?: number;
-    readonly onOperation?: OperationHook;
-    readonly process?: Process;
-    readonly faults?: DiskFaults;
+    readonly clock?: Clock | undefined;
+    readonly syncMs?: (() => number) | undefined;
+    readonly capacityBytes?: number | undefined;
+    readonly onOperation?: OperationHook | undefined;
+    readonly process?: Process | undefined;
+    readonly faults?: DiskFaults | undefined;
 }
 
 export class SimNetwork {
