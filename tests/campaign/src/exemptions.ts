@@ -304,6 +304,31 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/limits.md",
     sentence: "The results of commands and transactions in flight are sent even beyond it",
   },
+  "streamed-state": {
+    condition: "commands run while `holdfast state` prints more than 256 KiB",
+    page: "guide/commands.md",
+    sentence: "a record that is added, removed or moved meanwhile may be missing or appear twice",
+  },
+  "huge-plain-object": {
+    condition: "an operator looks at a plain object with very many keys",
+    page: "guide/commands.md",
+    sentence: "looking at a huge one pauses the member",
+  },
+  "failing-process-keeps-job": {
+    condition: "the process whose attempts fail has a clock that is ahead, or runs version 0.5",
+    page: "reference/schedules.md",
+    sentence: "it can keep the job if its clock is a second or more ahead of theirs",
+  },
+  "inherited-upgrade-beside-old-member": {
+    condition: "a machine inherits `upgrade` while a member runs version 0.5",
+    page: "reference/api.md",
+    sentence: "All members need Holdfast 0.6 for this protection.",
+  },
+  "expired-ca-on-deno": {
+    condition: "a member runs on Deno, and its CA has expired",
+    page: "guide/deploy.md",
+    sentence: "Deno also keeps trusting an expired CA",
+  },
 } as const;
 
 /** Marks the part of a plan that keeps to an assumption, and returns that part. */

@@ -46,6 +46,7 @@ const WORLDS: readonly World[] = [
       "mishaps",
       "operators",
       "requests",
+      "runs",
       "versions",
       "waits",
     ],
