@@ -20,7 +20,7 @@ import { lostValidators } from "./inherited.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import { type Observe, unstorable } from "./machine-events.ts";
-import { type Release, releaseOf, undoAdvice } from "./release.ts";
+import { type Release, undoAdvice } from "./release.ts";
 import { type Outcome, runCommand } from "./run-command.ts";
 import { firingDate, type Scheduled, Timers } from "./timers.ts";
 import {
@@ -33,7 +33,7 @@ import {
   trial,
   upgradeFailure,
 } from "./upgrade.ts";
-import { OLD_STATE, STATE, type UpgradeEntry, Version } from "./version.ts";
+import { OLD_STATE, releaseOf, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 export interface ApplicationMachineOptions {
   /** Whether a lease is held, according to the store on the same log. Default: it never is. */

@@ -4,7 +4,6 @@
  */
 
 import { decodeList, encodeValue } from "../values/value-codec.ts";
-import type { Version } from "./version.ts";
 
 /** What the machine of a member can do. Members exchange it when they connect. */
 export interface Release {
@@ -17,14 +16,6 @@ export interface Release {
 
 /** The releases of the other members. Undefined for those that this one has never heard. */
 export type Releases = ReadonlyMap<number, Release | undefined>;
-
-export function releaseOf(newest: Version): Release {
-  const release = { version: newest.number, commands: new Set(newest.allCommands) };
-  if (newest.declared.activation !== "manual") return release;
-  const manualVersions = [newest.number];
-  for (let one = newest.previous; one; one = one.previous) manualVersions.push(one.number);
-  return { manualVersions, ...release };
-}
 
 /** For someone who wants the old behavior back, after the cluster has switched to `version`. */
 export function undoAdvice(version: number): string {

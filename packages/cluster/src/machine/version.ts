@@ -7,6 +7,7 @@ import { type Occasion, upgradeContextOf } from "./command-context.ts";
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
 import { ORIGINS } from "./origins.ts";
+import type { Release } from "./release.ts";
 import type { Timers } from "./timers.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
@@ -151,4 +152,12 @@ export class Version {
     checkState(stored, "restore");
     return stored as object;
   }
+}
+
+export function releaseOf(newest: Version): Release {
+  const release = { version: newest.number, commands: new Set(newest.allCommands) };
+  if (newest.declared.activation !== "manual") return release;
+  const manualVersions = [newest.number];
+  for (let one = newest.previous; one; one = one.previous) manualVersions.push(one.number);
+  return { manualVersions, ...release };
 }
