@@ -456,6 +456,10 @@ type ItemCheck<Old, New> = true extends HasNewItems<Old, New> ? {
     "The items of a collection have changed: replace the commands that add them": never;
 } : unknown;
 
+type Items<T> = {
+    values(): Iterable<T>;
+};
+
 type Known<Given extends string, Name extends string> = NoCalls extends Record<Given, 0> ? Given : Name;
 
 type LeaseSignal = typeof globalThis extends {
@@ -465,6 +469,10 @@ type LeaseSignal = typeof globalThis extends {
 } ? Native : Signal & {
     readonly reason: unknown;
 };
+
+type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5 ? false : [Old, New] extends [object, object] ? [Old, New] extends [Items<infer A>, Items<infer B>] ? LosesField<A, B, [...Depth, 0]> : {
+    [Key in keyof Old & string]: Key extends keyof New ? LosesField<NonNullable<Old[Key]>, NonNullable<New[Key]>, [...Depth, 0]> : string extends Key ? false : true;
+}[keyof Old & string] : false;
 
 type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All ? {
     readonly [Name in keyof All as All[Name] extends null ? never : Name]: Revalidated<All[Name], Validation<Old, I, Name>>;
@@ -478,7 +486,7 @@ type Misfits<S, Kept, I> = {
     [Name in keyof Kept]: [S, Valid<Validation<Kept, I, Name>>] extends [
         StateOf<Kept[Name]>,
         Taken<Kept[Name]>
-    ] ? never : Name;
+    ] ? true extends LosesField<StateOf<Kept[Name]>, S> ? Name : never : Name;
 }[keyof Kept];
 
 type NewState<Old, S, U> = [S] extends [never] ? (IsUnset<U> extends true ? Old : U) : S;

@@ -271,6 +271,7 @@ export class Replica<R> {
     close({ graceMs }?: {
         readonly graceMs?: number;
     }): Promise<void>;
+    fail(error: Error): void;
 }
 
 export interface ReplicaOptions<R> {

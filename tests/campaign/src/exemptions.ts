@@ -89,6 +89,12 @@ export const EXEMPTIONS = {
     page: "reference/backups.md",
     sentence: "A restore always makes a cluster with a new ID",
   },
+  "ttl-beside-old-member": {
+    check: "ttlMs: it ends on time",
+    condition: "the cluster has the format of version 0.5, and the key keeps that version's bound",
+    page: "reference/api.md",
+    sentence: "the bound is 3 s plus 5 %.",
+  },
   "slow-election": {
     check: "lease.signal: outlasts the loss of one member",
     condition: "the leader is lost, and no single round of an election replaces it",
@@ -322,7 +328,17 @@ export const UNSIMULATED_LIMITS = {
   "inherited-upgrade-beside-old-member": {
     condition: "a machine inherits `upgrade` while a member runs version 0.5",
     page: "reference/api.md",
-    sentence: "All members need Holdfast 0.6 for this protection.",
+    sentence: "Members of Holdfast 0.5 lack this protection.",
+  },
+  "inherited-upgrade-of-large-state": {
+    condition: "a machine inherits `upgrade`, and the state is too large to try that on a copy",
+    page: "reference/api.md",
+    sentence: "In these two cases, a function with two parameters is trusted to go by `version`.",
+  },
+  "rolled-back-schedule": {
+    condition: "only a release that was rolled back had the schedule, which looks like an outage",
+    page: "reference/schedules.md",
+    sentence: "If you bring it back before you have removed it, its missed times count.",
   },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",

@@ -19,9 +19,8 @@ export class WaitsRun extends Floor {
     await Promise.all([...loops, this.#healthyKeys()]);
     for (const isShared of [true, false]) await crowd(this, dice.pick(this.callers), isShared);
     await Promise.all(this.callers.map(({ cluster }) => cluster.map("faulty")));
-    const lateMsOf = (): number => Number.POSITIVE_INFINITY;
     await Promise.all([
-      expiringKeys(this, { prefix: "faulty", bulk: 10, ttlMsMax: 6000, lateMsOf }),
+      expiringKeys(this, { prefix: "faulty", bulk: 10, ttlMsMax: 6000, isOnTime: () => true }),
       ...this.callers.map((program) => worker(this, program, dice.chance(40))),
       this.fault().then(() => this.fault()),
     ]);
@@ -41,7 +40,9 @@ export class WaitsRun extends Floor {
       prefix: "healthy",
       bulk: this.dice.chance(15) ? 500 : 20,
       ttlMsMax: this.dice.chance(15) ? 40_000 : 4000,
-      lateMsOf: (ttlMs) => (isMixed ? 3000 + 0.05 * ttlMs : Math.max(500, 0.02 * ttlMs)),
+      isOnTime: (ttlMs, lateMs) =>
+        lateMs <= Math.max(500, 0.02 * ttlMs) ||
+        this.judge.excuses("ttl-beside-old-member", isMixed && lateMs <= 3000 + 0.05 * ttlMs),
     });
     isMixed = false;
   }

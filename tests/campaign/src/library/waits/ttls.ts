@@ -16,7 +16,7 @@ export interface Keys {
   /** The keys of the largest transaction. */
   readonly bulk: number;
   readonly ttlMsMax: number;
-  readonly lateMsOf: (ttlMs: number) => number;
+  readonly isOnTime: (ttlMs: number, lateMs: number) => boolean;
 }
 
 /** Writes keys in each way from a member and a client, and resolves when all are gone. */
@@ -43,11 +43,7 @@ export async function expiringKeys(floor: Floor, keys: Keys): Promise<void> {
   for (const [key, { ttlMs, calledAt, storedAt, goneAt = 0 }] of lives) {
     const detail = `${key} of ${ttlMs} ms: called ${calledAt}, stored ${storedAt}, gone ${goneAt}`;
     floor.expect("ttlMs: the key stays that long", goneAt >= calledAt + ttlMs, detail);
-    floor.expect(
-      "ttlMs: it ends on time",
-      goneAt <= storedAt + ttlMs + keys.lateMsOf(ttlMs),
-      detail,
-    );
+    floor.expect("ttlMs: it ends on time", keys.isOnTime(ttlMs, goneAt - storedAt - ttlMs), detail);
   }
 }
 
