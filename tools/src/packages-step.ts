@@ -40,7 +40,7 @@ export function packagesStep(root: string): Step {
       try {
         const [product = "", ...aliases] = await packAll(root, path.join(dir, "packs"));
         // CI runs the same tarball on other runtimes.
-        const kept = process.env["HOLDFAST_TARBALL"];
+        const kept = process.env["HOLDFAST_TEST_TARBALL"];
         if (kept !== undefined) cpSync(product, kept);
         const faults = [
           ...wrongLicenses(root),

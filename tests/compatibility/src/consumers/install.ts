@@ -10,9 +10,9 @@ import type { Scene } from "./scene.ts";
 
 const KUBERNETES = "kubernetes-server=1.34";
 
-/** Returns the path of the tarball of `holdfast`. `HOLDFAST_TARBALL` may name one that exists. */
+/** Returns the path of the packed `holdfast`. `HOLDFAST_TEST_TARBALL` may name one that exists. */
 export async function packedProduct(scene: Scene): Promise<string> {
-  const given = process.env["HOLDFAST_TARBALL"];
+  const given = process.env["HOLDFAST_TEST_TARBALL"];
   if (given !== undefined && existsSync(given)) return given;
   const pack = join(WORKING_TREE, "tools/dist/src/pack.js");
   const { isOk, stdout, output } = await scene.run(process.execPath, [pack, "packs"]);
