@@ -155,7 +155,8 @@ export class Quota {
   reserve(command: Command): Reservation | undefined {
     this.#refresh();
     if (this.#memoryBytes === Number.POSITIVE_INFINITY) return undefined;
-    const growth = this.#roughGrowthBy(command) ?? growthBy(command, this.#store);
+    const rough = this.#roughGrowthBy(command);
+    const growth = rough ?? growthBy(command, this.#store);
     const copiedBytes = this.#copiedBy(growth);
     if (growth.bytes === 0 && copiedBytes === 0) return undefined;
     const { kind, grown } = growth;
@@ -165,7 +166,8 @@ export class Quota {
     const shared = key === undefined ? undefined : this.#byKey.get(key);
     const reservation = shared ?? { key, kind, copiedBytes, bytes: 0, writes: 0 };
     const bytes = Math.max(0, growth.bytes - reservation.bytes);
-    if (growth.bytes > 0 && !this.#hasSpace(kind, bytes)) throw this.#refuse(growth, bytes);
+    const fits = rough !== undefined || growth.bytes <= 0 || this.#hasSpace(kind, bytes);
+    if (!fits) throw this.#refuse(growth, bytes);
     this.#pending[kind] += bytes;
     this.#copiedBytes += copiedBytes;
     if (kind === "data") this.#largestBytes = Math.max(this.#largestBytes, growth.bytes);
@@ -221,14 +223,14 @@ export class Quota {
   }
 
   /**
-   * Far from the quota, a put counts as if its key were new, which saves looking the key up.
+   * Far from the quota, a put always fits. It counts as if its key were new, to save a lookup.
    * Together, such puts reserve at most a thousandth of the quota, the margin of `FULL_SHARE`.
    */
   #roughGrowthBy(command: Command): Growth | undefined {
     if (command.kind !== "put" || command.ignoreValue === true) return undefined;
     const bytes = versionBytes(command.key.length, command.value?.length ?? 0);
     const isSmall = this.#pending.data + bytes <= (1 - FULL_SHARE) * this.#memoryBytes;
-    if (!isSmall || this.usedBytes > this.#memoryBytes / 2) return undefined;
+    if (!isSmall || this.#counted(this.#pending) > this.#memoryBytes / 2) return undefined;
     return { kind: "data", bytes, grown: [], copied: [] };
   }
 
