@@ -310,6 +310,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/limits.md",
     sentence: "The results of commands and transactions in flight are sent even beyond it",
   },
+  "joiner-never-starts": {
+    condition: "several members are joining, and nobody starts or removes one of them",
+    page: "guide/three-members.md",
+    sentence: "one that never starts holds up the rest until you remove it",
+  },
   "streamed-state": {
     condition: "commands run while `holdfast state` prints more than 256 KiB",
     page: "guide/commands.md",

@@ -75,7 +75,10 @@ test("--all goes on after a world has failed, keeps its seed, and counts lines t
   const request = { ...CAMPAIGN, from: BAD.fails, to: BAD.fails, workers: 1, remembers: true };
   const real = { ...context, engine: SIM_ENGINE };
   const profile = { nodes: 3, safetyMs: 1000, faults: "none" } as const;
-  assert.equal(await allCommand({ ...request, profile, limitMs: 120_000 }, [context, real], context.write), 1);
+  assert.equal(
+    await allCommand({ ...request, profile, limitMs: 120_000 }, [context, real], context.write),
+    1,
+  );
   assert.match(output(), /1 of 2 campaigns passed\n$/);
   const kept = parseSeeds(readFileSync(context.seedsFile, "utf8"));
   assert.deepEqual(kept, [{ seed: BAD.fails, profile }]);
