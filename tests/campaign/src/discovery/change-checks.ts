@@ -149,6 +149,15 @@ function isOwed(fleet: CheckedFleet, members: Members, giver: NodeId, receiver: 
   return createdAt(fleet, receiver) < at && older.length >= 3 && !mayKeep;
 }
 
+/** The leader may not have noticed a process that has only just replaced one that closed. */
+function seemsClosing(fleet: CheckedFleet, id: NodeId): boolean {
+  const current = fleet.instanceOf(id);
+  if (current === undefined) return false;
+  const isNew = fleet.site.clock.now() - current.startedAt < NOTICE_MS;
+  const previous = fleet.instances.findLast((one) => one !== current && one.volume.id === id);
+  return current.isClosing || (isNew && previous?.isClosing === true);
+}
+
 function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
   const now = fleet.site.clock.now();
   const before = members.outgoing.length > 0 ? members.outgoing : members.voters;
@@ -161,7 +170,7 @@ function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
   const isKept = !isMajority(membersOf(before), works) || isMajority(membersOf(after), hasWorked);
   expect("votes: a working majority isn't taken away", isKept);
   const giver = before.find((id) => !after.includes(id));
-  const isHandOver = giver !== undefined && fleet.instanceOf(giver)?.isClosing === true;
+  const isHandOver = giver !== undefined && seemsClosing(fleet, giver);
   for (const id of after.filter((one) => !before.includes(one))) {
     const receiver = fleet.instanceOf(id);
     // A process that has only just replaced a stable one may not have been noticed.
