@@ -192,6 +192,8 @@ export class Verdicts {
 
   /** Whether this member may repair another. One of version 0.3 also asks without evidence. */
   isSource(part: Part): boolean {
+    // The votes against the other member may be older than this process and its replay.
+    if (part === "state" && this.isChecking) return false;
     return hasVote(this.#options.lineage.basis[part]) && !this.differences.has(part);
   }
 
