@@ -82,7 +82,8 @@ export class Faults {
       const joining = members.goal.filter((id) => !members.voters.includes(id)).map(numberOf);
       const running = joining.filter((number) => all.includes(number));
       const isHeldUp = running.length > 0 && running.length < joining.length;
-      if (voters.length < all.length || isHeldUp || ids.some((id) => retired.has(id)))
+      const isMissing = all.some((number) => !voters.map(numberOf).includes(number));
+      if (isMissing || isHeldUp || ids.some((id) => retired.has(id)))
         this.#changeMembers(replica, all, []);
     });
   }
