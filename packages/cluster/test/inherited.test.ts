@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, nextVersion, type UpgradeAt } from "@holdfast/cluster";
 import type { AnyMachine } from "@holdfast/cluster/internal";
+import { sampleOf } from "../src/machine/sample.ts";
 import { DATE, Member } from "./lone-machine.ts";
 
 interface State {
@@ -103,6 +104,35 @@ test("application-22 an upgrade may do nothing, or serve several versions on pur
   );
   twice.machine.agree(entryOf(2), twice.next());
   assert.ok(!isRefused(twice, 1));
+});
+
+test("application-22 a sample of a huge state shows whether an upgrade goes by its version", () => {
+  const shout = (old: State): State => {
+    for (const user of old.users) user.name += "!";
+    return old;
+  };
+  const upgrades: Upgrade[] = [
+    (old, _from) => shout(old),
+    (old, from) => (from === 2 ? shout(old) : old),
+    (old, _from) => ({ ...old, users: old.users.map((one) => ({ tags: [], ...one })) }),
+  ];
+  const refusals = upgrades.map((upgrade) => isRefused(memberWith(upgrade), HUGE));
+  assert.deepEqual(refusals, [true, false, false]);
+});
+
+test("a sample shares no object with its state, and is small even if that has cycles", () => {
+  const record = () => ({ at: new Date(1), tags: new Set(["a"]), photo: Buffer.of(1) });
+  const users = new Map(Array.from({ length: 1000 }, (_, id) => [id, record()]));
+  const state = { users, self: [{}] };
+  state.self = [state, state];
+  const sample = sampleOf(state) as typeof state;
+  assert.equal(sample.users.size, 20);
+  const first = sample.users.get(0);
+  assert.deepEqual(first, record());
+  first.at.setTime(2);
+  first.tags.clear();
+  first.photo.fill(2);
+  assert.deepEqual(users.get(0), record());
 });
 
 test("application-22 the entry checks again, unless an older release has written it", () => {

@@ -15,6 +15,7 @@ import { textOf } from "./answer-bytes.ts";
 import { pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
 import type { MachineEvent } from "./machine-events.ts";
+import { sampleOf } from "./sample.ts";
 import { Timers } from "./timers.ts";
 import { START, type Version } from "./version.ts";
 
@@ -93,11 +94,21 @@ function isIntended(
   const needsMore = bytes === undefined && typeof actual === "string";
   const whole = needsMore && state?.bytes(TRIAL_BYTES_MAX);
   if (whole) return isIntended(version, source, from, state, timers, whole);
-  // The function goes by its second argument. Without a copy, its signature is the only sign.
+  // The function goes by its second argument.
   const arity = upgrade?.length ?? 0;
-  if (arity === 2 && needsMore) return true;
   const others = [source.previous?.number ?? source.number - 1, version.number];
-  return arity >= 2 && others.some((other) => !isSame(actual, outcome(copy(), other)));
+  const goesByVersion = (make: () => object, result: unknown): boolean =>
+    others.some((other) => !isSame(result, outcome(make(), other)));
+  const convertsSample = (): boolean => {
+    if (!state?.version.isPlain) return false;
+    const sample = (): object => sampleOf(state.value) as object;
+    const result = outcome(sample(), from);
+    const hasChanged = typeof result !== "string" && !keeps([sample(), pending], result);
+    return hasChanged && !goesByVersion(sample, result);
+  };
+  // Without a copy, its signature counts as a sign of that, unless a sample shows otherwise.
+  if (arity === 2 && needsMore) return !convertsSample();
+  return arity >= 2 && goesByVersion(copy, actual);
 }
 
 /** Copies only the small fields of a state. Any use of another object in it throws. */
