@@ -140,3 +140,10 @@ test("options and times that can't be used are refused", async () => {
     await assert.rejects(cluster.advance(ms as number), { code: "RAFT_CONFIG" });
   }
 });
+
+test("activate of a version that the machine lacks fails while the clock stands still", async () => {
+  const cluster = await testCluster({ machine: counter });
+  for (const handle of [cluster, cluster.connect()])
+    await assert.rejects(handle.activate(9), { name: "NotDone", message: /deploy it to member 1/ });
+  await cluster.close();
+});

@@ -9,6 +9,7 @@ import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationMachine,
   OLD_MEMBERS,
+  type Release,
   type Releases,
   undoAdvice,
   upgradeFailed,
@@ -24,6 +25,11 @@ export interface Versions {
   readonly members: Readonly<Record<number, number>>;
   /** The newer version that all members have, and that waits for `activate`. */
   readonly waiting?: number;
+}
+
+/** A higher version isn't enough, because its chain of `previous` may skip this one. */
+export function canRun(release: Release, version: number): boolean {
+  return (release.manualVersions ?? [release.version]).includes(version);
 }
 
 /** Throws `Refused` if the switch is impossible, and `NotDone` if it has to wait for members. */
@@ -42,8 +48,7 @@ export function checkActivation(
   const lacking: NodeId[] = [];
   for (const [id, one] of members) {
     if (one === undefined) absent.push(id);
-    // A higher version isn't enough, because its chain of `previous` may skip this one.
-    else if (!(one.manualVersions ?? [one.version]).includes(version)) lacking.push(id);
+    else if (!canRun(one, version)) lacking.push(id);
   }
   const notYet = (remedy: string): NotDone =>
     new NotDone(OLD_MEMBERS, `Version ${version} needs all members to have it: ${remedy}`);

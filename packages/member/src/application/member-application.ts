@@ -29,7 +29,7 @@ import { guard } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import type { Versions } from "./activation.ts";
+import { canRun, type Versions } from "./activation.ts";
 import { CommandOrder } from "./command-order.ts";
 import { hasFired, QueryWatches } from "./query-watches.ts";
 import type { Releases } from "./releases.ts";
@@ -123,6 +123,9 @@ export class MemberApplication implements ApplicationPort {
 
   activate(version: number, options: CallOptions): Promise<void> {
     const deadline = this.#calls.deadlineOf(options);
+    // The code of this member can't change during the call, so waiting for it wouldn't help.
+    if (!canRun(this.#machine.application.release, version))
+      return this.tryToActivate(version, deadline);
     // An attempt without time for its read would time out, and no longer name the missing members.
     return this.#awaitMembers(() => this.tryToActivate(version, deadline), deadline, 2 * RETRY_MS);
   }
