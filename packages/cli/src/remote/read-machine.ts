@@ -25,7 +25,9 @@ export function readMachine<T>(
   const timeoutMs = timeoutOf(settings);
   const ask: Parameters<typeof askAnyNode<void>>[1] = async (address, tls) => {
     const silence = new AbortController();
-    const timer = setTimeout(() => silence.abort(), timeoutMs + REFUSAL_MS);
+    const startTimer = (): NodeJS.Timeout =>
+      setTimeout(() => silence.abort(), timeoutMs + REFUSAL_MS);
+    let timer = startTimer();
     const answers = streamAt<T>(address, { ...request, timeoutMs, signal: silence.signal }, tls);
     let hasBegun = false;
     try {
@@ -33,6 +35,7 @@ export function readMachine<T>(
         clearTimeout(timer);
         hasBegun = true;
         if (!(await take(answer))) return;
+        timer = startTimer();
       }
     } catch (cause) {
       if (hasBegun) throw new CliError(`The output is incomplete: ${lineOf(cause)}`, { cause });
