@@ -1,7 +1,7 @@
 /** Finds mistakes in a declared machine that the compiler doesn't, or that JavaScript allows. */
 
 import { ConfigError } from "@holdfast/raft";
-import { checkNames } from "../known-options.ts";
+import { checkNames, shown } from "../known-options.ts";
 import { isPromise } from "./is-promise.ts";
 import type { Machine } from "./machine.ts";
 
@@ -106,5 +106,5 @@ function checkFunction(field: string, one: unknown): void {
 }
 
 function wrong(field: string, rule: string, value: unknown): never {
-  throw new ConfigError(`machine.${field}`, `${rule}, got ${String(value)}`);
+  throw new ConfigError(`machine.${field}`, `${rule}, got ${shown(value)}`);
 }
