@@ -14,6 +14,8 @@ const SMALL_BYTES = 64 << 10;
 export const MEDIUM_BYTES: number = 1 << 20;
 /** The calls of each query that are checked, and then ever fewer. */
 const CHECKED_CALLS = 64;
+/** A burst of queries runs without a pause, so its checks stop after this many bytes of state. */
+const BURST_BYTES = 2 * SMALL_BYTES;
 
 export class GuardedState {
   /** The version that the state has, and whose commands and queries run. */
@@ -25,6 +27,8 @@ export class GuardedState {
   readonly #asked = new Map<string, number>();
   /** The queries that have changed the state before. */
   readonly #caught = new Set<string>();
+  /** The bytes that were checked since the call stack was last empty. */
+  #burstBytes = 0;
 
   constructor(version: Version, value: object, mistake?: Error) {
     this.version = version;
@@ -56,7 +60,10 @@ export class GuardedState {
   /** Runs a query. If it is found to change the state, takes that back and throws `Error`. */
   guard<T>(query: string, run: () => T): T {
     const bytesMax = this.#bytesToCheck(query);
-    const before = bytesMax === 0 ? undefined : this.bytes(bytesMax);
+    if (bytesMax === 0) return run();
+    const before = this.bytes(bytesMax);
+    if (this.#burstBytes === 0) void Promise.resolve().then(() => (this.#burstBytes = 0));
+    this.#burstBytes += before?.length ?? bytesMax;
     try {
       return run();
     } finally {
@@ -74,9 +81,12 @@ export class GuardedState {
 
   /** A mistake shows early, and checks take time. */
   #bytesToCheck(query: string): number {
+    if (this.#caught.has(query)) return MEDIUM_BYTES;
+    // The call isn't counted, so a later one gets its check.
+    if (this.#burstBytes >= BURST_BYTES) return 0;
     const calls = (this.#asked.get(query) ?? 0) + 1;
     this.#asked.set(query, calls);
-    if (this.#caught.has(query) || Number.isInteger(Math.log2(calls))) return MEDIUM_BYTES;
+    if (Number.isInteger(Math.log2(calls))) return MEDIUM_BYTES;
     return calls <= CHECKED_CALLS ? SMALL_BYTES : 0;
   }
 }
