@@ -1,10 +1,12 @@
 /** Reads integers and byte strings: the counterpart of `byte-writer.ts`. */
 
-import { EMPTY, isCount } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft/internal";
 import { COUNT_BYTES_MAX } from "./byte-writer.ts";
 
 const OUT_OF_RANGE = "Number out of range";
+const TOO_SHORT = "Data ends too early";
 const TOO_LONG = "Number is not in its shortest form";
+const SCALE_END = 0x80 ** COUNT_BYTES_MAX;
 
 /**
  * Reads what a `ByteWriter` wrote. Never throws: after the first error, everything reads as 0 or
@@ -45,7 +47,7 @@ export class ByteReader {
   }
 
   byte(): number {
-    if (this.offset >= this.end) return this.fail("Data ends too early");
+    if (this.offset >= this.end) return this.fail(TOO_SHORT);
     // The offset is within the bytes, so `as number` is safe.
     return this.bytes[this.offset++] as number;
   }
@@ -67,8 +69,19 @@ export class ByteReader {
   }
 
   count(): number {
-    const first = this.byte();
-    return first < 0x80 ? first : this.countRest(first & 0x7f);
+    const { bytes, end } = this;
+    let value = 0;
+    for (let at = this.offset, scale = 1; scale < SCALE_END; scale *= 0x80) {
+      if (at >= end) return this.fail(TOO_SHORT);
+      const next = bytes[at++] as number;
+      value += (next & 0x7f) * scale;
+      if (next >= 0x80) continue;
+      if (next === 0 && scale > 1) return this.fail(TOO_LONG);
+      if (value > Number.MAX_SAFE_INTEGER) break;
+      this.offset = at;
+      return value;
+    }
+    return this.fail(OUT_OF_RANGE);
   }
 
   /**
@@ -93,6 +106,7 @@ export class ByteReader {
   /** A number written as its difference from `from`. */
   difference(from: number): number {
     const first = this.byte();
+    if (first === 0) return from;
     const low = (first & 0x7f) >>> 1;
     const magnitude = first < 0x80 ? low : this.magnitude(low);
     if ((first & 1) === 0) return this.checked(from + magnitude);
@@ -135,25 +149,14 @@ export class ByteReader {
     return fits;
   }
 
-  private countRest(low: number): number {
-    let value = low;
-    let scale = 0x80;
-    for (let i = 1; i < COUNT_BYTES_MAX; i++) {
-      const next = this.byte();
-      value += (next & 0x7f) * scale;
-      if (next < 0x80) return next === 0 ? this.fail(TOO_LONG) : this.checked(value);
-      scale *= 0x80;
-    }
-    return this.fail(OUT_OF_RANGE);
-  }
-
   private magnitude(low: number): number {
     const high = this.count();
     return high === 0 ? this.fail(TOO_LONG) : low + high * 0x40;
   }
 
+  /** The value is a sum or a difference of counts, so it is an integer. */
   private checked(value: number): number {
-    return isCount(value) ? value : this.fail(OUT_OF_RANGE);
+    return value >= 0 && value <= Number.MAX_SAFE_INTEGER ? value : this.fail(OUT_OF_RANGE);
   }
 }
 

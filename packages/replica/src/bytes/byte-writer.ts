@@ -81,8 +81,9 @@ export class ByteWriter {
 
   /** Little endian. */
   u32(value: number): void {
-    this.u16(value);
-    this.u16(value >>> 16);
+    if (this.at + 4 > this.bytes.length) this.grow(4);
+    putU32At(this.bytes, this.at, value);
+    this.at += 4;
   }
 
   /**
@@ -90,7 +91,8 @@ export class ByteWriter {
    * bytes except the last.
    */
   count(value: number): void {
-    assert(isCount(value), "bytes: number out of range");
+    // A number that fits into 31 bits is a count, so only the others can fail the assertion.
+    if ((value & 0x7fffffff) !== value) assert(isCount(value), "bytes: number out of range");
     if (this.at + COUNT_BYTES_MAX > this.bytes.length) this.grow(COUNT_BYTES_MAX);
     const bytes = this.bytes;
     let at = this.at;
@@ -112,15 +114,13 @@ export class ByteWriter {
    * are the low bits of the magnitude.
    */
   difference(from: number, to: number): void {
-    assert(isCount(from) && isCount(to), "bytes: number out of range");
+    const areSmall = (from & 0x7fffffff) === from && (to & 0x7fffffff) === to;
+    if (!areSmall) assert(isCount(from) && isCount(to), "bytes: number out of range");
     const sign = to < from ? 1 : 0;
     const magnitude = sign === 1 ? from - to : to - from;
-    if (magnitude < 0x40) {
-      this.byte((magnitude << 1) | sign);
-      return;
-    }
-    this.byte(((magnitude % 0x40) << 1) | sign | 0x80);
-    this.count(Math.floor(magnitude / 0x40));
+    const hasMore = magnitude >= 0x40;
+    this.byte(((magnitude % 0x40) << 1) | sign | (hasMore ? 0x80 : 0));
+    if (hasMore) this.count(Math.floor(magnitude / 0x40));
   }
 
   /** A length, then the bytes, copied. */
@@ -141,7 +141,8 @@ export class ByteWriter {
 
   /** ASCII text without a length. */
   ascii(text: string): void {
-    for (let at = 0; at < text.length; at++) this.byte(text.charCodeAt(at));
+    this.reserve(text.length);
+    for (let at = 0; at < text.length; at++) this.bytes[this.at++] = text.charCodeAt(at);
   }
 
   private grow(more: number): void {

@@ -4,6 +4,8 @@ const POLYNOMIAL = 0xedb88320;
 const TABLES: Int32Array = makeTables();
 /** Up to here a DataView costs more than it saves, above all of an array on V8's heap. */
 const SHORT_BYTES = 64;
+/** A shorter input would take at most one step, which saves nothing. */
+const STEPPED_BYTES = 32;
 /** From here on, native code makes up for the cost of calling it. */
 const LONG_BYTES = 512;
 /** An input of medium length is copied here, which is faster than making a DataView of it. */
@@ -54,8 +56,14 @@ export function crc32Of(view: DataView, seed: number, from: number, end: number)
   if (native !== undefined && isLong && end <= view.byteLength) {
     return native(new Uint8Array(view.buffer, view.byteOffset + from, length), seed >>> 0);
   }
-  const whole = wholeSteps(from, end);
-  return ~overBytes(view, overSteps(view, ~seed, from, whole), whole, end) >>> 0;
+  let crc = ~seed;
+  let at = from;
+  if (length >= STEPPED_BYTES) {
+    at = wholeSteps(from, end);
+    crc = overSteps(view, crc, from, at);
+  }
+  for (; at < end; at += 1) crc = (TABLES[(crc ^ view.getUint8(at)) & 255] as number) ^ (crc >>> 8);
+  return ~crc >>> 0;
 }
 
 /** The end of the last whole step in a range. Not `& ~15`, which is negative from 2 GiB on. */
@@ -93,14 +101,6 @@ function overSteps(view: DataView, before: number, from: number, end: number): n
       (table[0x200 | ((d >>> 8) & 255)] as number) ^
       (table[0x100 | ((d >>> 16) & 255)] as number) ^
       (table[d >>> 24] as number);
-  }
-  return crc;
-}
-
-function overBytes(view: DataView, before: number, from: number, end: number): number {
-  let crc = before;
-  for (let at = from; at < end; at += 1) {
-    crc = (TABLES[(crc ^ view.getUint8(at)) & 255] as number) ^ (crc >>> 8);
   }
   return crc;
 }

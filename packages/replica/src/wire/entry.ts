@@ -30,7 +30,8 @@ export function writeEntries(
   prevTerm: Term,
   entries: readonly Entry[],
 ): void {
-  writer.reserve(bytesAtMost(entries));
+  // For a single entry, the writer grows at most once anyway.
+  if (entries.length > 1) writer.reserve(bytesAtMost(entries));
   writer.count(entries.length);
   let index = prevIndex;
   let term = prevTerm;

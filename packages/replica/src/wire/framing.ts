@@ -1,6 +1,7 @@
 /** Frames, which separate packets in a byte stream. Layout: docs/reference/wire-format.md. */
 
 import { shareClasses } from "@holdfast/raft/internal";
+import { concatBytes } from "../bytes/byte-arrays.ts";
 import { u32At } from "../bytes/byte-reader.ts";
 import { putU32At } from "../bytes/byte-writer.ts";
 import { type Checksum, crc32, crc32OfWord } from "../bytes/crc32.ts";
@@ -88,7 +89,7 @@ export class FrameReader {
    * after that.
    */
   push(chunk: Uint8Array): void {
-    const bytes = this.join(chunk);
+    const bytes = this.bytes === 0 ? chunk : this.join(chunk);
     if (bytes === undefined) return;
     let at = 0;
     let frameBytes = FRAME_HEADER_BYTES;
@@ -107,16 +108,10 @@ export class FrameReader {
 
   /** The bytes held so far and `chunk`, joined once they are enough to continue. */
   private join(chunk: Uint8Array): Uint8Array | undefined {
-    if (this.bytes === 0) return chunk;
     this.held.push(chunk);
     this.bytes += chunk.length;
     if (this.bytes < this.wantedBytes) return undefined;
-    const joined = new Uint8Array(this.bytes);
-    let at = 0;
-    for (const one of this.held) {
-      joined.set(one, at);
-      at += one.length;
-    }
+    const joined = concatBytes(this.held);
     this.held = [];
     this.bytes = 0;
     return joined;

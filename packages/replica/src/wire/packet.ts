@@ -52,7 +52,7 @@ export const PACKET_KINDS: readonly Kind[] = Object.keys(CODECS) as Kind[];
 
 /** Kinds by the first byte of a packet. */
 const KIND_OF: readonly (Kind | undefined)[] = kindsByCode();
-const CODEC_OF = KIND_OF.map((kind) => (kind === undefined ? undefined : codecOf(kind)));
+const CODEC_OF = KIND_OF.map((kind) => (kind === undefined ? undefined : CODECS[kind]));
 
 /**
  * Shared by all packets. Allocating memory for each small packet would cost more than encoding it.
@@ -61,7 +61,7 @@ const writer = new ByteWriter(16 << 10);
 
 /** Encodes a packet. The result shares no memory with `packet` or with other packets. */
 export function encodePacket(packet: Packet): Uint8Array {
-  const codec = codecOf(packet.kind);
+  const codec: PacketCodec<Packet> = CODECS[packet.kind];
   writer.reset();
   writer.byte(codec.code);
   codec.write(writer, packet);
@@ -77,8 +77,7 @@ export function decodePacket(bytes: Uint8Array, from: NodeId, to: NodeId): Packe
   if (codec === undefined) throw new CodecError("Unknown packet kind");
   const reader = new ByteReader(bytes, 1);
   const packet = codec.read(reader, from, to);
-  if (!reader.ok) throw new CodecError(reader.fault);
-  if (!reader.isDone) throw new CodecError("Packet has bytes after its end");
+  if (!reader.isDone) throw new CodecError(reader.fault || "Packet has bytes after its end");
   return packet;
 }
 
@@ -93,11 +92,6 @@ export function peekKind(bytes: Uint8Array): Kind | undefined {
  */
 export function laneOf(packet: Packet): Lane {
   return CODECS[packet.kind].lane;
-}
-
-/** Looks up a codec. The compiler can't check here that the codec fits the kind. */
-function codecOf(kind: Kind): PacketCodec<Packet> {
-  return CODECS[kind] as PacketCodec<Packet>;
 }
 
 function kindsByCode(): readonly (Kind | undefined)[] {
