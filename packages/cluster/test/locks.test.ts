@@ -21,9 +21,9 @@ test("a free lock takes one round trip, and so does its release", () =>
       lease = await recipes.lock("order:42");
     });
     assert.equal(lockMs, ROUND_TRIP_MS);
-    assert.equal(scene.store.commands, 2, "the lease and the key");
+    assert.equal(scene.store.commands, 1, "the lease and the key");
     assert.equal(await tookMs(scene, async () => lease?.[Symbol.asyncDispose]()), ROUND_TRIP_MS);
-    assert.equal(scene.store.commands, 3);
+    assert.equal(scene.store.commands, 2);
     assert.deepEqual(scene.keys, {});
   }));
 
@@ -206,7 +206,7 @@ test("releasing twice is one release; without the cluster it ends, too", () =>
     const lock = await recipes.lock("order:42");
     await Promise.all([lock[Symbol.asyncDispose](), lock[Symbol.asyncDispose]()]);
     await lock[Symbol.asyncDispose]();
-    assert.equal(scene.store.commands, 3);
+    assert.equal(scene.store.commands, 2);
     assert.match(String(lock.signal.reason), /LeaseEnded: The lease on "order:42" was released/);
     const other = await recipes.lock("order:42");
     port.link.cutUntil = Number.POSITIVE_INFINITY;

@@ -120,7 +120,7 @@ test("a burst of calls may take longer than one call may, but only while the clu
       new Set(ends.map((end) => (end.status === "rejected" ? end.reason.reason : "held")));
     const execute = port.execute.bind(port);
     port.execute = (command, options) => {
-      if (command.kind === "lease-grant") port.link.cutUntil = scene.now + 2000;
+      if ("grant" in command) port.link.cutUntil = scene.now + 2000;
       return execute(command, options);
     };
     assert.deepEqual(reasonsOf(await burst("a")), new Set(["held", "busy"]));

@@ -70,7 +70,7 @@ for (const [kind, call] of Object.entries(CALLS)) {
       port.link.cutUntil = scene.now + 20_000;
       const execute = port.execute.bind(port);
       port.execute = (command, options) => {
-        if (command.kind === "lease-grant") port.link.cutUntil = Number.POSITIVE_INFINITY;
+        if ("grant" in command) port.link.cutUntil = Number.POSITIVE_INFINITY;
         return execute(command, options);
       };
       await scene.sleep(40_000);
@@ -186,7 +186,7 @@ function countGrants(port: Member["port"]): { count: number } {
   const grants = { count: 0 };
   const execute = port.execute.bind(port);
   port.execute = (command, options) => {
-    if (command.kind === "lease-grant") grants.count++;
+    if ("grant" in command) grants.count++;
     return execute(command, options);
   };
   return grants;

@@ -80,8 +80,8 @@ test("a job runs once, even if all want to run it at the same time", () =>
     assert.equal(runs, 1);
     assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"member 1"']), "only the mark");
     const { commands } = scene.store;
-    assert.equal(await scene.open().recipes.once("backup", backup), false);
-    assert.equal(scene.store.commands, commands, "finding that out writes nothing");
+    assert.equal(await members[1]?.recipes.once("backup", backup), false);
+    assert.equal(scene.store.commands, commands, "finding that out again writes nothing");
   }));
 
 test("if the job fails or its process dies, the next caller runs it", () =>
@@ -98,10 +98,12 @@ test("if the job fails or its process dies, the next caller runs it", () =>
 test("a job doesn't start if its lease has ended by then", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();
+    // With another key below the name, the job reads its mark when its turn has come.
+    await scene.put("backup/other", "");
     const { range } = port;
     // The second look whether it was done takes longer than the holder has.
     port.range = (request, options) => {
-      if (scene.store.commands > 0) port.link.cutUntil = scene.now + 4000;
+      if (scene.store.commands > 1) port.link.cutUntil = scene.now + 4000;
       return range.call(port, request, options);
     };
     let runs = 0;
@@ -113,10 +115,10 @@ test("a job doesn't start if its lease has ended by then", () =>
 test("locks-4 a job doesn't start if the machine has slept until its lease had ended", () =>
   play(async (scene) => {
     const member = scene.open();
-    const { range } = member.port;
-    member.port.range = (request, options) => {
-      if (scene.store.commands > 0) member.dateOffsetMs += 60_000;
-      return range.call(member.port, request, options);
+    const { execute } = member.port;
+    member.port.execute = (command, options) => {
+      member.dateOffsetMs += 60_000;
+      return execute.call(member.port, command, options);
     };
     let runs = 0;
     await assert.rejects(

@@ -32,7 +32,9 @@ export {
   decodeCommand,
   decodeKnownCommand,
   encodeCommand,
+  hasExtras,
   withCaller,
+  withoutExtras,
 } from "./protobuf/command.ts";
 export { optional, repeated, single } from "./protobuf/field.ts";
 export { MessageFormatError } from "./protobuf/json-reader.ts";

@@ -115,12 +115,19 @@ export interface CompactionRequest {
 }
 
 /** What the library adds to a transaction. It isn't part of etcd's API. */
-interface KeyTtls {
+interface TxnExtras {
   /**
    * The TTLs of the puts with a negative lease, in whole ms, depth first and `success` first. The
    * last TTL also serves further puts. The store replaces these leases with its own.
    */
   readonly ttlsMs?: readonly number[] | undefined;
+  /** @internal The store grants this lease if it is missing and a key is put on it. */
+  readonly grant?: LeaseGrantRequest | undefined;
+  /**
+   * @internal If the conditions hold, the store revokes this lease in the same revision. It then
+   * responds as it does to a revoke.
+   */
+  readonly revoke?: bigint | undefined;
 }
 
 export interface LeaseGrantRequest {
@@ -164,7 +171,7 @@ export interface AlarmRequest extends Alarm {
 /** A request that goes through the log. */
 export type Command =
   | Extract<Operation, { readonly kind: "put" | "delete-range" }>
-  | ({ readonly kind: "txn" } & TxnRequest & KeyTtls)
+  | ({ readonly kind: "txn" } & TxnRequest & TxnExtras)
   | ({ readonly kind: "compact" } & CompactionRequest)
   | ({ readonly kind: "lease-grant" } & LeaseGrantRequest)
   | ({ readonly kind: "lease-revoke" } & LeaseRevokeRequest)

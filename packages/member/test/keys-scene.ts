@@ -2,6 +2,7 @@
 
 import { bytesOf, type ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
 import type { Command, KeyValue, Store } from "@holdfast/kv";
+import type { MemberReplica } from "../src/member-calls.ts";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 export type Handle = ClusterHandle<object, object, object>;
@@ -15,6 +16,7 @@ export interface KeysScene {
   readonly clientPort: ClientPort;
   /** The copies of the members. */
   readonly stores: readonly Store[];
+  readonly replicas: readonly MemberReplica[];
   sleep(ms: number): Promise<void>;
   /** What etcdctl, or a process of the first release, does. */
   execute(command: Command): Promise<unknown>;
@@ -52,6 +54,7 @@ export function withKeys(scene: (keys: KeysScene) => Promise<void>): Promise<voi
       client,
       clientPort,
       stores: members.map(({ port }) => port.store.local),
+      replicas: members.map(({ replica }) => replica),
       sleep: (ms) => new Promise((resolve) => clock.setTimer(ms, resolve)),
       execute: (command) => store.execute(command),
       stored: async () => (await store.range({ key: bytesOf("\0"), rangeEnd: bytesOf("\0") })).kvs,

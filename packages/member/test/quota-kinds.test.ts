@@ -31,7 +31,17 @@ const FLOODS: Record<string, Record<string, (nth: number) => Command>> = {
     marks: (nth) => put(`\xffonce/${LONG}${nth}`, 1000, 1n),
     "copies of marks": (nth) => put(`${LONG}${nth}`, 1000, HIGH_LEASE),
   },
-  leases: { leases: (nth) => grant(BigInt(nth + 2)) },
+  leases: {
+    leases: (nth) => grant(BigInt(nth + 2)),
+    "leases of transactions": (nth) => {
+      const id = BigInt(nth + 2);
+      return {
+        kind: "txn",
+        success: [put(`a/${id.toString(16)}`, 0, id)],
+        grant: { id, ttl: 600 },
+      };
+    },
+  },
   access: {
     users: (nth) => ({ kind: "user-add", name: `${nth}${LONG}` }),
     roles: (nth) => ({ kind: "role-add", name: `${nth}${LONG}` }),

@@ -28,14 +28,15 @@ test("responses that share their form have the bytes of the codec, whose size en
   for (let depth = 0; depth < 4; depth++) {
     const wrapped = commands.flatMap((one): typeof commands => [
       { kind: "txn", success: [one] },
+      { kind: "txn", success: [{ ...put, key: Uint8Array.of(2 + depth) }, one] },
       { kind: "txn", compare: never, failure: [one] },
       { kind: "txn", success: [{ kind: "range", key }, one] },
     ]);
-    commands = [put, ...wrapped];
+    commands = [put, { kind: "txn" }, ...wrapped];
     for (const revision of [1, 127, 2 ** 14, 2 ** 52]) {
       const store = new Store();
       if (revision > 1) store.skipTo(revision);
-      for (const command of commands) {
+      for (const command of [...commands, { kind: "txn", revoke: 1n } as const]) {
         const response = store.apply(command, 0);
         assert.ok(response !== undefined && response.kind !== "refused");
         const expected = encodeValue(response, { root: "", refusal: "", remedy: "" });

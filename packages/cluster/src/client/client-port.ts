@@ -1,7 +1,13 @@
 /** The way to a cluster for programs that aren't members. */
 
 import type { CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
-import { encodeCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
+import {
+  encodeCommand,
+  hasExtras,
+  RANGE_REQUEST,
+  WATCH_REQUEST,
+  withoutExtras,
+} from "@holdfast/kv/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { Unknown } from "../errors.ts";
@@ -125,10 +131,16 @@ class ClientStore implements StorePort {
     command: Parameters<StorePort["execute"]>[0],
     options: CallOptions = {},
   ): Promise<CommandResponse> {
-    // The TTLs travel beside the command, where a member of an earlier release ignores them.
+    // The extras travel beside the command, where a member of an earlier release ignores them.
     const args =
-      command.kind === "txn" && command.ttlsMs !== undefined
-        ? [encodeCommand({ ...command, ttlsMs: undefined }), command.ttlsMs]
+      command.kind === "txn" && hasExtras(command)
+        ? [
+            encodeCommand(withoutExtras(command)),
+            command.ttlsMs,
+            command.grant?.id,
+            command.grant?.ttl,
+            command.revoke,
+          ]
         : [encodeCommand(command)];
     const send = (limits: CallOptions) => this.#session.run("execute", args, limits);
     // The start of a watch may be waiting for the member that a hedged command is to get around.

@@ -12,6 +12,7 @@ import type {
 } from "@holdfast/kv";
 import { compareBytes, isSingleKey, keyText } from "@holdfast/kv/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
+import { Grants } from "../recipes/grants.ts";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
@@ -70,6 +71,7 @@ export function deletedBy(response: OperationResponse | TxnResponse): number {
 export class KeySpace {
   readonly keyLeases: TtlLeases;
   readonly markLeases: TtlLeases;
+  readonly grants: Grants;
   readonly order: WriteOrder;
   /** The turns that the maps and watches of a process take. */
   readonly turns: Turns;
@@ -81,6 +83,7 @@ export class KeySpace {
     this.turns = new Turns(platform.clock);
     this.memory = new ReadMemory(platform.listBytesMax);
     this.order = new WriteOrder(platform.clock);
+    this.grants = new Grants(platform);
     this.keyLeases = new TtlLeases(platform, "keys");
     this.markLeases = new TtlLeases(platform, "marks");
   }

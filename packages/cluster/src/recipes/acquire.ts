@@ -3,9 +3,10 @@
  * than it and each of them permits (locks-8). A lock permits one.
  */
 
-import type { KeyValue, Operation } from "@holdfast/kv";
+import type { Compare, KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotDone } from "../errors.ts";
+import { keySpaceOf } from "../keyspace/key-space.ts";
 import { shown } from "../known-options.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
@@ -16,10 +17,17 @@ import { LocalQueue } from "./local-queue.ts";
 import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
 import type { Read } from "./read-keys.ts";
-import { grantFor } from "./store-answer.ts";
+import { answerOf } from "./store-answer.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */
 const NEWEST_MAX = 100;
+
+/**
+ * - `alone`: no other key was below the name, so the key has held it from the start.
+ * - `queued`: the key may have had to wait.
+ * - `declined`: a condition was false, and no key was added.
+ */
+export type Arrival = "alone" | "queued" | "declined";
 
 /** The waits of one process. */
 export class Waiters {
@@ -32,31 +40,24 @@ export class Waiters {
   }
 
   /**
-   * Resolves when the lease holds its name. Calls `onWait` before it waits for others. After a
-   * rejection, the caller must release the lease.
+   * Resolves when the lease holds its name, or is declined. Calls `onWait` before it waits for
+   * others. The caller must release the lease in any case.
    */
   async acquire(
     lease: HeldLease,
     permits: number,
     deadline: QueueDeadline,
     onWait: () => void,
-  ): Promise<void> {
-    const { store, clock } = this.#platform;
+    conditions?: readonly Compare[],
+  ): Promise<Arrival> {
+    const { clock } = this.#platform;
     const { signal, name } = lease;
-    const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
     // Nothing relies on it yet, so a late answer doesn't end it (overload-3).
     lease.isWaiting = true;
-    const newest = await this.enqueue(lease, permits, { signal, timeoutMs: deadline.timeoutMs });
-    const local = this.#queues.get(queueId(name, permits));
-    let blockers: Queue | undefined;
-    if (deadline.waitMs === 0 || local?.hasBefore(lease.token, permits) !== true) {
-      const queue = queueIn(newest, name, permits) ?? (await readUpTo(lease, permits, read, local));
-      blockers = blockersOf(lease, permits, queue);
-    }
-    if (blockers?.kvs.length !== 0) {
-      onWait();
-      await this.#waitForTurn(lease, permits, blockers, deadline);
-    }
+    const limits = { signal, timeoutMs: deadline.timeoutMs };
+    const newest = await this.enqueue(lease, permits, limits, conditions);
+    if (newest === "declined") return newest;
+    if (newest !== "alone") await this.#passQueue(lease, permits, newest, deadline, onWait);
     // After an outage or a late answer, the holder would lose the name as soon as it has it.
     while (lease.isStale) {
       if (signal.aborted) throw signal.reason;
@@ -65,20 +66,57 @@ export class Waiters {
     }
     lease.isWaiting = false;
     if (deadline.hasWaited) deadline.restart();
+    return newest === "alone" ? newest : "queued";
   }
 
-  /** Adds the key, and returns the newest keys below the name. One round trip. */
-  async enqueue(lease: HeldLease, permits: number, options: CallOptions): Promise<RangeAnswer> {
-    const { store, holder } = this.#platform;
+  /** Adds the key. If there are others below the name, it returns the newest. One round trip. */
+  async enqueue(
+    lease: HeldLease,
+    permits: number,
+    options: CallOptions,
+    compare?: readonly Compare[],
+  ): Promise<RangeAnswer | "alone" | "declined"> {
+    const { holder } = this.#platform;
     const value = queueValue(holder, permits);
     const put: Operation = { kind: "put", key: lease.key, value, lease: lease.id };
     const end = endBelow(lease.name, "newest", Math.min(permits, NEWEST_MAX) + 1);
     const read: Operation = { kind: "range", ...end, keysOnly: true };
-    const { responses, revision } = await grantFor({ success: [put, read] }, lease, store, options);
+    const { key, rangeEnd } = end;
+    // Conditions see the state before the put.
+    const isEmpty: Compare = { key, rangeEnd, target: "create", result: "equal", operand: 0 };
+    const success: Operation[] = [put, { kind: "txn", compare: [isEmpty], failure: [read] }];
+    const { grants } = keySpaceOf(this.#platform);
+    const response = await grants.execute({ kind: "txn", compare, success }, lease, options);
+    const { succeeded, responses, revision } = answerOf("txn", response);
+    if (!succeeded) return "declined";
     lease.began(revision);
-    const newest = responses[1];
+    const look = responses[1];
+    assert(look?.kind === "txn", "acquire: the answer is to another transaction");
+    if (look.succeeded) return "alone";
+    const [newest] = look.responses;
     assert(newest?.kind === "range", "acquire: the queue is missing in the answer");
     return { ...newest, revision };
+  }
+
+  async #passQueue(
+    lease: HeldLease,
+    permits: number,
+    newest: RangeAnswer,
+    deadline: QueueDeadline,
+    onWait: () => void,
+  ): Promise<void> {
+    const { store } = this.#platform;
+    const { signal, name } = lease;
+    const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
+    const local = this.#queues.get(queueId(name, permits));
+    let blockers: Queue | undefined;
+    if (deadline.waitMs === 0 || local?.hasBefore(lease.token, permits) !== true) {
+      const queue = queueIn(newest, name, permits) ?? (await readUpTo(lease, permits, read, local));
+      blockers = blockersOf(lease, permits, queue);
+    }
+    if (blockers?.kvs.length === 0) return;
+    onWait();
+    await this.#waitForTurn(lease, permits, blockers, deadline);
   }
 
   /** `first` is undefined if the queue wasn't looked at. */

@@ -2,21 +2,29 @@
 
 import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
-import { Refused } from "../errors.ts";
+import { NotDone, Refused } from "../errors.ts";
+import { keySpaceOf } from "../keyspace/key-space.ts";
 import { shown } from "../known-options.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { settles } from "../waiting/signals.ts";
-import { busy } from "./acquire.ts";
+import { type Arrival, busy } from "./acquire.ts";
 import { type HeldLease, type Lease, LeaseEnded, type Platform } from "./lease.ts";
-import { isDone, markDone } from "./marks.ts";
+import { isDone, leaseOfMark, markDone, withoutMark } from "./marks.ts";
 import type { Claim, OwnedLeases } from "./owned-leases.ts";
+
+/** The number of jobs whose names a handle remembers. */
+const RECENT_MAX = 4096;
 
 export class Jobs {
   readonly #platform: Platform;
   readonly #leases: OwnedLeases;
   /** By name. Each resolves when the task has ended, and the outcome of its mark is known. */
   readonly #runs = new Map<string, Promise<unknown>>();
+  /** Jobs that are probably done. A read finds that out at less cost than an entry. */
+  readonly #recent = new Set<string>();
+  /** Counts the tries to mark a job after its lease, which pass the queue (locks-12). */
+  #lateMarks = 0;
 
   constructor(platform: Platform, leases: OwnedLeases) {
     this.#platform = platform;
@@ -29,13 +37,20 @@ export class Jobs {
     const wasDone = (signal: Signal): Promise<boolean> =>
       isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
     let isDue = false;
-    const onTurn = async ({ signal }: HeldLease, onWait: () => void): Promise<void> => {
+    const lateMarks = this.#lateMarks;
+    const look = async ({ signal }: HeldLease, onWait: () => void): Promise<void> => {
       if (this.#runs.has(name)) onWait();
       await this.#afterOwnRun(claim, signal);
       // It may have been done while this process waited.
       isDue = !(await this.#leases.read(signal, wasDone));
     };
-    const lease = await this.#leases.acquireUnless({ ...claim, onTurn }, wasDone);
+    const onTurn = async (held: HeldLease, onWait: () => void, arrival: Arrival): Promise<void> => {
+      isDue = arrival === "alone" && !this.#runs.has(name) && lateMarks === this.#lateMarks;
+      if (!isDue) await look(held, onWait);
+    };
+    const lease =
+      (this.#isNew(claim) && (await this.#acquireUnmarked({ onTurn, ...claim }))) ||
+      (await this.#leases.acquireUnless({ onTurn: look, ...claim }, wasDone));
     if (lease === undefined) return false;
     try {
       if (isDue) {
@@ -48,6 +63,27 @@ export class Jobs {
     } finally {
       // If the cluster has not answered, the call doesn't wait for it a second time.
       lease.drop();
+    }
+  }
+
+  /** Whether the call should begin with a write. One that doesn't wait reads the queue anyway. */
+  #isNew({ name, deadline }: Claim): boolean {
+    if (this.#recent.has(name)) return false;
+    if (this.#recent.size === RECENT_MAX) this.#recent.clear();
+    this.#recent.add(name);
+    return deadline.canWait && !keySpaceOf(this.#platform).grants.areSeparate;
+  }
+
+  /** Looks for the mark with the entry that queues (locks-16). Undefined if there may be one. */
+  async #acquireUnmarked(claim: Claim): Promise<HeldLease | undefined> {
+    try {
+      const conditions = withoutMark(claim.name);
+      return await this.#leases.acquireUnless({ conditions, ...claim }, undefined);
+    } catch (error) {
+      // A store that refuses writes can still say that the job is done.
+      const isFull = error instanceof NotDone && error.reason === "no-space";
+      if (isFull || error instanceof Refused) return undefined;
+      throw error;
     }
   }
 
@@ -69,8 +105,11 @@ export class Jobs {
   /** The tries go on after the caller has stopped waiting. The name is freed only after them. */
   async #markDone(lease: HeldLease, rememberMs: number): Promise<void> {
     const { clock } = this.#platform;
+    // The mark frees the name. The lease is renewed until then (locks-17).
+    lease.fire("was released");
+    const tried = new Set<bigint>();
     const marked = retry(clock, this.#leases.stopped, (options) =>
-      this.#mark(lease, rememberMs, options),
+      this.#mark(lease, rememberMs, tried, options),
     );
     lease.lastWrite = marked;
     const { name, ttlS, restMs } = lease;
@@ -94,18 +133,32 @@ export class Jobs {
 
   /**
    * Whatever the signal says, only the store knows whether the lease is still held. Resolves with
-   * false if another process has taken the name (locks-12).
+   * false if another process has taken the name (locks-12). `tried` collects the marks' leases.
    */
-  async #mark(lease: HeldLease, rememberMs: number, options: CallOptions): Promise<boolean> {
+  async #mark(
+    lease: HeldLease,
+    rememberMs: number,
+    tried: Set<bigint>,
+    options: CallOptions,
+  ): Promise<boolean> {
     const platform = this.#platform;
-    let isMarked = await markDone(platform, lease, rememberMs, options);
+    const isRepeated = tried.size > 0;
+    const markAs = (holder: HeldLease): Promise<boolean> => {
+      const lasting = keySpaceOf(platform).markLeases.lasting(rememberMs);
+      tried.add(lasting.id);
+      return markDone(platform, holder, lasting, options);
+    };
+    let isMarked = await markAs(lease);
+    // A try whose answer was lost may have set the mark, and ended the lease with it.
+    if (isRepeated) isMarked ||= tried.has(await leaseOfMark(platform, lease.name, options));
     while (!isMarked) {
       const next = await this.#leases.takeBack(lease);
       if (next === undefined) return false;
       try {
         if (await isDone(platform, lease.name, options)) return false;
-        isMarked = await markDone(platform, next, rememberMs, options);
+        isMarked = await markAs(next);
       } finally {
+        this.#lateMarks++;
         await next.release();
       }
     }

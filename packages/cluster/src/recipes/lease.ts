@@ -1,9 +1,9 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-14` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-17` in docs/internals/protocol.md.
  */
 
-import type { Compare, KeyValue } from "@holdfast/kv";
+import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
@@ -168,6 +168,8 @@ interface Look {
 export class HeldLease implements Lease {
   readonly id: bigint;
   readonly name: string;
+  /** The key in the store, the same as that of etcd's locks and elections. */
+  readonly key: Uint8Array;
   readonly ttlS: number;
   /** The revision that has created the key of this lease; 0 before. */
   token = 0;
@@ -194,7 +196,7 @@ export class HeldLease implements Lease {
   readonly #releasing = latch();
   /** Fires when the lease is released, or has ended in the store. */
   readonly #over = new JoinedSignal();
-  /** False if it is certain that the store has never had the lease. */
+  /** False if it is certain that the store doesn't have the lease, and won't get it. */
   #mayExist = Promise.resolve(false);
   /** The age at which the last command was sent that has certainly renewed the lease. */
   #confirmedMs = 0;
@@ -213,6 +215,7 @@ export class HeldLease implements Lease {
     const { ttlMs = TTL_MS, signal, keepMs } = terms;
     this.id = terms.keeper.nextId(terms.isTerm);
     this.name = name;
+    this.key = bytesOf(queueKey(name, this.id));
     this.ttlS = Math.ceil(ttlMs / 1000);
     this.keepMs = keepMs;
     this.released = this.#releasing.opened;
@@ -226,11 +229,6 @@ export class HeldLease implements Lease {
     this.#look = { ageMs: 0, steadyMs: platform.clock.now(), dateMs: platform.date() };
     signal?.addEventListener("abort", this.#aborted);
     terms.keeper.add(this);
-  }
-
-  /** The key in the store, the same as that of etcd's locks and elections. */
-  get key(): Uint8Array {
-    return bytesOf(queueKey(this.name, this.id));
   }
 
   /** True in the store for as long as no other can hold the name. */
@@ -298,15 +296,16 @@ export class HeldLease implements Lease {
   }
 
   /** A revoke must not overtake a grant that is still on its way (locks-5). */
-  requested(grant: Promise<unknown>): void {
-    this.#mayExist = grant
-      .catch((error: unknown) =>
-        error instanceof Unknown ? error.outcome() : Promise.reject(error),
-      )
-      .then(
-        () => true,
-        (error: unknown) => !(error instanceof NotDone),
-      );
+  requested(grant: Promise<CommandResponse>): void {
+    this.#mayExist = grant.then(
+      (response) => response.kind !== "txn" || response.succeeded,
+      mayHaveRun,
+    );
+  }
+
+  /** The last write has also revoked the lease. */
+  revoked(): void {
+    this.#mayExist = Promise.resolve(false);
   }
 
   /** The key is in the store. From now on the lease is kept alive. */
@@ -403,6 +402,12 @@ export class HeldLease implements Lease {
     const look = this.#look;
     return look.ageMs + Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs);
   }
+}
+
+/** Resolves once a command that has failed with `error` can no longer be on its way. */
+async function mayHaveRun(error: unknown): Promise<boolean> {
+  const outcome = error instanceof Unknown ? await error.outcome().catch((why) => why) : error;
+  return !(outcome instanceof NotDone);
 }
 
 shareClasses({ LeaseEnded, HeldLease });

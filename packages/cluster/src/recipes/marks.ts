@@ -6,10 +6,12 @@
 import type { Compare, Operation } from "@holdfast/kv";
 import { isOldMark, MARK_LEASE_MIN, markKey } from "../keyspace/hidden-keys.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import type { TtlLease } from "../keyspace/ttl-leases.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { encodeJson } from "./json-value.ts";
 import { bytesOf } from "./keys.ts";
-import type { Platform } from "./lease.ts";
+import type { HeldLease, Platform } from "./lease.ts";
+import { answerOf, isRefusal } from "./store-answer.ts";
 
 /** Whether the job has a mark. Rejects like `StorePort.range`. */
 export async function isDone(
@@ -27,18 +29,37 @@ export async function isDone(
   return count > 0;
 }
 
+/** If these hold, the job has no mark of any release. Otherwise only `isDone` knows. */
+export function withoutMark(name: string): readonly Compare[] {
+  const key = bytesOf(name);
+  return [
+    { key: markKey(key), target: "create", result: "equal", operand: 0 },
+    { key, target: "lease", result: "less", operand: 1n },
+  ];
+}
+
+/** The lease of the job's mark, which shows the handle that has written it. 0n without a mark. */
+export async function leaseOfMark(
+  { store }: Platform,
+  name: string,
+  options: CallOptions,
+): Promise<bigint> {
+  const { kvs } = await store.range({ key: markKey(bytesOf(name)) }, options);
+  return kvs[0]?.lease ?? 0n;
+}
+
 /**
- * Marks the job as done for at least `rememberMs`. Resolves with false if the guard failed: only
- * the holder may do this, so the next one finds the job either done or not begun.
+ * Marks the job as done until `lease` ends. From cluster format 6 on, that also frees the name.
+ * Resolves with false if the guard failed: only the holder may do this, so the next one finds the
+ * job either done or not begun.
  */
 export async function markDone(
   platform: Platform,
-  { name, guard }: { readonly name: string; readonly guard: Compare },
-  rememberMs: number,
-  options: CallOptions = {},
+  holder: HeldLease,
+  lease: TtlLease,
+  options: CallOptions,
 ): Promise<boolean> {
-  const space = keySpaceOf(platform);
-  const lease = space.markLeases.lasting(rememberMs);
+  const { name, guard } = holder;
   const key = bytesOf(name);
   const put = { kind: "put", value: encodeJson(platform.holder), lease: lease.id } as const;
   const isFree: Compare = { key, target: "create", result: "equal", operand: 0 };
@@ -46,6 +67,13 @@ export async function markDone(
     { ...put, key: markKey(key) },
     { kind: "txn", compare: [isFree], success: [{ ...put, key }] },
   ];
-  const txn = { compare: [guard], success };
-  return (await space.execute(txn, [lease], space.limits(options))).succeeded;
+  const txn = { kind: "txn", compare: [guard], success, revoke: holder.id } as const;
+  let response = lease.isGranted ? await platform.store.execute(txn, options) : undefined;
+  if (response === undefined || isRefusal(response, "lease-not-found")) {
+    response = await keySpaceOf(platform).grants.execute(txn, lease, options);
+  }
+  if (response.kind === "lease-revoke") holder.revoked();
+  else if (!answerOf("txn", response).succeeded) return false;
+  lease.isGranted = true;
+  return true;
 }

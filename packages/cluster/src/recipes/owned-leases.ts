@@ -1,6 +1,6 @@
 /** The leases of one handle, each from its request until the store confirms its end (locks-5). */
 
-import type { RangeRequest } from "@holdfast/kv";
+import type { Compare, RangeRequest } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
@@ -10,7 +10,7 @@ import { noTimeout } from "../waiting/deadline.ts";
 import { isBusy, OVERLOADED, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
-import { busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
+import { type Arrival, busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
 import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
@@ -36,7 +36,9 @@ export interface Claim {
    * Runs each time that the call has its turn, as the last part of its wait. It calls `onWait`
    * before it waits for anything but the cluster.
    */
-  readonly onTurn?: (lease: HeldLease, onWait: () => void) => Promise<void>;
+  readonly onTurn?: (lease: HeldLease, onWait: () => void, arrival: Arrival) => Promise<void>;
+  /** The call enters the queue only if these hold. Otherwise it ends without a lease. */
+  readonly conditions?: readonly Compare[];
 }
 
 /** A read with which a call begins. */
@@ -47,7 +49,7 @@ type Look = (signal: Signal) => Promise<boolean>;
  * below the calls that a client may have open, and enough to fill the log's batches.
  */
 const STARTS = { targetMs: 1500, lateMs: 1500, firstLimit: 16, inFlightMax: 256 };
-/** The longest that this should take: a lock needs one round trip, and a job five. */
+/** The longest that this should take: a lock needs one round trip, and a job up to five. */
 const LOCK_MS_MAX = 3000;
 const JOB_MS_MAX = 8000;
 /** A member serves 20,000 calls of a client. Further leases rely on their renewals alone. */
@@ -106,7 +108,7 @@ export class OwnedLeases {
 
   /** Like `acquire`, but writes nothing and resolves with undefined if `isNeedless` says so. */
   async acquireUnless(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
-    const { name, options, deadline, permits = 1 } = claim;
+    const { name, options, deadline, permits = 1, conditions } = claim;
     // It would only ask again after a timeout, with another lease (overload-3).
     if (claim.isTerm === true) deadline.beginWait();
     let mustLook = isNeedless !== undefined || !deadline.canWait;
@@ -118,8 +120,16 @@ export class OwnedLeases {
           mustLook = false;
           this.#checkWanted(name, options);
           lease = this.#newLease(claim);
-          await this.#waiters.acquire(lease, permits, deadline, slot.free);
-          await claim.onTurn?.(lease, slot.free);
+          const arrival = await this.#waiters.acquire(
+            lease,
+            permits,
+            deadline,
+            slot.free,
+            conditions,
+          );
+          if (arrival !== "declined") return await claim.onTurn?.(lease, slot.free, arrival);
+          lease.drop();
+          lease = undefined;
         });
         return lease && this.#grant(lease);
       } catch (error) {
@@ -292,7 +302,7 @@ export class OwnedLeases {
   #grant(lease: HeldLease): HeldLease {
     this.#checkHeld(lease);
     lease.isHolding = true;
-    // Not for a lock that is released in the same turn.
+    // Not for work that ends in the same turn.
     this.#platform.clock.soon(() => void this.#watchKey(lease));
     return lease;
   }
@@ -368,7 +378,7 @@ export class OwnedLeases {
   async #watchKey(lease: HeldLease): Promise<void> {
     const { store, clock } = this.#platform;
     const { over } = lease;
-    if (over.aborted || this.#watched >= WATCHED_MAX) return;
+    if (!isAtWork(lease) || this.#watched >= WATCHED_MAX) return;
     const { key } = lease;
     this.#watched++;
     try {

@@ -32,7 +32,9 @@ export class CallerCheck {
       case "txn": {
         // Both branches, because the choice between them says something about the compared keys.
         const { compare = [], success = [], failure = [] } = request;
+        const id = "revoke" in request ? request.revoke : undefined;
         return (
+          (id === undefined ? undefined : this.whyForbidden({ kind: "lease-revoke", id })) ??
           firstError(compare, (range) => this.#whyNoAccess("read", range)) ??
           firstError([...success, ...failure], (operation) => this.whyForbidden(operation))
         );

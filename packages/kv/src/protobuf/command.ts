@@ -4,9 +4,9 @@
  */
 
 import type { Caller } from "../auth/auth-request.ts";
-import type { Command } from "../request.ts";
+import type { Command, LeaseGrantRequest } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
-import { constant, repeated, single } from "./field.ts";
+import { constant, optional, repeated, single } from "./field.ts";
 import { Message } from "./message.ts";
 import { ProtoWriter } from "./proto-writer.ts";
 import {
@@ -84,21 +84,42 @@ const CALLED: Message<{ readonly caller: Uint8Array; readonly command: Uint8Arra
 );
 const CALLED_KIND = 0;
 
-/** Only in the log. It has a kind of its own, so that no request of etcd can have its TTLs. */
+const GRANT: Message<LeaseGrantRequest> = new Message("Grant", {
+  ttl: single(1, "TTL", UINT64),
+  id: single(2, "ID", LEASE_ID),
+});
+
+/** Only in the log. It has a kind of its own, so that no request of etcd can have its extras. */
 const TTL_TXN: Message<Extract<Command, { readonly kind: "txn" }>> = new Message("TtlTxn", {
   ...TXN_REQUEST.fields,
   ttlsMs: repeated(4, "ttls_ms", UINT64),
+  grant: optional(5, "grant", GRANT),
+  revoke: optional(6, "revoke", LEASE_ID),
 });
 const TTL_TXN_KIND = 127;
 
 const output = new ProtoWriter();
 
+/** Whether it is a transaction with fields that need cluster format 6. */
+export function hasExtras(command: Command): boolean {
+  return (
+    command.kind === "txn" && (command.ttlsMs ?? command.grant ?? command.revoke) !== undefined
+  );
+}
+
+/** The command as an earlier release can read it. */
+export function withoutExtras(command: Command): Command {
+  if (command.kind !== "txn") return command;
+  const { kind, compare, success, failure } = command;
+  return { kind, compare, success, failure };
+}
+
 export function encodeCommand(command: Command): Uint8Array {
   output.reset();
-  const hasTtls = command.kind === "txn" && command.ttlsMs !== undefined;
-  if (hasTtls) TTL_TXN.writeFields(output, command);
+  const isExtended = command.kind === "txn" && hasExtras(command);
+  if (isExtended) TTL_TXN.writeFields(output, command);
   else writeRequest(command.kind, command);
-  output.varint(hasTtls ? TTL_TXN_KIND : KINDS.indexOf(command.kind) + 1, 0);
+  output.varint(isExtended ? TTL_TXN_KIND : KINDS.indexOf(command.kind) + 1, 0);
   return output.take();
 }
 

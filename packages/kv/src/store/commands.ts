@@ -80,9 +80,7 @@ export class Commands {
       case "delete-range":
         return yield* this.#deleteRange(command);
       case "txn":
-        return yield* this.#transact(
-          command.ttlsMs ? withTtlLeases(command, command.ttlsMs, this.#leases, timeMs) : command,
-        );
+        return yield* this.#transact(command, timeMs);
       case "compact":
         return this.#compact(command.revision);
       case "lease-grant":
@@ -139,14 +137,20 @@ export class Commands {
     );
   }
 
-  *#transact(txn: TxnRequest): Steps<Outcome> {
+  *#transact(command: Command & { readonly kind: "txn" }, timeMs: number): Steps<Outcome> {
+    const { ttlsMs, grant, revoke } = command;
+    const txn = ttlsMs?.length ? withTtlLeases(command, ttlsMs, this.#leases, timeMs) : command;
     const plan = yield* planOf(txn, this.#keys, this.#revision);
-    const error = this.#whyImpossible(plan);
+    const error = this.#whyImpossible(plan, this.#revision, grant?.id) ?? whyInvalid(command, plan);
     if (error !== undefined) return refused(error);
+    if (grant !== undefined && mayAttach(plan, grant.id)) this.#grant(grant.id, grant.ttl, timeMs);
     const budget = this.newBudget();
     this.#operations.txns++;
     const response = yield* this.writer.carryOut(plan, budget);
-    return yield* budget.checked(response, this.writer.changes > 0);
+    const outcome = yield* budget.checked(response, this.writer.changes > 0);
+    if (revoke === undefined || !plan.succeeded) return outcome;
+    yield* this.writer.revoke(revoke);
+    return { kind: "lease-revoke" };
   }
 
   /** Answers a transaction that only reads, also while a long command isn't complete. */
@@ -209,11 +213,12 @@ export class Commands {
     return { kind: "txn", succeeded, responses };
   }
 
-  /** All puts are checked before all ranges, as in etcd. */
-  #whyImpossible(plan: Plan, newest: number = this.#revision): StoreErrorCode | undefined {
+  /** All puts are checked before all ranges, as in etcd. The lease `granted` needn't exist. */
+  #whyImpossible(plan: Plan, newest: number, granted?: bigint): StoreErrorCode | undefined {
     const operations = operationsOf(plan);
     for (const one of operations) {
-      const error = one.kind === "put" ? (this.#whyNoKey(one) ?? this.#whyNoLease(one)) : undefined;
+      const error =
+        one.kind === "put" ? (this.#whyNoKey(one) ?? this.#whyNoLease(one, granted)) : undefined;
       if (error !== undefined) return error;
     }
     for (const one of operations) {
@@ -225,8 +230,10 @@ export class Commands {
     return undefined;
   }
 
-  #whyNoLease({ lease = 0n }: PutRequest): StoreErrorCode | undefined {
-    return lease === 0n || this.#leases.has(lease) ? undefined : "lease-not-found";
+  #whyNoLease({ lease = 0n }: PutRequest, granted?: bigint): StoreErrorCode | undefined {
+    return lease === 0n || lease === granted || this.#leases.has(lease)
+      ? undefined
+      : "lease-not-found";
   }
 
   #whyNoKey({ key, ignoreValue, ignoreLease }: PutRequest): StoreErrorCode | undefined {
@@ -272,6 +279,22 @@ export class Commands {
 
 export function refused(error: StoreErrorCode): Refusal {
   return { kind: "refused", error };
+}
+
+/** Why the grant or the revoke of a transaction is refused. */
+function whyInvalid(
+  { grant, revoke }: Command & { readonly kind: "txn" },
+  plan: Plan,
+): StoreErrorCode | undefined {
+  if (grant?.id === 0n) return "malformed";
+  if (grant !== undefined && grant.ttl > TTL_MAX_S) return "lease-ttl-too-large";
+  // A key can't be put and deleted in one revision.
+  return revoke !== undefined && mayAttach(plan, revoke) ? "duplicate-key" : undefined;
+}
+
+function mayAttach(step: Step, lease: bigint): boolean {
+  if (step.kind === "plan") return step.steps.some((inner) => mayAttach(inner, lease));
+  return step.kind === "put" && (step.lease === lease || step.ignoreLease === true);
 }
 
 function rangesReadBy(step: Exclude<Step, Plan>): readonly RangeRequest[] {

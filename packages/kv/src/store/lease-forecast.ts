@@ -34,7 +34,7 @@ export class LeaseForecast {
   readonly #commands: Commands;
   readonly #writtenKeys = new Set<string>();
   readonly #deletedRanges: KeyRange[] = [];
-  readonly #revoked = new Set<bigint>();
+  readonly #revoked = new Set<bigint | undefined>();
   /** The leases that may get more keys, which changes who may renew them. */
   readonly #growing = new Set<bigint>();
   readonly #keepsKeys = new Map<bigint, boolean>();
@@ -86,6 +86,7 @@ export class LeaseForecast {
         else this.#deletedRanges.push(request);
         break;
       case "txn":
+        if ("revoke" in request) this.#revoked.add(request.revoke);
         for (const one of request.success ?? []) this.#assumeHarm(one);
         for (const one of request.failure ?? []) this.#assumeHarm(one);
         break;

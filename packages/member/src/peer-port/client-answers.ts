@@ -77,7 +77,7 @@ export class ClientAnswers {
         store.quarantine.state.check();
         return this.#runInOrder(placeIn(args), call);
       case "execute":
-        return this.#execute(placeIn(args), bytes(args[4]), args[5], signal);
+        return this.#execute(placeIn(args), bytes(args[4]), args.slice(5), signal);
       case "settle":
         return this.#propose(placeIn(args), undefined, signal);
       case "ask":
@@ -139,12 +139,17 @@ export class ClientAnswers {
     return answer.session;
   }
 
-  #execute(place: Place, encoded: Uint8Array, ttls: unknown, signal: Signal): Promise<unknown> {
+  #execute(
+    place: Place,
+    encoded: Uint8Array,
+    extras: readonly unknown[],
+    signal: Signal,
+  ): Promise<unknown> {
     const { store } = this.#cluster;
     const known = decodeKnownCommand(encoded);
     const plain = valid(known ?? decodeCommand(encoded));
-    const ttlsMs = Array.isArray(ttls) ? Array.from(ttls, count) : undefined;
-    const command = plain.kind === "txn" && ttlsMs ? { ttlsMs, ...plain } : plain;
+    const command =
+      plain.kind === "txn" && extras.length > 0 ? { ...extrasIn(extras), ...plain } : plain;
     return store.write(command, store.contextOf(noTimeout(signal)), {
       // A later release might apply a field that this one doesn't know, so that is left out.
       encoded: command === known ? encoded.subarray(1) : undefined,
@@ -289,6 +294,14 @@ function placeIn([client, session, seq, floor]: readonly unknown[]): Place {
   return { client: secret(client), session: count(session), seq: count(seq), floor: count(floor) };
 }
 
+function extrasIn([ttls, granted, ttl, revoked]: readonly unknown[]) {
+  return {
+    ttlsMs: Array.isArray(ttls) ? Array.from(ttls, count) : undefined,
+    grant: granted === undefined ? undefined : { id: leaseId(granted), ttl: count(ttl) },
+    revoke: revoked === undefined ? undefined : leaseId(revoked),
+  };
+}
+
 function resultOf(answer: ClientAnswer<unknown>): unknown {
   switch (answer.kind) {
     case "applied":
@@ -335,6 +348,10 @@ function bytes(value: unknown): Uint8Array {
 
 function text(value: unknown): string {
   return typeof value === "string" ? value : malformed();
+}
+
+function leaseId(value: unknown): bigint {
+  return typeof value === "bigint" && BigInt.asIntN(64, value) === value ? value : malformed();
 }
 
 function count(value: unknown): number {

@@ -12,7 +12,7 @@ import {
   validatedNow,
 } from "@holdfast/cluster/internal";
 import type { Caller, Command, StoreMachine } from "@holdfast/kv";
-import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
+import { commandOf, encodeCommand, hasExtras, OWNER, withCaller } from "@holdfast/kv/internal";
 import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines } from "@holdfast/replica";
 import type { MemberHooks, SnapshotRequests, SnapshotRuling } from "@holdfast/replica/internal";
@@ -228,7 +228,7 @@ export class MemberMachine {
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
     const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
     const entry = this.combined.command("store", caller ? withCaller(bytes, caller) : bytes);
-    return command.kind === "txn" && command.ttlsMs !== undefined ? marked(entry) : entry;
+    return hasExtras(command) ? marked(entry) : entry;
   }
 
   isHeld({ key, token }: Holder): boolean {

@@ -18,10 +18,11 @@ const RESPONSE = { root: "response", refusal: "", remedy: "" };
 
 /** A response begins like this, up to the count that is its revision. */
 const HEAD_BYTES = encodeValue({ revision: 0 }, RESPONSE).length - 1;
-const DEPTH_MAX = 3;
+/** Limits the number of forms to a few hundred. */
+const SHAPE_LENGTH_MAX = 8;
 
 /** By `shapeOf`: the bytes before and after the revision. */
-const FORMS: (readonly [head: Uint8Array, tail: Uint8Array] | undefined)[] = [];
+const FORMS = new Map<string, readonly [head: Uint8Array, tail: Uint8Array]>();
 const output = new ByteWriter(128);
 
 /** Only for `combineMachines`, which copies an answer before the next one overwrites it. */
@@ -34,10 +35,9 @@ export function storeAnswers(isKept: () => boolean): ResultCodec<CommandResponse
 
 function encodeResponse(response: CommandResponse): Uint8Array | undefined {
   if (response.kind === "oversized") return undefined;
-  const shape = shapeOf(response, 0);
+  const shape = shapeOf(response);
   if (shape === undefined) return encodeUpTo(KEPT_BYTES_MAX, response, RESPONSE);
-  FORMS[shape] ??= formOf(response);
-  const [head, tail] = FORMS[shape];
+  const [head, tail] = FORMS.get(shape) ?? addForm(shape, response);
   output.reset();
   output.raw(head);
   output.count(response.revision);
@@ -45,17 +45,23 @@ function encodeResponse(response: CommandResponse): Uint8Array | undefined {
   return output.view();
 }
 
-/** A number for a put without a previous value, alone or as all that a transaction has done. */
-function shapeOf(response: CommandResponse | OperationResponse, depth: number): number | undefined {
-  if (response.kind === "put") return response.prevKv === undefined ? 1 : undefined;
-  if (response.kind !== "txn" || depth === DEPTH_MAX) return undefined;
-  const { responses, succeeded } = response;
-  const inner = responses.length === 1 ? responses[0] : undefined;
-  const shape = inner && shapeOf(inner, depth + 1);
-  return shape && 2 * shape + Number(succeeded);
+/** A short text for a response that has no keys and no numbers besides its revision. */
+function shapeOf(response: CommandResponse | OperationResponse): string | undefined {
+  if (response.kind === "put") return response.prevKv === undefined ? "p" : undefined;
+  if (response.kind === "lease-revoke") return "r";
+  if (response.kind !== "txn") return undefined;
+  let shape = response.succeeded ? "s" : "f";
+  for (const one of response.responses) {
+    const inner = shapeOf(one);
+    if (inner === undefined || shape.length + inner.length >= SHAPE_LENGTH_MAX) return undefined;
+    shape += inner;
+  }
+  return `${shape}.`;
 }
 
-function formOf({ revision: _, ...rest }: CommandResponse): readonly [Uint8Array, Uint8Array] {
+function addForm(shape: string, { revision: _, ...rest }: CommandResponse) {
   const bytes = encodeValue({ revision: 0, ...rest }, RESPONSE);
-  return [bytes.slice(0, HEAD_BYTES), bytes.slice(HEAD_BYTES + 1)];
+  const form = [bytes.slice(0, HEAD_BYTES), bytes.slice(HEAD_BYTES + 1)] as const;
+  FORMS.set(shape, form);
+  return form;
 }

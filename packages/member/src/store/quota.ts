@@ -49,6 +49,8 @@ export interface Reservation {
   readonly copiedBytes: number;
   bytes: number;
   writes: number;
+  /** The space for the transaction that grants this lease. */
+  ofTxn?: Reservation | undefined;
 }
 
 export class Quota {
@@ -153,6 +155,19 @@ export class Quota {
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
   reserve(command: Command): Reservation | undefined {
+    const grant = command.kind === "txn" ? command.grant : undefined;
+    const lease = grant && this.#reserve({ kind: "lease-grant", ...grant });
+    if (lease === undefined) return this.#reserve(command);
+    try {
+      lease.ofTxn = this.#reserve(command);
+      return lease;
+    } catch (error) {
+      this.release(lease);
+      throw error;
+    }
+  }
+
+  #reserve(command: Command): Reservation | undefined {
     this.#refresh();
     if (this.#memoryBytes === Number.POSITIVE_INFINITY) return undefined;
     const rough = this.#roughGrowthBy(command);
@@ -181,6 +196,7 @@ export class Quota {
     if (reservation === undefined) return;
     assert(reservation.writes > 0, "quota: a reservation is released twice");
     if (--reservation.writes > 0) return;
+    if (reservation.ofTxn !== undefined) this.release(reservation.ofTxn);
     this.#pending[reservation.kind] -= reservation.bytes;
     assert(this.#pending[reservation.kind] >= 0, "quota: more is released than was reserved");
     this.#copiedBytes -= reservation.copiedBytes;

@@ -265,4 +265,78 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
       name: "overload-3 a renewal doesn't wait behind the other calls of its client",
     },
   },
+  {
+    name: "joined-grant-beside-old-members",
+    title: "A transaction keeps its grant although a member can't read it",
+    cites: ["locks-15"],
+    changes: [
+      { file: "member/store/admission.js", find: "!hasExtras(command)", put: "!command.ttlsMs" },
+    ],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/member/test/lock-entries.test.ts",
+      name: "locks-15 a client grants and revokes separately until the cluster has format 6",
+    },
+  },
+  {
+    name: "joined-grant-beyond-quota",
+    title: "The quota overlooks the lease that a transaction grants",
+    cites: ["locks-15"],
+    changes: [{ file: "member/store/quota.js", find: "? command.grant :", put: "? undefined :" }],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/member/test/quota-kinds.test.ts",
+      name: "leases of transactions are refused at the quota, and other kinds still have their reserve",
+    },
+  },
+  {
+    name: "separate-grant-overtakes",
+    title: "A call overtakes earlier ones that must send their grants again",
+    cites: ["locks-15"],
+    changes: [
+      {
+        file: "cluster/recipes/grants.js",
+        find: "await settles(clock, this.#lastJoined, options);",
+        put: "",
+      },
+    ],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/cluster/test/shared-entries.test.ts",
+      name: "locks-15 calls keep their order while a handle finds out that its member is old",
+    },
+  },
+  {
+    name: "once-overlooks-late-mark",
+    title: "A job runs although a late run of its handle has just marked it",
+    cites: ["locks-16"],
+    changes: [{ file: "cluster/recipes/jobs.js", find: "this.#lateMarks++;", put: "" }],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/cluster/test/shared-entries.test.ts",
+      name: "locks-16 a call reads the mark if a late run of its handle may have passed it",
+    },
+  },
+  {
+    name: "mark-frees-before-signal",
+    title: "The mark of a job frees the name before the signal has fired",
+    cites: ["locks-17"],
+    changes: [{ file: "cluster/recipes/jobs.js", find: 'lease.fire("was released");', put: "" }],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/cluster/test/shared-entries.test.ts",
+      name: "locks-17 the signal of a job fires before its mark frees the name",
+    },
+  },
+  {
+    name: "own-mark-unrecognized",
+    title: "After a lost answer, a job takes its own mark for that of another process",
+    cites: ["locks-17"],
+    changes: [{ file: "cluster/recipes/jobs.js", find: "tried.size > 0", put: "false" }],
+    ...inLibrary("jobs", ["once:"]),
+    coveredBy: {
+      file: "packages/cluster/test/shared-entries.test.ts",
+      name: "locks-17 a job is done here although the answer to its mark is lost",
+    },
+  },
 ];

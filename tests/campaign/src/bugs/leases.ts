@@ -57,7 +57,7 @@ export const LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "kv/store/commands.js",
-        find: "(this.#whyNoKey(one) ?? this.#whyNoLease(one))",
+        find: "(this.#whyNoKey(one) ?? this.#whyNoLease(one, granted))",
         put: "this.#whyNoKey(one)",
       },
     ],

@@ -274,4 +274,18 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     ],
     ...inLibrary("restarts", ["lease.signal:", "lock:"]),
   },
+  {
+    name: "once-queues-unchecked",
+    title: "The entry that queues a job doesn't look for its mark",
+    cites: ["locks-16"],
+    changes: [{ file: "cluster/recipes/jobs.js", find: "withoutMark(claim.name)", put: "[]" }],
+    ...inLibrary("jobs", ["once:"]),
+  },
+  {
+    name: "once-trusts-first-entry",
+    title: "A job that has waited relies on what its first entry found",
+    cites: ["locks-16"],
+    changes: [{ file: "cluster/recipes/jobs.js", find: 'arrival === "alone" && ', put: "" }],
+    ...inLibrary("jobs", ["once:"]),
+  },
 ];

@@ -1,0 +1,91 @@
+/** What can go wrong when one entry grants and queues, and another one marks and releases. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withoutExtras } from "@holdfast/kv/internal";
+import { NotDone, Unknown } from "../src/errors.ts";
+import type { Lease } from "../src/recipes/lease.ts";
+import { play } from "./recipes-scene.ts";
+
+test("locks-15 calls keep their order while a handle finds out that its member is old", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const execute = port.execute.bind(port);
+    port.execute = (command, options) => execute(withoutExtras(command), options);
+    const calls: Promise<number>[] = [];
+    for (let nth = 0; nth < 8; nth++) {
+      calls.push(recipes.locked("name", ({ token }) => token));
+      await scene.sleep(0.7);
+    }
+    const tokens = await Promise.all(calls);
+    assert.deepEqual(
+      tokens,
+      tokens.toSorted((a, b) => a - b),
+    );
+  }));
+
+test("locks-16 a new job neither reads nor watches", (t) =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const watch = t.mock.method(port, "watch");
+    assert.equal(await recipes.once("job", () => {}), true);
+    assert.deepEqual([scene.store.commands, port.ranges, watch.mock.callCount()], [2, 0, 0]);
+  }));
+
+test("locks-16 a full store still says that a job is done", () =>
+  play(async (scene) => {
+    await scene.open().recipes.once("job", () => {});
+    await scene.store.apply({ kind: "alarm", action: "activate", type: "nospace", member: 1 });
+    const [alarmed, atQuota] = [scene.open(), scene.open()];
+    atQuota.port.execute = () => Promise.reject(new NotDone("no-space", "Full"));
+    for (const { recipes } of [alarmed, atQuota]) {
+      assert.equal(await recipes.once("job", () => {}), false);
+      await assert.rejects(
+        recipes.once("other", () => {}),
+        /space|Full/,
+      );
+    }
+  }));
+
+test("locks-16 a call reads the mark if a late run of its handle may have passed it", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const execute = port.execute.bind(port);
+    // The first call arrives after the second has lost its key, and is answered after its mark.
+    port.execute = async (command, options) => {
+      port.execute = execute;
+      await scene.sleep(100);
+      return execute(command, options).finally(() => scene.sleep(500));
+    };
+    const first = recipes.once("job", () => {});
+    const second = recipes.once("job", async () => {
+      await scene.delete(Object.keys(scene.keys)[0] ?? "");
+      await scene.sleep(200);
+    });
+    assert.deepEqual(await Promise.all([first, second]), [false, true]);
+  }));
+
+test("locks-17 the signal of a job fires before its mark frees the name", () =>
+  play(async (scene) => {
+    let keys: readonly string[] = [];
+    await scene.open().recipes.once("job", ({ signal }: Lease) =>
+      signal.addEventListener("abort", () => {
+        keys = Object.keys(scene.keys);
+      }),
+    );
+    assert.match(keys.join(), /^job\/\w+$/);
+  }));
+
+test("locks-17 a job is done here although the answer to its mark is lost", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const execute = port.execute.bind(port);
+    const hasRun = recipes.once("job", () => {
+      port.execute = async (command, options) => {
+        port.execute = execute;
+        await execute(command, options);
+        throw new Unknown("The session has ended");
+      };
+    });
+    assert.equal(await hasRun, true);
+  }));
