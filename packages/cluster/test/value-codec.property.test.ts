@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
+import { readFlatList } from "../src/values/flat-list.ts";
 import {
   decodeChunks,
   decodeValue,
@@ -13,6 +14,7 @@ import {
 } from "../src/values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../src/values/value-errors.ts";
 import { encodeList, encodeListUpTo } from "../src/values/value-list.ts";
+import { ValueReader } from "../src/values/value-reader.ts";
 import { simpleBytes } from "./simple-encoder.ts";
 import { describe, leaf, setOwn, value } from "./value-samples.ts";
 
@@ -53,6 +55,25 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
     Object.setPrototypeOf(new BigInt64Array(1), Uint8Array.prototype),
   ])
     assert.throws(() => encodeList([odd], wrapped), { name: "ValueError" });
+});
+
+test("a flat list is read as the general reader reads it, also if it is cut or damaged", () => {
+  const item = fc.oneof(fc.maxSafeNat(), fc.string(), fc.uint8Array(), fc.boolean());
+  fc.assert(
+    fc.property(fc.array(item, { maxLength: 4 }), fc.nat(255), (items, byte) => {
+      const bytes = encode(items);
+      assert.deepEqual(readFlatList(bytes), items);
+      assert.equal(readFlatList(Uint8Array.of(...bytes, byte)), undefined);
+      for (let at = 0; at < bytes.length; at++) {
+        assert.equal(readFlatList(bytes.subarray(0, at)), undefined);
+        for (const damaged of [bytes.with(at, byte), bytes.with(at, byte % 20)]) {
+          const list = readFlatList(damaged);
+          if (list) assert.deepEqual(list, new ValueReader(damaged, false).end());
+        }
+      }
+    }),
+    { numRuns: 200 },
+  );
 });
 
 test("a wrapper keeps all its items, wherever a chunk ends among them", () => {

@@ -3,9 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { decodeState, encodeValue, STATE } from "@holdfast/cluster/internal";
+import {
+  type ApplicationMachine,
+  decodeState,
+  encodeValue,
+  STATE,
+} from "@holdfast/cluster/internal";
+import { ByteReader, ByteWriter } from "@holdfast/replica/internal";
 import { foundedBy } from "@holdfast/testkit";
 import { keysIn, NamedItems } from "../src/consistency/named-items.ts";
+import { readSpans, SampledSpans } from "../src/consistency/sampled-spans.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const accounts = (count = 200) =>
@@ -132,4 +139,26 @@ test("a command reads a bounded part of the state, even of a plain object or a c
   cycle["self"] = new Proxy(cycle, { get });
   items.add(cycle, ["self"]);
   assert.ok(reads < 20_000, `${reads} reads`);
+});
+
+test("a span has the items as each command has left them, also if an upgrade follows", () => {
+  for (const isUpgraded of [false, true]) {
+    const current = { version: { number: 1, isPlain: true }, value: { count: 0 } };
+    const newest = isUpgraded ? { number: 2 } : current.version;
+    const spans = new SampledSpans({ current, newest } as unknown as ApplicationMachine);
+    const items = new NamedItems();
+    for (const index of [1, 2]) {
+      spans.noteInput("count");
+      current.value.count++;
+      spans.add(index);
+      items.add(current.value, ["count"]);
+    }
+    if (isUpgraded) current.value.count = 100;
+    const writer = new ByteWriter(64);
+    spans.write(writer, 0);
+
+    assert.deepEqual(readSpans(new ByteReader(writer.view()), writer.view(), 0), [
+      { version: 1, first: 1, last: 2, hash: items.hash.value >>> 0 },
+    ]);
+  }
 });

@@ -81,12 +81,18 @@ function restore({ object, names, values, added }: Guarded): boolean {
 }
 
 function hasInheritedName(bytes: Uint8Array): boolean {
-  const lowerAt = (at: number): number => (bytes[at] ?? 0) | LOWER;
-  const isAt = (start: number): boolean =>
-    NAMES.some((name) => name.every((code, at) => code === lowerAt(start + at)));
   for (let at = 0, pair = 0; at < bytes.length; at++) {
-    pair = ((pair << 8) | lowerAt(at)) & 0xffff;
-    if (IS_START[pair] === 1 && isAt(at - 1)) return true;
+    pair = ((pair << 8) | (bytes[at] as number) | LOWER) & 0xffff;
+    if (IS_START[pair] === 1 && isNameAt(bytes, at - 1)) return true;
+  }
+  return false;
+}
+
+function isNameAt(bytes: Uint8Array, start: number): boolean {
+  for (const name of NAMES) {
+    let at = 0;
+    while (at < name.length && name[at] === ((bytes[start + at] ?? 0) | LOWER)) at++;
+    if (at === name.length) return true;
   }
   return false;
 }

@@ -29,21 +29,18 @@ export function runCommand(
 ): Outcome {
   const hasOpaqueErrors = at.agreed?.format !== undefined;
   try {
-    const result = guarded(() => command(state, call.input, contextOf(at)), at, builtIns);
+    let result: unknown;
+    builtIns.note();
+    try {
+      result = command(state, call.input, contextOf(at));
+    } finally {
+      end(at, builtIns);
+    }
     if (isPromise(result)) throw new TypeError("It returned a promise: wait before you call it");
     const { answer, isError } = encodeResult(result);
     return { kind: "done", answer, isOpaque: isError && hasOpaqueErrors };
   } catch (thrown) {
     return refused(thrown, hasOpaqueErrors) ?? failed(call, thrown);
-  }
-}
-
-function guarded(run: () => unknown, at: Occasion, builtIns: BuiltIns): unknown {
-  builtIns.note();
-  try {
-    return run();
-  } finally {
-    end(at, builtIns);
   }
 }
 

@@ -31,6 +31,8 @@ export function firingDate(planned: number, now: number = planned): number {
 export class Timers {
   /** A sum over all timers, for comparing members. */
   digest = 0;
+  /** When the first timer is due, in log time. */
+  deadline: number = Number.POSITIVE_INFINITY;
   /** In the order in which they were set. */
   readonly #byKey = new Map<string, Queued>();
   /** A binary heap. It may contain timers that were canceled, but never at the top. */
@@ -39,10 +41,6 @@ export class Timers {
 
   constructor(all: readonly Scheduled[] = []) {
     for (const timer of all) this.set(timer);
-  }
-
-  get deadline(): number {
-    return this.#heap[0]?.dueAt ?? Number.POSITIVE_INFINITY;
   }
 
   get size(): number {
@@ -92,6 +90,7 @@ export class Timers {
       heap[at] = parent;
     }
     heap[at] = timer;
+    this.deadline = Math.min(this.deadline, dueAt);
   }
 
   cancel(key: string): boolean {
@@ -106,6 +105,7 @@ export class Timers {
     for (let [top] = this.#heap; top && this.#byKey.get(top.key) !== top; [top] = this.#heap) {
       this.#dropTop();
     }
+    this.deadline = this.#heap[0]?.dueAt ?? Number.POSITIVE_INFINITY;
     return true;
   }
 

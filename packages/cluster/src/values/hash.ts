@@ -14,40 +14,34 @@ export class Hash {
     // NaN has many bit patterns, and a snapshot keeps only one.
     if (Number.isNaN(number)) return this.word(-1);
     double.setFloat64(0, number);
-    return this.word(double.getInt32(0)).word(double.getInt32(4));
+    this.value = withWord(withWord(this.value, double.getInt32(0)), double.getInt32(4));
+    return this;
   }
 
-  text(text: string): this {
-    return this.#characters(text, 0, text.length).word(text.length);
+  /** A long text can be hashed in parts. The last part also adds the length. */
+  text(text: string, start = 0, end: number = text.length): this {
+    let { value } = this;
+    for (let at = start; at < end; at++) value = withWord(value, text.charCodeAt(at));
+    this.value = end === text.length ? withWord(value, end) : value;
+    return this;
   }
 
-  bytes(bytes: Uint8Array): this {
-    return this.#bytes(bytes, 0, bytes.length).word(bytes.length);
+  /** Like `text`. */
+  bytes(bytes: Uint8Array, start = 0, end: number = bytes.length): this {
+    let { value } = this;
+    for (let at = start; at < end; at++) value = withWord(value, bytes[at] as number);
+    this.value = end === bytes.length ? withWord(value, end) : value;
+    return this;
   }
 
   /** Does the same as `text` or `bytes`, and yields after each `stepLength` units. */
   *inSteps(data: string | Uint8Array, stepLength: number): Generator<void, void> {
-    for (let at = 0; at < data.length; at += stepLength) {
+    for (let at = 0; at === 0 || at < data.length; at += stepLength) {
       const end = Math.min(at + stepLength, data.length);
-      if (typeof data === "string") this.#characters(data, at, end);
-      else this.#bytes(data, at, end);
+      if (typeof data === "string") this.text(data, at, end);
+      else this.bytes(data, at, end);
       yield;
     }
-    this.word(data.length);
-  }
-
-  #characters(text: string, start: number, end: number): this {
-    let { value } = this;
-    for (let at = start; at < end; at++) value = withWord(value, text.charCodeAt(at));
-    this.value = value;
-    return this;
-  }
-
-  #bytes(bytes: Uint8Array, start: number, end: number): this {
-    let { value } = this;
-    for (let at = start; at < end; at++) value = withWord(value, bytes[at] as number);
-    this.value = value;
-    return this;
   }
 }
 

@@ -77,16 +77,16 @@ export class ValueReader {
   }
 
   #start(): void {
-    const first = this.#byte();
+    const first = this.#bytes[this.#at++] ?? endsEarly();
     this.#isState = this.#takesStates && first === format.STATE_FORMAT_BYTE;
-    if (!this.#isState) checkFormat(first);
+    if (!this.#isState && first !== format.FORMAT_BYTE) throw otherFormat(first);
   }
 
   /** Reads a value, or the start of an object. False if its bytes are still to come. */
   #readNext(isEnd: boolean): boolean {
     if (!isEnd && !this.#has(format.HEAD_BYTES)) return false;
     const start = this.#at;
-    const tag = this.#byte();
+    const tag = this.#bytes[this.#at++] ?? endsEarly();
     const count = tag < format.WHOLE ? 0 : this.#count();
     if (!isEnd && tag > format.WHOLE && tag < format.ARRAY && !this.#has(count)) {
       this.#at = start;
@@ -124,7 +124,7 @@ export class ValueReader {
       if (--open.left > 0) return;
       this.#open = open.outer;
       this.#depth--;
-      value = this.#keep(completed(open));
+      value = this.#keep(open.first === undefined ? open.object : completed(open));
     }
     this.#value = value;
     this.#isWhole = true;
@@ -136,7 +136,7 @@ export class ValueReader {
     const bytes = this.#bytes;
     const start = this.#at;
     const end = start + (tag < format.WHOLE ? 8 : count);
-    if (end > bytes.length) throw damaged("they end too early");
+    if (end > bytes.length) endsEarly();
     this.#at = end;
     switch (tag) {
       case format.TEXT:
@@ -178,20 +178,13 @@ export class ValueReader {
   }
 
   #count(): number {
-    let byte = this.#byte();
-    if (byte < 0x80) return byte;
-    let count = byte & 0x7f;
-    for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
-      byte = this.#byte();
+    let count = 0;
+    for (let scale = 1, byte = 0x80; byte >= 0x80; scale *= 0x80) {
+      byte = this.#bytes[this.#at++] ?? endsEarly();
       count += (byte & 0x7f) * scale;
     }
     if (!Number.isSafeInteger(count)) throw damaged("a number is out of range");
     return count;
-  }
-
-  #byte(): number {
-    if (this.#at >= this.#bytes.length) throw damaged("they end too early");
-    return this.#bytes[this.#at++] as number;
   }
 
   #has(length: number): boolean {
@@ -240,13 +233,16 @@ function known<T>(found: T | undefined): T {
   return found;
 }
 
-function checkFormat(first: number): void {
-  if (first === format.FORMAT_BYTE) return;
+function otherFormat(first: number): ValueBytesError {
   const message =
     first < 0x80
       ? "The bytes of a value were written by another codec: did the machine use its own?"
       : `The bytes of a value have version ${first & 0x7f}, which this release can't read here`;
-  throw new ValueBytesError("HOLDFAST_VALUE_FORMAT", message);
+  return new ValueBytesError("HOLDFAST_VALUE_FORMAT", message);
+}
+
+function endsEarly(): never {
+  throw damaged("they end too early");
 }
 
 function damaged(reason: string, options?: { readonly cause: unknown }): ValueBytesError {

@@ -25,7 +25,7 @@ export class ValueWriter implements Sink {
   /** Bytes since the last `take`. */
   size = 1;
   #buffer: Uint8Array;
-  readonly #objects = new Numbering<object>();
+  #objects: Numbering<object> | undefined;
   #names: Numbering<string> | undefined;
 
   constructor({ isState }: Purpose) {
@@ -60,7 +60,7 @@ export class ValueWriter implements Sink {
   }
 
   enter(object: object): boolean {
-    const number = this.#objects.numberOf(object);
+    const number = this.#objects?.numberOf(object);
     if (number !== undefined) this.#count(format.REFERENCE, number);
     return number === undefined;
   }
@@ -72,6 +72,7 @@ export class ValueWriter implements Sink {
   }
 
   leave(object: object): void {
+    this.#objects ??= new Numbering();
     this.#objects.add(object);
   }
 
@@ -102,15 +103,20 @@ export class ValueWriter implements Sink {
     this.#reserve(1)[this.size++] = tag;
   }
 
-  /** Writes a tag and a count, with 7 bits per byte, low bits first. */
-  #count(tag: number, count: number): void {
-    const buffer = this.#reserve(format.HEAD_BYTES);
+  /**
+   * Writes a tag and a count, with 7 bits per byte, low bits first. Returns the buffer, which has
+   * space for `more` bytes after them.
+   */
+  #count(tag: number, count: number, more = 0): Uint8Array {
+    const end = this.size + format.HEAD_BYTES + more;
+    const buffer = end > this.#buffer.length ? this.#grow(2 * end) : this.#buffer;
     let at = this.size;
     let rest = count;
     buffer[at++] = tag;
     for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) buffer[at++] = rest | 0x80;
     buffer[at++] = rest;
     this.size = at;
+    return buffer;
   }
 
   #number(value: number): void {
@@ -131,8 +137,7 @@ export class ValueWriter implements Sink {
   #text(tag: number, text: string): void {
     const start = this.size;
     const { length } = text;
-    this.#count(tag, length);
-    const buffer = this.#reserve(length);
+    const buffer = this.#count(tag, length, length);
     const at = this.size;
     let bits = 0;
     for (let nth = 0; nth < length; nth++) {
@@ -145,14 +150,12 @@ export class ValueWriter implements Sink {
   }
 
   #bytes(bytes: Uint8Array): void {
-    this.#count(format.BYTES, bytes.length);
-    this.#reserve(bytes.length).set(bytes, this.size);
+    this.#count(format.BYTES, bytes.length, bytes.length).set(bytes, this.size);
     this.size += bytes.length;
   }
 
   #wideText(text: string): void {
-    this.#count(format.WIDE_TEXT, 2 * text.length);
-    const buffer = this.#reserve(2 * text.length);
+    const buffer = this.#count(format.WIDE_TEXT, 2 * text.length, 2 * text.length);
     for (let nth = 0; nth < text.length; nth++) {
       const unit = text.charCodeAt(nth);
       buffer[this.size++] = unit;
@@ -165,9 +168,10 @@ export class ValueWriter implements Sink {
     return this.#buffer;
   }
 
-  #grow(length: number): void {
+  #grow(length: number): Uint8Array {
     const larger = new Uint8Array(length);
     larger.set(this.#buffer.subarray(0, this.size));
     this.#buffer = larger;
+    return larger;
   }
 }

@@ -80,7 +80,7 @@ export class AnswerRecord {
     this.#options = options;
     this.spans = new SampledSpans(application);
     this.#samples = [
-      new StateSample(application, clock, (state) => state),
+      new StateSample(application, clock),
       new StateSample(application, clock, (state) => outlineOf(state, this.#last?.input)),
     ];
   }

@@ -165,8 +165,9 @@ function itemAt(object: object, tag: number | undefined, key: Key): unknown {
 
 /** The texts, numbers and property names in an input. */
 export function keysIn(input: unknown): readonly Key[] {
+  if (!isObject(input)) return isKey(input) ? [input] : [];
   const names: string[] = [];
-  const values = [input];
+  const values: unknown[] = [input];
   for (const value of values) {
     if (!isObject(value)) continue;
     for (const inner of valuesIn(value)) {

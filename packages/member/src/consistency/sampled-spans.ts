@@ -32,6 +32,8 @@ export class SampledSpans {
   #items = new NamedItems();
   #keys: readonly Key[] = [];
   #isCut = false;
+  /** The last command, while its items are not hashed yet. */
+  #pending: { readonly index: Index; readonly state: ApplicationMachine["current"] } | undefined;
 
   constructor(application: ApplicationMachine) {
     this.#application = application;
@@ -39,32 +41,38 @@ export class SampledSpans {
 
   /** A command is about to run. It may change its input, so the keys are taken now. */
   noteInput(input: unknown): void {
+    if (this.#pending) this.#settle();
     if (this.#application.current.version.isPlain) this.#keys = keysIn(input);
   }
 
-  /** That command has run, as part of this entry. */
+  /**
+   * That command has run, as part of this entry. If the whole state is hashed before the next
+   * command, its items are not needed. So they are hashed as late as possible.
+   */
   add(index: Index): void {
-    const { version, value } = this.#application.current;
+    const { current, newest } = this.#application;
     // A machine with its own `snapshot` may restore an equal state in another shape.
-    if (!version.isPlain) return;
-    const span = this.#spanFor(index, version.number);
-    this.#items.add(value, this.#keys);
-    span.last = index;
-    span.hash = this.#items.hash.value >>> 0;
+    if (!current.version.isPlain) return;
+    this.#pending = { index, state: current };
+    // An upgrade changes the state without a command.
+    if (current.version !== newest) this.#settle();
   }
 
   /** The present state is being stored, so a replay may begin with the next entry. */
   cut(): void {
+    this.#settle();
     this.#isCut = true;
   }
 
   /** The whole state has been hashed or replaced, so the commands so far need no span. */
   clear(): void {
     this.#spans = [];
+    this.#pending = undefined;
   }
 
   /** Whether an expected span ends with this entry, and has come out differently now. */
   differsAt(index: Index): boolean {
+    this.#settle();
     const own = this.#spans.at(-1);
     const expected = this.expected.find(({ last }) => last === index);
     if (own?.last !== index || own.first !== expected?.first) return false;
@@ -76,6 +84,7 @@ export class SampledSpans {
    * record's checksum, `seed`, and spans that an earlier process has left don't count.
    */
   write(writer: ByteWriter, seed: number): void {
+    if (this.#pending) this.#settle();
     const from = writer.length;
     writer.count(FORMAT);
     writer.count(this.#spans.length);
@@ -84,6 +93,16 @@ export class SampledSpans {
       writer.u32(hash);
     }
     writer.u32(writer.crc32(from, seed));
+  }
+
+  #settle(): void {
+    if (this.#pending === undefined) return;
+    const { index, state } = this.#pending;
+    this.#pending = undefined;
+    const span = this.#spanFor(index, state.version.number);
+    this.#items.add(state.value, this.#keys);
+    span.last = index;
+    span.hash = this.#items.hash.value >>> 0;
   }
 
   #spanFor(index: Index, version: number): Span {

@@ -31,6 +31,8 @@ export const SLICES_WITH_REPEATS = 2000;
 const DEPTH_MAX = 1000;
 /** Properties of the state that have a hash of their own. */
 const MARKS_MAX = 16;
+/** The labels of recent marks, by property. A small state is hashed after each command. */
+const LABELS = new Map<string, string>();
 
 /** An object whose values are being visited. Keys count as values. */
 interface Frame {
@@ -49,6 +51,16 @@ interface Frame {
 export function digestSlice(state: object, from: Cursor): Slice {
   const steps = new SliceReader().read(state, from, 0);
   for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
+
+/** Adds the first slice to `marks`. Undefined unless it is the whole state, in a single step. */
+export function digestSmall(state: object, marks: Map<string, number>): Marks | undefined {
+  try {
+    return new Walk(state, []).whole(marks);
+  } catch {
+    // A getter or a proxy has thrown.
+    return marks;
+  }
 }
 
 /**
@@ -134,6 +146,14 @@ class Walk {
     return { marks, next: places.length === 0 ? undefined : places, flaw: this.#flaw };
   }
 
+  whole(marks: Map<string, number>): Marks | undefined {
+    this.#visit(this.#state);
+    this.#visitValues();
+    if (this.#long !== undefined || this.#frames.length > 0) return undefined;
+    for (const [name, { value }] of this.#hashes) marks.set(name, value);
+    return marks;
+  }
+
   /** The state may have changed since the cursor was made. Then this stops as near as it gets. */
   seek(cursor: Cursor): void {
     this.#visit(this.#state);
@@ -192,7 +212,7 @@ class Walk {
   /** What follows belongs to this property of the state. */
   #mark(name: string): void {
     const isNamed = this.#hashes.size <= MARKS_MAX;
-    const label = isNamed ? pathOf("state", [{ [name]: this }, this]) : "state";
+    const label = isNamed ? (LABELS.get(name) ?? labelOf(name)) : "state";
     this.#hash = this.#hashes.get(label) ?? new Hash();
     this.#hashes.set(label, this.#hash);
   }
@@ -242,6 +262,14 @@ class Walk {
   #odd(value: unknown): void {
     this.#flaw ??= flawIn([...this.#frames.map(({ object }) => object), value]);
   }
+}
+
+function labelOf(name: string): string {
+  const label = pathOf("state", [{ [name]: 0 }, 0]);
+  if (LABELS.size > 4 * MARKS_MAX) LABELS.clear();
+  // A name that its label has shortened may be of any size.
+  if (name.length < label.length) LABELS.set(name, label);
+  return label;
 }
 
 function frameOf(object: object, tag: number): Frame {

@@ -6,7 +6,7 @@
 import type { ApplicationMachine } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { type Marks, SliceReader } from "./state-digest.ts";
+import { digestSmall, type Marks } from "./state-digest.ts";
 
 /** Hashes in the order of their names, which a faithful replay arrives at by itself. */
 export interface Hashes {
@@ -24,12 +24,12 @@ export class StateSample {
   latest: Hashes = NONE;
   readonly #application: ApplicationMachine;
   readonly #clock: Clock;
-  readonly #pick: (state: object) => object;
+  readonly #pick: ((state: object) => object) | undefined;
   /** When the time for the hashes so far has been earned. */
   #paidAt = Number.NEGATIVE_INFINITY;
   #isTooLarge = false;
 
-  constructor(application: ApplicationMachine, clock: Clock, pick: (state: object) => object) {
+  constructor(application: ApplicationMachine, clock: Clock, pick?: (state: object) => object) {
     this.#application = application;
     this.#clock = clock;
     this.#pick = pick;
@@ -59,9 +59,8 @@ export class StateSample {
     // A machine that the log hasn't reached yet was perhaps not there when the record was written.
     const state = current.version.isPlain && logVersion > 0 ? current.value : {};
     try {
-      const { done, value: slice } = new SliceReader().read(this.#pick(state), [], 0).next();
-      if (!done || slice.next !== undefined) return undefined;
-      return new Map([["the timers", timers.digest], ...slice.marks]);
+      const marks = new Map<string, number>().set("the timers", timers.digest);
+      return digestSmall(this.#pick?.(state) ?? state, marks);
     } catch {
       // A getter or a proxy has thrown. The checks report that the state can't be stored.
       return undefined;
