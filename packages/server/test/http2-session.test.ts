@@ -122,22 +122,24 @@ test("a client that answers all data with a ping and window updates is never slo
   assert.deepEqual([driven.session.restMs, driven.session.isBroken], [0, false]);
 });
 
-test("the ping with which Go measures bandwidth is answered after the next frames, or at a tick", () => {
+test("the ping with which Go measures bandwidth is answered after 16 KiB, or at a tick", () => {
   const driven = begun();
   const payload = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
   const ping = frame(w.PING, 0, 0, payload);
   assert.deepEqual(driven.send(ping), []);
   driven.served[0]?.exchange.write(Buffer.of(1));
-  const frames = driven.read();
+  const frames = [...driven.read()];
+  driven.served[0]?.exchange.write(Buffer.alloc(16 << 10));
+  frames.push(...driven.read());
   assert.deepEqual(
     frames.map(({ type }) => type),
-    [w.HEADERS, w.DATA, w.PING],
+    [w.HEADERS, w.DATA, w.DATA, w.PING],
   );
-  assert.deepEqual([frames[2]?.flags, frames[2]?.payload], [w.ACK, payload]);
+  assert.deepEqual([frames[3]?.flags, frames[3]?.payload], [w.ACK, payload]);
 
   assert.deepEqual(driven.send(ping), []);
   assert.deepEqual([driven.tick(500).length, driven.tick(1000).length], [1, 0]);
-  assert.equal(driven.send(ping, ping, ping).length, 3);
+  assert.equal(driven.send(ping, ping, ping).length, 2);
 });
 
 const repeated = (bytes: Buffer) => () => Buffer.alloc(1000 * bytes.length, bytes);

@@ -36,10 +36,11 @@ const CLOSING = Buffer.from("shutdown");
 
 /**
  * Go's gRPC sends this ping after each response, to estimate the bandwidth-delay product. It
- * doesn't wait for the answer, and sends no further ping until then. So the answer goes with the
- * next frames or the next tick, which saves a lone call one write, and every second ping.
+ * doesn't wait for the answer, and sends no further ping until then. Each ping wakes this process, so
+ * the answer waits for the next tick, or until so much was sent that the client's window matters.
  */
 const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+const BANDWIDTH_BYTES = 16 << 10;
 
 export class Session {
   readonly #outbox: Outbox;
@@ -53,6 +54,7 @@ export class Session {
   #pingedAt: number | undefined;
   #closedAt: number | undefined;
   #owesBandwidthPing = false;
+  #writtenSincePingBytes = 0;
   #isBroken = false;
 
   constructor({ accept, onOutput }: SessionHost, now: number) {
@@ -109,13 +111,15 @@ export class Session {
       // This tells the exchanges that they are closed.
       this.#streams.work();
     }
-    if (this.#outbox.unsentBytes > 0) this.#answerBandwidthPing();
+    if (this.#writtenSincePingBytes + this.#outbox.unsentBytes >= BANDWIDTH_BYTES)
+      this.#answerBandwidthPing();
     return this.#outbox.take();
   }
 
   /** The system has taken this much of what `flush` has returned. */
   onWritten(bytes: number): void {
     this.#outbox.onWritten(bytes);
+    this.#writtenSincePingBytes += bytes;
     if (this.#streams.hasWork) this.#onOutput();
   }
 
@@ -173,6 +177,7 @@ export class Session {
       if (this.#closedAt !== undefined && CLOSING.compare(bytes, from, to) === 0) this.#refuseNew();
     } else if (!this.#owesBandwidthPing && BANDWIDTH_PING.compare(bytes, from, to) === 0) {
       this.#owesBandwidthPing = true;
+      this.#writtenSincePingBytes = 0;
     } else {
       this.#outbox.frame(h2.PING, h2.ACK, 0, bytes, from, to);
     }
