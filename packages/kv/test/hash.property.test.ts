@@ -124,3 +124,21 @@ test("a hash can't be of a revision that is compacted or in the future", async (
   assert.deepEqual(await machine.hash(7), { kind: "refused", error: "future-revision" });
   assert.deepEqual(await machine.hash(6), await machine.hash());
 });
+
+test("both hashes are those that a member of version 0.5 computes", () => {
+  const store = new Store();
+  const lease = -0x1234_5678_9abcn;
+  store.skipTo(2 ** 40);
+  store.apply({ kind: "lease-grant", id: lease, ttl: 9 }, 0);
+  for (let at = 0; at < 10; at++) {
+    const [key, value] = [bytes("k".repeat(1 + (at % 7))), bytes("\xfe".repeat(at))];
+    store.apply({ kind: "put", key, value, lease: at % 2 === 0 ? 0n : lease }, 0);
+  }
+  store.apply({ kind: "lease-revoke", id: lease }, 0);
+  const checksum = (value: Uint8Array): number => 0xffff_ff00 + value.length;
+  const found = [undefined, checksum].map((crc) => finish(withoutWaits(store.reads.hash(0, crc))));
+  assert.deepEqual(
+    found.map((one) => "hash" in one && one.hash),
+    [1689391326, 392086031],
+  );
+});

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, type Operation, Store } from "@holdfast/kv";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
-import { bytesOfKind, isLockKey } from "../src/store/growth.ts";
+import { bytesByKind, isLockKey } from "../src/store/growth.ts";
 import { Quota, RESERVE_BYTES } from "../src/store/quota.ts";
 import { withMembers } from "./member-scene.ts";
 
@@ -124,8 +124,8 @@ test("members count each kind, and operators can repair access when a reserve is
     await run({ kind: "role-add", name: "role" });
     await run(put("lock/1", 1024, 1n));
     await assert.rejects(run(put("other/1", 1025, 1n)), NO_SPACE);
-    const counted = (["leases", "access", "locks"] as const).map((kind) =>
-      bytesOfKind(port.store.local, kind),
+    const counted = (["leases", "access", "locks"] as const).map(
+      (kind) => bytesByKind(port.store.local)[kind],
     );
     assert.deepEqual([...counted, parts.quota.usedBytes], [1000, 506 + 508, 6 + 1024 + 64, 10_000]);
 

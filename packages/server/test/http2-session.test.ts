@@ -139,7 +139,7 @@ test("the ping with which Go measures bandwidth is answered after 16 KiB, or at 
 
   assert.deepEqual(driven.send(ping), []);
   assert.deepEqual([driven.tick(500).length, driven.tick(1000).length], [1, 0]);
-  assert.equal(driven.send(ping, ping, ping).length, 2);
+  assert.deepEqual([driven.send(ping, ping, ping).length, driven.tick(1500).length], [2, 1]);
 });
 
 const repeated = (bytes: Buffer) => () => Buffer.alloc(1000 * bytes.length, bytes);

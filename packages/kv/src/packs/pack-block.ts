@@ -26,7 +26,7 @@ export interface Row extends KeyValue {
 
 /** A start reads a row for each version, so rows bypass the generic table of fields. */
 class RowMessage extends Message<Row> {
-  protected override readFields(reader: ProtoReader): Row {
+  override readFields(reader: ProtoReader): Row {
     const row: Row = {
       key: reader.spanIfNext(1),
       createRevision: numberIfNext(reader, 2),

@@ -3,9 +3,9 @@
 import type { Compare } from "../request.ts";
 import { choice, single, writeBytes, writeNumber, writeValue } from "./field.ts";
 import { type Converted, converted, Message } from "./message.ts";
-import { LENGTH_DELIMITED, type ProtoReader, VARINT } from "./proto-reader.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
-import { BYTES, enumeration, INT64, LEASE_ID } from "./scalar.ts";
+import { BYTES, enumeration, INT64, LEASE_ID, type Scalar } from "./scalar.ts";
 
 /** The message has a oneof for the operand, whose member need not fit the target. */
 interface CompareContent extends Pick<Compare, "result" | "target" | "key" | "rangeEnd"> {
@@ -34,44 +34,15 @@ const TARGET = enumeration<Compare["target"]>(
 /** The members of the oneof have the numbers from here on, in the order of the targets. */
 const OPERAND = 4;
 
-/** Each member decodes each condition. Most are about one key, with their fields in order. */
-class CompareMessage extends Message<CompareContent> {
-  protected override readFields(reader: ProtoReader): CompareContent {
-    const result = reader.tagIfNext(1, VARINT) ? RESULT.read(reader) : RESULT.zero;
-    const target = reader.tagIfNext(2, VARINT) ? TARGET.read(reader) : TARGET.zero;
-    const key = reader.spanIfNext(3);
-    const wire = target === "value" ? LENGTH_DELIMITED : VARINT;
-    const hasOperand = reader.tagIfNext(OPERAND + TARGET.numbers[target], wire);
-    const read = hasOperand ? target : undefined;
-    const content = {
-      result,
-      target,
-      key,
-      version: read === "version" ? INT64.read(reader) : undefined,
-      createRevision: read === "create" ? INT64.read(reader) : undefined,
-      modRevision: read === "mod" ? INT64.read(reader) : undefined,
-      value: read === "value" ? reader.span() : undefined,
-      lease: read === "lease" ? LEASE_ID.read(reader) : undefined,
-      rangeEnd: BYTES.zero,
-    };
-    return reader.hasMore ? super.readFields(reader, content, hasOperand) : content;
-  }
+const OPERANDS: Readonly<Record<Compare["target"], Scalar<Compare["operand"]>>> = {
+  version: INT64,
+  create: INT64,
+  mod: INT64,
+  value: BYTES,
+  lease: LEASE_ID,
+};
 
-  override writeFields(writer: ProtoWriter, content: CompareContent): void {
-    const { result, target, key, version, createRevision, modRevision, value, lease } = content;
-    writeBytes(writer, 64, content.rangeEnd);
-    if (lease !== undefined) writeValue(writer, LEASE_ID, 8, lease);
-    if (value !== undefined) writeValue(writer, BYTES, 7, value);
-    if (modRevision !== undefined) writeValue(writer, INT64, 6, modRevision);
-    if (createRevision !== undefined) writeValue(writer, INT64, 5, createRevision);
-    if (version !== undefined) writeValue(writer, INT64, 4, version);
-    writeBytes(writer, 3, key);
-    writeNumber(writer, 2, TARGET.numbers[target]);
-    writeNumber(writer, 1, RESULT.numbers[result]);
-  }
-}
-
-const CONTENT: Message<CompareContent> = new CompareMessage(
+const CONTENT: Message<CompareContent> = new Message(
   "Compare",
   {
     result: single(1, "result", RESULT),
@@ -87,11 +58,41 @@ const CONTENT: Message<CompareContent> = new CompareMessage(
   (blank) => ({ ...blank }),
 );
 
-export const COMPARE: Converted<CompareContent, Compare> = converted(
-  () => CONTENT,
-  compareOf,
-  contentOf,
-);
+export const COMPARE: Converted<CompareContent, Compare> = {
+  ...converted(() => CONTENT, compareOf, contentOf),
+  read: readCompare,
+  write: writeCompare,
+};
+
+/** Each member decodes each condition. Most are about one key, with their fields in order. */
+function readCompare(reader: ProtoReader): Compare {
+  const end = reader.enter();
+  const result = reader.oneIfNext(1, RESULT.values) ?? RESULT.zero;
+  const target = reader.oneIfNext(2, TARGET.values) ?? TARGET.zero;
+  const key = reader.spanIfNext(3);
+  const type = OPERANDS[target];
+  const hasOperand = reader.tagIfNext(OPERAND + TARGET.numbers[target], type.wire);
+  const operand = hasOperand ? type.read(reader) : type.zero;
+  let compare = { key, rangeEnd: BYTES.zero, result, target, operand } as Compare;
+  if (reader.hasMore)
+    compare = compareOf(CONTENT.readFields(reader, contentOf(compare), hasOperand));
+  reader.leave(end);
+  return compare;
+}
+
+function writeCompare(
+  writer: ProtoWriter,
+  { result, target, key, rangeEnd, operand }: Compare,
+): void {
+  const before = writer.length;
+  const number = TARGET.numbers[target];
+  writeBytes(writer, 64, rangeEnd);
+  writeValue(writer, OPERANDS[target], OPERAND + number, operand);
+  writeBytes(writer, 3, key);
+  writeNumber(writer, 2, number);
+  writeNumber(writer, 1, RESULT.numbers[result]);
+  writer.varint(writer.length - before, 0);
+}
 
 /** If the member doesn't fit the target, the operand is 0 or empty, as in etcd. */
 function compareOf(content: CompareContent): Compare {

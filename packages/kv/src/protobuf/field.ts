@@ -3,7 +3,7 @@
 import type { JsonType } from "./json-reader.ts";
 import { LENGTH_DELIMITED, type ProtoReader, VARINT } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
-import { BYTES, INT64, type ProtoType, type Scalar, STRING } from "./scalar.ts";
+import { INT64, type ProtoType, type Scalar, STRING } from "./scalar.ts";
 
 /** A field of a message. Its value in our objects has the type `V`. */
 export interface Field<V> extends JsonType<V> {
@@ -118,15 +118,15 @@ export function writeNumber(
   type: Scalar<number> = INT64,
 ): void {
   if (value === 0) return;
-  type.write(writer, value);
-  writer.varint((number << 3) | VARINT, 0);
+  if (value === value >>> 0) writer.head((number << 3) | VARINT, value);
+  else writeValue(writer, type, number, value);
 }
 
 /** The same for a byte string. */
 export function writeBytes(writer: ProtoWriter, number: number, bytes?: Uint8Array): void {
   if (bytes === undefined || bytes.length === 0) return;
-  BYTES.write(writer, bytes);
-  writer.varint((number << 3) | LENGTH_DELIMITED, 0);
+  writer.raw(bytes);
+  writer.head((number << 3) | LENGTH_DELIMITED, bytes.length);
 }
 
 /** Writes a `repeated` field that isn't packed. */

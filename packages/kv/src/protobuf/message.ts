@@ -22,11 +22,11 @@ interface Slot<T> {
   readonly camelName: string;
   readonly isChoice: boolean;
   readonly property: keyof T;
+  readonly field: Field<T[keyof T]>;
   /** Undefined if the field is repeated. Reading through `read` takes twice as long. */
   readonly type: ProtoType<T[keyof T]> | undefined;
   readonly wire: number;
   read(reader: ProtoReader, target: T, wire: number): void;
-  write(writer: ProtoWriter, source: T): void;
   clear(target: T): void;
   readJson(reader: JsonReader, target: T, json: unknown): void;
   toJson(source: T, toBase64: ToBase64): unknown;
@@ -129,7 +129,10 @@ export class Message<T extends object> implements ProtoType<T> {
 
   /** Writes the message without its length. */
   writeFields(writer: ProtoWriter, value: T): void {
-    for (const slot of this.reversed) slot.write(writer, value);
+    for (const { property, field } of this.reversed) {
+      const item = value[property];
+      if (item !== undefined && item !== field.absent) field.write(writer, item);
+    }
   }
 
   readJson(reader: JsonReader, json: unknown): T {
@@ -148,11 +151,7 @@ export class Message<T extends object> implements ProtoType<T> {
   }
 
   /** Reads the fields that are left into `value`. `hasChoice` says that its oneof is set. */
-  protected readFields(
-    reader: ProtoReader,
-    value: T = this.copy(this.blank),
-    hasChoice = false,
-  ): T {
+  readFields(reader: ProtoReader, value: T = this.copy(this.blank), hasChoice = false): T {
     let hasChosen = hasChoice;
     while (reader.hasMore) {
       const tag = reader.tag();
@@ -207,14 +206,11 @@ function slotOf<T, K extends keyof T>(property: K, field: Field<T[K]>): Slot<T> 
     camelName: field.name.replaceAll(/_./g, (match) => match.slice(1).toUpperCase()),
     isChoice: field.isChoice,
     property,
+    field,
     type: Array.isArray(absent) ? undefined : (field.type as ProtoType<T[K]>),
     wire: field.type.wire,
     read(reader, target, wire) {
       target[property] = field.read(reader, target[property], wire);
-    },
-    write(writer, source) {
-      const value = source[property];
-      if (value !== undefined && value !== absent) field.write(writer, value);
     },
     clear(target) {
       target[property] = absent;

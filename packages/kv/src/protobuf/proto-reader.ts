@@ -49,6 +49,8 @@ export class ProtoReader {
 
   fail(): void {
     this.isOk = false;
+    this.low = 0;
+    this.high = 0;
     this.bytes = NO_BYTES;
     this.at = 0;
     this.end = 0;
@@ -56,16 +58,10 @@ export class ProtoReader {
 
   /** Sets `low` and `high`. Bits beyond the 64th are dropped, as other implementations do. */
   varint(): void {
-    const first = this.byte();
-    this.low = first & 0x7f;
-    this.high = 0;
-    if (first >= 0x80) this.restOfVarint();
-  }
-
-  private restOfVarint(): void {
-    let { low, high } = this;
-    for (let shift = 7; shift < 70; shift += 7) {
-      const byte = this.byte();
+    let low = 0;
+    let high = 0;
+    for (let shift = 0; shift < 70 && this.at < this.end; shift += 7) {
+      const byte = this.bytes[this.at++] as number;
       const bits = byte & 0x7f;
       if (shift < 32) low |= bits << shift;
       if (shift === 28) high = bits >>> 4;
@@ -104,9 +100,18 @@ export class ProtoReader {
 
   /** Reads the tag of the field with this number, below 16, if it comes next. */
   tagIfNext(number: number, wire: number): boolean {
-    if (!this.hasMore || this.bytes[this.at] !== ((number << 3) | wire)) return false;
+    if (this.at === this.end || this.bytes[this.at] !== ((number << 3) | wire)) return false;
     this.at++;
     return true;
+  }
+
+  /** Reads the enumeration with this number, below 16, if one of its values comes next. */
+  oneIfNext<V>(number: number, values: readonly V[]): V | undefined {
+    const { bytes, at } = this;
+    const isNext = at + 2 <= this.end && bytes[at] === number << 3;
+    const value = isNext ? values[bytes[at + 1] as number] : undefined;
+    if (value !== undefined) this.at += 2;
+    return value;
   }
 
   /** Reads a length and hides what follows after that many bytes. `leave` needs the result. */
@@ -114,7 +119,7 @@ export class ProtoReader {
     const end = this.end;
     const length = this.length();
     this.end = this.at + length;
-    this.deeper();
+    if (++this.depth > DEPTH_MAX) this.fail();
     return end;
   }
 
@@ -136,14 +141,9 @@ export class ProtoReader {
   }
 
   private skipGroup(endTag: number): void {
-    this.deeper();
+    if (++this.depth > DEPTH_MAX) this.fail();
     for (let tag = this.tag(); this.isOk && tag !== endTag; tag = this.tag()) this.skip(tag);
     this.depth -= 1;
-  }
-
-  private deeper(): void {
-    this.depth += 1;
-    if (this.depth > DEPTH_MAX) this.fail();
   }
 
   private advance(length: number): void {
@@ -153,15 +153,15 @@ export class ProtoReader {
 
   /** A length that the remaining bytes have. */
   private length(): number {
+    // Most lengths have one byte, and need no arithmetic with 64 bits.
+    const first = this.bytes[this.at] ?? 0;
+    if (first < 0x80 && first < this.end - this.at) {
+      this.at++;
+      return first;
+    }
     this.varint();
     const length = this.low >>> 0;
     if (this.high === 0 && length <= this.end - this.at) return length;
-    this.fail();
-    return 0;
-  }
-
-  private byte(): number {
-    if (this.at < this.end) return this.bytes[this.at++] ?? 0;
     this.fail();
     return 0;
   }

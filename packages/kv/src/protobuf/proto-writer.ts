@@ -58,6 +58,17 @@ export class ProtoWriter {
     else this.longVarint(low, high);
   }
 
+  /** A tag and the integer of 32 bits that follows it, which is a value or a length. */
+  head(tag: number, integer: number): void {
+    if ((tag | integer) >>> 7 === 0 && this.at >= 2) {
+      this.bytes[--this.at] = integer;
+      this.bytes[--this.at] = tag;
+    } else {
+      this.varint(integer, 0);
+      this.varint(tag, 0);
+    }
+  }
+
   /** The bytes without their length. */
   raw(data: Uint8Array): void {
     this.reserve(data.length);

@@ -12,7 +12,7 @@ import type {
 import { COMPARE } from "./compare.ts";
 import { choice, constant, repeated, single, writeBytes, writeList, writeValue } from "./field.ts";
 import { converted, Message } from "./message.ts";
-import { LENGTH_DELIMITED, type ProtoReader } from "./proto-reader.ts";
+import { LENGTH_DELIMITED, type ProtoReader, VARINT } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
 import { BOOL, BYTES, enumeration, INT64, LEASE_ID, UINT64 } from "./scalar.ts";
 
@@ -57,14 +57,14 @@ export const RANGE_REQUEST: Message<RequestOf<"range">> = new Message(
   (blank) => ({ ...blank }),
 );
 
-/** Each member decodes each put, and most have only a key and a value. */
+/** Each member decodes each put, and most have only a key, a value and perhaps a lease. */
 class PutMessage extends Message<RequestOf<"put">> {
-  protected override readFields(reader: ProtoReader): RequestOf<"put"> {
+  override readFields(reader: ProtoReader): RequestOf<"put"> {
     const put: RequestOf<"put"> = {
       kind: "put",
       key: reader.spanIfNext(1),
       value: reader.spanIfNext(2),
-      lease: 0n,
+      lease: reader.tagIfNext(3, VARINT) ? LEASE_ID.read(reader) : 0n,
       prevKv: false,
       ignoreValue: false,
       ignoreLease: false,
@@ -73,10 +73,11 @@ class PutMessage extends Message<RequestOf<"put">> {
   }
 
   override writeFields(writer: ProtoWriter, put: RequestOf<"put">): void {
-    if (put.lease || put.prevKv || put.ignoreValue || put.ignoreLease) {
+    if (put.prevKv || put.ignoreValue || put.ignoreLease) {
       super.writeFields(writer, put);
       return;
     }
+    if (put.lease) writeValue(writer, LEASE_ID, 3, put.lease);
     writeBytes(writer, 2, put.value);
     writeBytes(writer, 1, put.key);
   }
@@ -107,11 +108,11 @@ export const DELETE_RANGE_REQUEST: Message<RequestOf<"delete-range">> = new Mess
 );
 
 /** In our objects, the members of the oneof are distinguished by their `kind`. */
-const OPERATION = converted(() => REQUEST_OP, operationOf, requestOpOf);
+const OPERATION = { ...converted(() => REQUEST_OP, operationOf, requestOpOf), read: readOperation };
 
 /** Each write of the library and of Kubernetes is a transaction. */
 class TxnMessage extends Message<RequestOf<"txn">> {
-  protected override readFields(reader: ProtoReader): RequestOf<"txn"> {
+  override readFields(reader: ProtoReader): RequestOf<"txn"> {
     const compare: Compare[] = [];
     const success: Operation[] = [];
     const failure: Operation[] = [];
@@ -147,22 +148,7 @@ interface RequestOp {
   readonly txn?: RequestOf<"txn"> | undefined;
 }
 
-/** Most operations are puts. */
-class RequestOpMessage extends Message<RequestOp> {
-  protected override readFields(reader: ProtoReader): RequestOp {
-    if (!reader.tagIfNext(2, LENGTH_DELIMITED)) return super.readFields(reader);
-    const put = PUT_REQUEST.read(reader);
-    const content = { range: undefined, put, deleteRange: undefined, txn: undefined };
-    return reader.hasMore ? super.readFields(reader, content, true) : content;
-  }
-
-  override writeFields(writer: ProtoWriter, content: RequestOp): void {
-    if (content.put === undefined) super.writeFields(writer, content);
-    else writeValue(writer, PUT_REQUEST, 2, content.put);
-  }
-}
-
-const REQUEST_OP: Message<RequestOp> = new RequestOpMessage(
+const REQUEST_OP: Message<RequestOp> = new Message(
   "RequestOp",
   {
     range: choice(1, "request_range", RANGE_REQUEST),
@@ -217,6 +203,18 @@ export const ALARM_REQUEST: Message<RequestOf<"alarm">> = new Message("AlarmRequ
   member: single(2, "memberID", UINT64),
   type: single(3, "alarm", ALARM_TYPE),
 });
+
+/** Most operations are puts. */
+function readOperation(reader: ProtoReader): Operation {
+  const end = reader.enter();
+  const put = reader.tagIfNext(2, LENGTH_DELIMITED) ? PUT_REQUEST.read(reader) : undefined;
+  const isAll = put !== undefined && !reader.hasMore;
+  const operation = isAll
+    ? put
+    : operationOf(REQUEST_OP.readFields(reader, put && { put }, put !== undefined));
+  reader.leave(end);
+  return operation;
+}
 
 function operationOf({ range, put, deleteRange, txn }: RequestOp): Operation {
   return range ?? put ?? deleteRange ?? txn ?? { kind: "empty" };

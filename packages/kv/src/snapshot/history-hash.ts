@@ -12,6 +12,10 @@ import { type Span, visitHistory } from "./visit-history.ts";
 
 /** Bytes that are hashed before a pause. It takes about a millisecond. */
 const PART_BYTES = 1 << 19;
+/** The numbers of a version are laid out here, with 8 bytes each, and hashed like other bytes. */
+const NUMBERS = new DataView(new ArrayBuffer(52));
+const ROW_BYTES = 40;
+const CRC_AT = 48;
 
 /**
  * Returns a number of 32 bits. Commands may be applied during its pauses. With `crc32`, it is
@@ -30,7 +34,8 @@ export function* hashHistory(keys: KeySpace, span: Span, crc32?: Crc32): Steps<n
     if (crc32 !== undefined) {
       // That of a value in memory is computed each time, so that a flipped bit there shows.
       const crc = isOnDisk ? versions.checksumOnDisk(version) : crc32(versions.value(version));
-      hash = withWord(withNumber(withRow(hash, versions, version, place), valueLength), crc);
+      NUMBERS.setInt32(CRC_AT, crc, true);
+      hash = withBytes(withRow(hash, versions, version, place), NUMBERS, CRC_AT, 4);
     } else if (isOnDisk || waiting.length > 0) waiting.push(version);
     else {
       hash = withRow(hash, versions, version, place);
@@ -57,40 +62,37 @@ export function* hashHistory(keys: KeySpace, span: Span, crc32?: Crc32): Steps<n
   return hash >>> 0;
 }
 
-/** Adds all but the value. */
+/** Adds all but the value. With both lengths, no byte can move from the key to the value. */
 function withRow(hash: number, versions: Versions, version: number, place: Place): number {
-  const { view, start, keyLength } = place;
-  let next = withNumber(hash, versions.modRevision(version));
-  next = withNumber(next, versions.createRevision(version));
-  next = withNumber(next, versions.count(version));
-  next = withLease(next, versions.lease(version));
-  return withBytes(next, view, start, keyLength);
+  const { view, start, keyLength, valueLength } = place;
+  setNumber(0, versions.modRevision(version));
+  setNumber(8, versions.createRevision(version));
+  setNumber(16, versions.count(version));
+  NUMBERS.setBigInt64(24, versions.lease(version), true);
+  NUMBERS.setUint32(32, keyLength, true);
+  NUMBERS.setUint32(ROW_BYTES, valueLength, true);
+  const withKey = withBytes(withBytes(hash, NUMBERS, 0, ROW_BYTES), view, start, keyLength);
+  return withBytes(withKey, NUMBERS, ROW_BYTES, 8);
 }
 
-/** Adds the length too, so that no byte can move from the key to the value. */
+function setNumber(at: number, safeInteger: number): void {
+  NUMBERS.setInt32(at, safeInteger | 0, true);
+  NUMBERS.setInt32(at + 4, Math.floor(safeInteger / 2 ** 32), true);
+}
+
+/**
+ * Takes a step for each word, and for each byte that is left. Each step is reversible, so a single
+ * change always leads to another hash.
+ */
 function withBytes(before: number, view: DataView, start: number, length: number): number {
   const end = start + length;
-  let hash = withNumber(before, length);
-  let at = start;
-  for (; at + 4 <= end; at += 4) hash = withWord(hash, view.getInt32(at, true));
-  for (; at < end; at++) hash = withWord(hash, view.getUint8(at));
+  let hash = before;
+  for (let at = start; at < end; ) {
+    const isWord = at + 4 <= end;
+    hash = Math.imul(hash ^ (isWord ? view.getInt32(at, true) : view.getUint8(at)), 0x01000193);
+    // Otherwise, changes of the highest bits would cancel each other out.
+    hash ^= hash >>> 15;
+    at += isWord ? 4 : 1;
+  }
   return hash;
-}
-
-/** Adds a safe integer. */
-function withNumber(hash: number, value: number): number {
-  return withWord(withWord(hash, value | 0), Math.floor(value / 2 ** 32));
-}
-
-function withLease(hash: number, id: bigint): number {
-  // Most keys have none, and arithmetic with bigints allocates.
-  if (id === 0n) return withNumber(hash, 0);
-  return withWord(withWord(hash, Number(BigInt.asIntN(32, id))), Number(id >> 32n));
-}
-
-/** Each step is reversible, so a single change always leads to another hash. */
-function withWord(hash: number, word: number): number {
-  const mixed = Math.imul(hash ^ word, 0x01000193);
-  // Otherwise, changes of the highest bits would cancel each other out.
-  return mixed ^ (mixed >>> 15);
 }

@@ -24,8 +24,11 @@ export function* visitHistory(
   { from, to }: Span,
   visit: (version: number, isChange: boolean) => boolean,
 ): Generator<undefined, void> {
-  for (let next: Uint8Array | undefined = new Uint8Array(0); next !== undefined; ) {
-    next = keys.scanPart({ from: next, end: undefined }, from, PART, (version) => {
+  const first = new Uint8Array(0);
+  // Before the first compaction, all versions are changes, so no key has to be looked at.
+  const end = from > 0 ? undefined : first;
+  for (let next: Uint8Array | undefined = first; next !== undefined; ) {
+    next = keys.scanPart({ from: next, end }, from, PART, (version) => {
       // What was written in revision `from` is a change, because a watch can start there.
       return keys.versions.modRevision(version) >= from || visit(version, false);
     });

@@ -111,8 +111,8 @@ class CreationOrder {
     const isComplete = this.#keys.visitChanges(changes, (version) => {
       const isNew =
         versions.count(version) === 1 &&
-        versions.compareKey(version, from) >= 0 &&
-        (end === undefined || versions.compareKey(version, end) < 0);
+        versions.compareKey(versions.keyNumber(version), from) >= 0 &&
+        (end === undefined || versions.compareKey(versions.keyNumber(version), end) < 0);
       if (isNew) this.#add(version);
       return --left > 0;
     });

@@ -8,11 +8,8 @@ export class Int32List {
   #pages: Int32Array[] = [];
   /** Entries of the first page that were dropped. */
   #start = 0;
-  #end = 0;
-
-  get length(): number {
-    return this.#end - this.#start;
-  }
+  /** Only the list changes it. */
+  length = 0;
 
   get(index: number): number {
     const at = this.#start + index;
@@ -25,22 +22,22 @@ export class Int32List {
   }
 
   push(value: number): void {
-    if (this.#end === this.#pages.length * PAGE_SIZE) this.#pages.push(new Int32Array(PAGE_SIZE));
-    this.#end++;
-    this.set(this.length - 1, value);
+    if (this.#start + this.length === this.#pages.length * PAGE_SIZE)
+      this.#pages.push(new Int32Array(PAGE_SIZE));
+    this.set(this.length++, value);
   }
 
   dropLast(): void {
-    this.#end--;
+    this.length--;
   }
 
   /** Drops the first `count` entries. The others then have lower indexes. */
   dropFirst(count: number): void {
     this.#start += count;
+    this.length -= count;
     const pages = this.#start >>> PAGE_BITS;
     if (pages === 0) return;
     this.#pages = this.#pages.slice(pages);
     this.#start -= pages * PAGE_SIZE;
-    this.#end -= pages * PAGE_SIZE;
   }
 }

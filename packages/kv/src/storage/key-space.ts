@@ -12,7 +12,6 @@ import { Int32List } from "./int32-list.ts";
 import { type Interval, KeyOrder } from "./key-order.ts";
 import { sortKeyNumbers } from "./key-sort.ts";
 import { KeyTable } from "./key-table.ts";
-import { NumberedKeys } from "./numbered-keys.ts";
 import { NONE, type VersionFields, Versions } from "./versions.ts";
 
 export interface KeySpaceOptions {
@@ -100,9 +99,8 @@ export class KeySpace {
     this.#isLockKey = isLockKey;
     this.cache = cache;
     this.versions = new Versions(this.#newest, new Addresses(cache), slabBytes);
-    const keys = new NumberedKeys(this.versions, this.#newest);
-    this.#table = new KeyTable(keys, hashSeed);
-    this.#order = new KeyOrder(keys);
+    this.#table = new KeyTable(this.versions, hashSeed);
+    this.#order = new KeyOrder(this.versions);
   }
 
   /**

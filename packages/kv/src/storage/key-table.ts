@@ -10,6 +10,7 @@ const TABLES = 1 << TABLE_BITS;
 const SLOTS_MIN = 8;
 /** Up to here all keys are in one table: finding one of many takes three more cache misses. */
 const ONE_TABLE_KEYS_MAX = 6000;
+const REMEMBERED_BYTES_MAX = 256;
 
 /** Says whether a key number is that of these bytes. */
 export interface KeyReader {
@@ -27,6 +28,10 @@ export class KeyTable {
   readonly #reader: KeyReader;
   /** Comes from outside, so that clients can't guess keys that have the same hash. */
   readonly #seed: number;
+  /** A copy of the key that was hashed last. Most transactions compare a key and then write it. */
+  readonly #lastKey = new Uint8Array(REMEMBERED_BYTES_MAX);
+  #lastLength = NONE;
+  #lastHash = 0;
 
   constructor(reader: KeyReader, seed: number) {
     this.#reader = reader;
@@ -75,11 +80,26 @@ export class KeyTable {
     slots[free * 2 + 1] = 0;
   }
 
-  /**
-   * A signed hash of 32 bits. It is HalfSipHash-1-3: with simpler hashes, clients can make keys
-   * that have the same one whatever the seed is, and a search then looks at all of them.
-   */
+  /** A signed hash of 32 bits. */
   hashOf(key: Uint8Array): number {
+    const { length } = key;
+    if (length > REMEMBERED_BYTES_MAX) return this.#sipHash(key);
+    const last = this.#lastKey;
+    let same = 0;
+    while (same < length && last[same] === key[same]) same++;
+    if (same < length || length !== this.#lastLength) {
+      last.set(key);
+      this.#lastLength = length;
+      this.#lastHash = this.#sipHash(key);
+    }
+    return this.#lastHash;
+  }
+
+  /**
+   * HalfSipHash-1-3. With simpler hashes, clients can make keys that have the same one whatever
+   * the seed is, and a search then looks at all of them.
+   */
+  #sipHash(key: Uint8Array): number {
     const { length } = key;
     const tailAt = length & ~3;
     let v0 = this.#seed;
@@ -88,7 +108,8 @@ export class KeyTable {
     let v3 = ~this.#seed ^ 0x74656462;
     // One round for each 4 bytes, one for the rest and the length, and three without input.
     for (let at = 0; at <= tailAt + 12; at += 4) {
-      const word = at < tailAt ? wordAt(key, at) : lastWord(key, at);
+      let word = 0;
+      if (at <= tailAt) word = at < tailAt ? wordAt(key, at) : lastWord(key, at);
       if (at === tailAt + 4) v2 ^= 0xff;
       v3 ^= word;
       v0 = (v0 + v1) | 0;
@@ -130,9 +151,8 @@ function wordAt(key: Uint8Array, at: number): number {
   return low | ((key[at + 2] as number) << 16) | ((key[at + 3] as number) << 24);
 }
 
-/** The last bytes, less than 4, and the length. Nothing after them. */
+/** The last bytes, less than 4, and the length. */
 function lastWord(key: Uint8Array, from: number): number {
-  if (from > key.length) return 0;
   let word = key.length << 24;
   for (let at = from; at < key.length; at++) word |= (key[at] as number) << ((at - from) * 8);
   return word;

@@ -200,10 +200,11 @@ export class Slabs {
   }
 
   /** For reading many items: a view of each would cost more than a short one takes to read. */
-  placeOf(position: number, valueLength: number): Place {
+  placeOf(position: number, otherValueLength?: number): Place {
     const { buffer, view, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const keyLength = words[(offset >>> 2) + 2] as number;
+    const valueLength = otherValueLength ?? (words[(offset >>> 2) + 3] as number) & LENGTH_MASK;
     return { buffer, view, start: offset + HEADER_BYTES, keyLength, valueLength };
   }
 

@@ -4,9 +4,11 @@
  */
 
 import { assert } from "../assert.ts";
+import { keyText } from "../key-text.ts";
 import type { KeyValue } from "../response.ts";
 import type { Address, Addresses } from "./addresses.ts";
-import type { Int32List } from "./int32-list.ts";
+import { Int32List } from "./int32-list.ts";
+import type { OrderedKeys } from "./key-order.ts";
 import { type Place, Slabs } from "./slabs.ts";
 
 /** Stands for "no version" and "no key". */
@@ -34,20 +36,6 @@ const WORDS = ROW_BYTES / 4;
 const OLDER = 8;
 const POSITION = 9;
 
-/** The same rows as numbers of each type. */
-class Page {
-  readonly doubles: Float64Array;
-  readonly leases: BigInt64Array;
-  readonly words: Int32Array;
-
-  constructor() {
-    const buffer = new ArrayBuffer(PAGE_SIZE * ROW_BYTES);
-    this.doubles = new Float64Array(buffer);
-    this.leases = new BigInt64Array(buffer);
-    this.words = new Int32Array(buffer);
-  }
-}
-
 /** The numbers of a version, see `KeyValue`. A deletion has only `modRevision`. */
 export interface VersionFields {
   readonly modRevision: number;
@@ -57,12 +45,17 @@ export interface VersionFields {
 }
 
 /** Each version has a number, which is used again once the version is removed. */
-export class Versions {
+export class Versions implements OrderedKeys {
   /** Of the values that have left memory. */
   readonly addresses: Addresses;
   readonly #newest: Int32List;
   readonly #slabs: Slabs;
-  readonly #pages: Page[] = [];
+  /** The position of the newest version of each key number, so that a search reads no rows. */
+  readonly #keyPositions = new Int32List();
+  /** The same pages of rows as numbers of each type. */
+  readonly #doubles: Float64Array[] = [];
+  readonly #leases: BigInt64Array[] = [];
+  readonly #words: Int32Array[] = [];
   #size = 0;
   #unused: number = NONE;
 
@@ -100,21 +93,26 @@ export class Versions {
     address?: Address,
   ): number {
     const version = this.#takeRow();
-    const page = this.#pages[version >>> PAGE_BITS] as Page;
+    const position = this.#addItem(version, keyNumber, key, value, address);
+    const page = version >>> PAGE_BITS;
     const row = version & PAGE_MASK;
-    page.doubles[row * DOUBLES + MOD_REVISION] = fields.modRevision;
-    page.doubles[row * DOUBLES + CREATE_REVISION] = fields.createRevision;
-    page.leases[row * DOUBLES + LEASE] = fields.lease;
-    page.doubles[row * DOUBLES + COUNT] = fields.version;
-    page.words[row * WORDS + OLDER] = older;
-    this.#setPosition(version, this.#addItem(version, keyNumber, key, value, address));
+    const doubles = this.#doubles[page] as Float64Array;
+    const words = this.#words[page] as Int32Array;
+    doubles[row * DOUBLES + MOD_REVISION] = fields.modRevision;
+    doubles[row * DOUBLES + CREATE_REVISION] = fields.createRevision;
+    doubles[row * DOUBLES + COUNT] = fields.version;
+    (this.#leases[page] as BigInt64Array)[row * DOUBLES + LEASE] = fields.lease;
+    words[row * WORDS + OLDER] = older;
+    words[row * WORDS + POSITION] = position;
+    if (keyNumber === this.#keyPositions.length) this.#keyPositions.push(position);
+    else this.#keyPositions.set(keyNumber, position);
     return version;
   }
 
   remove(version: number): void {
     this.#removeItem(this.#positionOf(version));
-    this.#setPosition(version, NOWHERE);
-    this.#setOlder(version, this.#unused);
+    this.#setWord(version, POSITION, NOWHERE);
+    this.#setWord(version, OLDER, this.#unused);
     this.#unused = version;
   }
 
@@ -171,7 +169,7 @@ export class Versions {
 
   lease(version: number): bigint {
     const at = (version & PAGE_MASK) * DOUBLES + LEASE;
-    return this.#pageOf(version).leases[at] as bigint;
+    return (this.#leases[version >>> PAGE_BITS] as BigInt64Array)[at] as bigint;
   }
 
   older(version: number): number {
@@ -180,7 +178,7 @@ export class Versions {
 
   /** The version before was removed. */
   forgetOlder(version: number): void {
-    this.#setOlder(version, NONE);
+    this.#setWord(version, OLDER, NONE);
   }
 
   keyNumber(version: number): number {
@@ -199,7 +197,9 @@ export class Versions {
   }
 
   place(version: number): Place {
-    return this.#slabs.placeOf(this.#keyPositionOf(version), this.valueLength(version));
+    const place = this.#slabs.placeOf(this.#positionOf(version));
+    if (place.keyLength > 0) return place;
+    return this.#slabs.placeOf(this.#keyPositionOf(version), place.valueLength);
   }
 
   valueLength(version: number): number {
@@ -218,13 +218,21 @@ export class Versions {
     };
   }
 
-  /** Less than 0 if the key of this version comes before `key`, more than 0 if after it. */
-  compareKey(version: number, key: Uint8Array): number {
-    return this.#slabs.compareKey(this.#keyPositionOf(version), key);
+  compareKey(keyNumber: number, key: Uint8Array): number {
+    return this.#slabs.compareKey(this.#keyPositions.get(keyNumber), key);
   }
 
-  isKey(version: number, key: Uint8Array): boolean {
-    return this.#slabs.isKey(this.#keyPositionOf(version), key);
+  isKey(keyNumber: number, key: Uint8Array): boolean {
+    return this.#slabs.isKey(this.#keyPositions.get(keyNumber), key);
+  }
+
+  keyText(keyNumber: number): string {
+    return keyText(this.#slabs.keyOf(this.#keyPositions.get(keyNumber)));
+  }
+
+  existsAt(keyNumber: number, revision: number): boolean {
+    const version = this.asOf(this.#newest.get(keyNumber), revision);
+    return version !== NONE && this.count(version) > 0;
   }
 
   /**
@@ -241,11 +249,11 @@ export class Versions {
     });
   }
 
-  /** The position of an item that has the key of this version. */
+  /** The position of an item that has the key of this version. Only an address can lack it. */
   #keyPositionOf(version: number): number {
     const position = this.#positionOf(version);
-    if (this.#slabs.hasKey(position)) return position;
-    return this.#positionOf(this.#newest.get(this.#slabs.keyNumberOf(position)));
+    if (this.addresses.bytes === 0 || this.#slabs.hasKey(position)) return position;
+    return this.#keyPositions.get(this.#slabs.keyNumberOf(position));
   }
 
   /** With `address`, `value` is ignored. */
@@ -275,24 +283,26 @@ export class Versions {
     slabs.remove(position);
   }
 
-  #pageOf(version: number): Page {
-    return this.#pages[version >>> PAGE_BITS] as Page;
-  }
-
   #double(version: number, column: number): number {
-    return this.#pageOf(version).doubles[(version & PAGE_MASK) * DOUBLES + column] as number;
+    const page = this.#doubles[version >>> PAGE_BITS] as Float64Array;
+    return page[(version & PAGE_MASK) * DOUBLES + column] as number;
   }
 
   #word(version: number, column: number): number {
-    return this.#pageOf(version).words[(version & PAGE_MASK) * WORDS + column] as number;
+    const page = this.#words[version >>> PAGE_BITS] as Int32Array;
+    return page[(version & PAGE_MASK) * WORDS + column] as number;
   }
 
-  #setOlder(version: number, older: number): void {
-    this.#pageOf(version).words[(version & PAGE_MASK) * WORDS + OLDER] = older;
+  #setWord(version: number, column: number, word: number): void {
+    const page = this.#words[version >>> PAGE_BITS] as Int32Array;
+    page[(version & PAGE_MASK) * WORDS + column] = word;
   }
 
+  /** The item of this version has moved. */
   #setPosition(version: number, position: number): void {
-    this.#pageOf(version).words[(version & PAGE_MASK) * WORDS + POSITION] = position;
+    const keyNumber = this.#slabs.keyNumberOf(position);
+    if (this.#newest.get(keyNumber) === version) this.#keyPositions.set(keyNumber, position);
+    this.#setWord(version, POSITION, position);
   }
 
   #positionOf(version: number): number {
@@ -307,7 +317,12 @@ export class Versions {
       this.#unused = this.older(version);
       return version;
     }
-    if (this.#size === this.#pages.length * PAGE_SIZE) this.#pages.push(new Page());
+    if (this.#size === this.#words.length * PAGE_SIZE) {
+      const page = new ArrayBuffer(PAGE_SIZE * ROW_BYTES);
+      this.#doubles.push(new Float64Array(page));
+      this.#leases.push(new BigInt64Array(page));
+      this.#words.push(new Int32Array(page));
+    }
     return this.#size++;
   }
 }

@@ -228,6 +228,7 @@ function insert(
 
 export function passes(versions: Versions, version: number, request: RangeRequest): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  if (!(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)) return true;
   return (
     isBetween(versions.modRevision(version), minModRevision, maxModRevision) &&
     isBetween(versions.createRevision(version), minCreateRevision, maxCreateRevision)

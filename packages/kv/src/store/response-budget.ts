@@ -85,9 +85,10 @@ export class ResponseBudget {
       late?.release();
       return { kind: "oversized", bytesMax, hasWritten };
     }
-    if (late !== undefined) late.responseBytes = Math.max(late.bytes, this.#bytes / HEAP_FACTOR);
+    if (late === undefined) return response;
+    late.responseBytes = Math.max(late.bytes, this.#bytes / HEAP_FACTOR);
     yield* arrivalOf(late);
-    if (late?.isLost !== true) return response;
+    if (!late.isLost) return response;
     return { kind: "oversized", bytesMax, hasWritten, isUnreadable: true };
   }
 }

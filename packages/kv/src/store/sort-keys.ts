@@ -1,7 +1,6 @@
 /** Sorts many keys without stopping the process for long. */
 
 import { compareBytes } from "../key-range.ts";
-import type { Int32List } from "../storage/int32-list.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 
 /** Keys that are sorted or merged at a time. It takes a few ms. */
@@ -12,14 +11,13 @@ type Compare = (a: number, b: number) => number;
 /** Returns the versions in the order of their keys. Pauses with each `yield`. */
 export function* sortedByKey(
   { versions }: KeySpace,
-  unsorted: Int32List,
+  unsorted: readonly number[],
 ): Generator<undefined, Int32Array> {
   const compare: Compare = (a, b) => compareBytes(versions.key(a), versions.key(b));
   let runs: Int32Array[] = [];
   for (let from = 0; from < unsorted.length; from += PART) {
     if (from > 0) yield;
-    const length = Math.min(PART, unsorted.length - from);
-    runs.push(Int32Array.from({ length }, (_, at) => unsorted.get(from + at)).sort(compare));
+    runs.push(Int32Array.from(unsorted.slice(from, from + PART)).sort(compare));
   }
   while (runs.length > 1) {
     const merged: Int32Array[] = [];

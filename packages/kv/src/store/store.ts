@@ -69,6 +69,7 @@ export class Store {
   readonly #options: StoreOptions;
   /** What readers see: the keys up to the last complete revision. */
   readonly #complete: { keys: KeySpace; revision: number };
+  #keys: KeySpace;
   #leases = new Leases();
   #auth = new Auth();
   #alarms = new Alarms();
@@ -81,7 +82,8 @@ export class Store {
 
   constructor(options: StoreOptions = {}) {
     this.#options = options;
-    this.#complete = { keys: new KeySpace(options, options.cache), revision: 1 };
+    this.#keys = new KeySpace(options, options.cache);
+    this.#complete = { keys: this.#keys, revision: 1 };
     this.#commands = this.#makeCommands();
     this.#watches = new Watches(this.#complete, options);
     this.reads = new StoreReads(this.#complete, () => this.#commands, options.onRelease);
@@ -408,6 +410,7 @@ export class Store {
     this.#keys.close();
     const before = this.revision;
     this.#timeMs = restored.timeMs;
+    this.#keys = restored.keys;
     this.#complete.keys = restored.keys;
     this.#complete.revision = restored.revision;
     this.#leases = restored.leases;
@@ -432,7 +435,7 @@ export class Store {
   }
 
   *#run(command: Command, timeMs: number, caller: Caller | undefined): Steps<CommandResponse> {
-    yield* this.#expire(timeMs);
+    if (timeMs >= this.#leases.deadlineMs) yield* this.#expire(timeMs);
     const refusal = this.#commands.whyRefused(command, caller);
     this.lackedBytes = decodeSpaceReport(command) ?? this.lackedBytes;
     return this.#respond(refusal ?? (yield* this.#commands.execute(command, timeMs)), caller);
@@ -479,9 +482,5 @@ export class Store {
     };
     const { responseBytesMax = () => RESPONSE_BYTES_MAX } = this.#options;
     return new Commands(content, revision, () => Math.min(responseBytesMax(), RESPONSE_BYTES_MAX));
-  }
-
-  get #keys(): KeySpace {
-    return this.#complete.keys;
   }
 }

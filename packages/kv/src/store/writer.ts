@@ -137,26 +137,27 @@ export class Writer {
       if (last !== undefined) from = keyAfter(versions.key(last));
       for (const version of part) remove(version);
       deleted += part.length;
-      yield* this.#pause();
+      if (this.#endsPart()) yield;
       if (part.length < PART) return { deleted, prevKvs };
     }
   }
 
   /** Deletes the keys that are attached to the lease, in order, and then the lease. */
   *revoke(lease: bigint): Generator<undefined, undefined> {
-    const attached = new Int32List();
+    const attached: number[] = [];
     let looked = 0;
     for (const keyNumber of this.#leases.keysOf(lease)) {
       if (this.#isAttached(keyNumber, lease)) attached.push(this.#keys.newest(keyNumber));
       if (++looked % LOOKED_PART === 0) yield;
     }
-    for (const version of yield* sortedByKey(this.#keys, attached)) {
+    const sorted = attached.length > 1 ? yield* sortedByKey(this.#keys, attached) : attached;
+    for (const version of sorted) {
       this.#delete(version);
-      yield* this.#pause();
+      if (this.#endsPart()) yield;
     }
     this.#leases.remove(lease);
     this.#inPart++;
-    yield* this.#pause();
+    if (this.#endsPart()) yield;
   }
 
   /** The keys that are attached to the lease. They are valid until the next change. */
@@ -216,9 +217,10 @@ export class Writer {
     this.#inPart++;
   }
 
-  *#pause(): Generator<undefined, undefined> {
-    if (this.#inPart < PART) return;
+  /** Whether a pause is due. */
+  #endsPart(): boolean {
+    if (this.#inPart < PART) return false;
     this.#inPart = 0;
-    yield;
+    return true;
   }
 }

@@ -249,10 +249,11 @@ export class Watch {
     const { versions } = this.#store.keys;
     const { noPut, noDelete, key } = this.#request;
     if ((versions.count(version) === 0 ? noDelete : noPut) === true) return false;
-    if (this.#interval === undefined) return versions.isKey(version, key);
+    const keyNumber = versions.keyNumber(version);
+    if (this.#interval === undefined) return versions.isKey(keyNumber, key);
     const { from, end } = this.#interval;
-    const isAfter = end !== undefined && versions.compareKey(version, end) >= 0;
-    return !isAfter && versions.compareKey(version, from) >= 0;
+    const isAfter = end !== undefined && versions.compareKey(keyNumber, end) >= 0;
+    return !isAfter && versions.compareKey(keyNumber, from) >= 0;
   }
 
   #eventOf(

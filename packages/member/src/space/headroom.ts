@@ -13,7 +13,7 @@ import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
 import type { Peers } from "../peers.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { bytesOfKind } from "../store/growth.ts";
+import { bytesByKind } from "../store/growth.ts";
 import type { MemberStore } from "../store/member-store.ts";
 import { type Budget, historyBytesWithin } from "./budget.ts";
 import { type SpaceReport, SpaceReports } from "./space-reports.ts";
@@ -151,7 +151,7 @@ export class Headroom {
 
   #noteShortage(text: string | undefined): void {
     const { store, machine, clock } = this.#parts;
-    const [now, dataBytes] = [clock.now(), bytesOfKind(store.local, "data")];
+    const [now, dataBytes] = [clock.now(), bytesByKind(store.local).data];
     // After a delete, a write waits again, because the space is probably about to become free.
     const since = dataBytes < this.#dataBytes ? now : (store.gate.shortage?.since ?? now);
     this.#dataBytes = dataBytes;

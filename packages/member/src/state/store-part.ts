@@ -78,6 +78,7 @@ export class StorePart {
       ownMemoryBytes: options.memoryQuotaBytes,
       clock,
       observe,
+      onRefresh: () => this.historyLimit.forget(),
     });
     this.authChanges = new AuthChanges(store, clock);
     this.localReads = new LocalReads(clock);

@@ -31,18 +31,15 @@ export function isLockKey(key: Uint8Array, valueBytes: number, lease: bigint): b
   return Math.max(key.length, valueBytes) <= LOCK_PART_BYTES_MAX && isOfRecipe({ key, lease });
 }
 
-/** What the store holds of a kind, in bytes. */
-export function bytesOfKind(store: Store, kind: Kind): number {
-  switch (kind) {
-    case "data":
-      return store.dataBytes - store.lockBytes;
-    case "locks":
-      return store.lockBytes;
-    case "leases":
-      return store.leaseCount * LEASE_BYTES;
-    case "access":
-      return store.auth.bytes + store.alarms.length * LEASE_BYTES;
-  }
+/** What the store holds of each kind, in bytes. */
+export function bytesByKind(store: Store): Readonly<Record<Kind, number>> {
+  const { dataBytes, lockBytes, leaseCount, auth, alarms } = store;
+  return {
+    data: dataBytes - lockBytes,
+    locks: lockBytes,
+    leases: leaseCount * LEASE_BYTES,
+    access: auth.bytes + alarms.length * LEASE_BYTES,
+  };
 }
 
 export function growthBy(command: Command, store: Store): Growth {

@@ -13,6 +13,8 @@ export class HistoryLimit {
   /** The most data since the last compaction, so that a large deletion doesn't cause the next. */
   #dataBytes = 0;
   #compactedRevision = 0;
+  /** The limit when it was last computed. More data never lowers it. */
+  #bytesMax = 0;
 
   constructor(
     store: Store,
@@ -24,6 +26,11 @@ export class HistoryLimit {
     this.#onCompacted = onCompacted;
   }
 
+  /** Call this when the limit may have fallen. */
+  forget(): void {
+    this.#bytesMax = 0;
+  }
+
   /**
    * Call this before each command. `compact` is undefined while the log is replayed, and resolves
    * with whether it has compacted. If it fails, the next check leads to another attempt.
@@ -33,8 +40,10 @@ export class HistoryLimit {
     const isSameHistory = compactedRevision === this.#compactedRevision;
     this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;
     this.#compactedRevision = compactedRevision;
-    if (compact === undefined || this.#isCompacting) return;
+    if (!isSameHistory) this.forget();
+    if (historyBytes <= this.#bytesMax || compact === undefined || this.#isCompacting) return;
     const bytesMax = this.#bytesMaxFor(this.#dataBytes);
+    this.#bytesMax = bytesMax;
     if (historyBytes <= bytesMax) return;
     // Half of it, so that the next compaction is not due at once.
     const revision = this.#store.compactionLeaving(bytesMax / 2);

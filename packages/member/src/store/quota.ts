@@ -17,7 +17,7 @@ import type { Clock } from "@holdfast/replica";
 import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import type { SpaceReports } from "../space/space-reports.ts";
-import { bytesOfKind, type Growth, growthBy, type Kind } from "./growth.ts";
+import { bytesByKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
 /**
  * This much of each kind other than data doesn't count, and these kinds together may exceed the
@@ -40,6 +40,8 @@ export interface QuotaOptions {
   readonly ownMemoryBytes?: number | undefined;
   readonly clock: Clock;
   readonly observe: Observe;
+  /** The quota may have changed. */
+  readonly onRefresh?: () => void;
 }
 
 /** Space for the writes in flight that grow one key, or for any other single command. */
@@ -219,6 +221,7 @@ export class Quota {
     this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
     this.#isOfVolume = ownMemoryBytes !== ownBytes;
     this.#refreshAt = clock.now() + REFRESH_MS;
+    this.#options.onRefresh?.();
   }
 
   /**
@@ -264,18 +267,18 @@ export class Quota {
     const total = this.#counted(this.#pending) + bytes;
     if (total <= this.#memoryBytes) return true;
     if (kind === "data") return total <= this.#bytesNow;
-    const ofKind = bytesOfKind(this.#store, kind) + this.#pending[kind] + bytes;
+    const ofKind = bytesByKind(this.#store)[kind] + this.#pending[kind] + bytes;
     return ofKind <= RESERVE_BYTES || total <= this.#bytesNow + RESERVE_BYTES;
   }
 
   #counted(pending: Readonly<Record<Kind, number>>): number {
-    const store = this.#store;
+    const { data, locks, leases, access } = bytesByKind(this.#store);
     return (
-      bytesOfKind(store, "data") +
+      data +
       pending.data +
-      Math.max(0, bytesOfKind(store, "locks") + pending.locks - RESERVE_BYTES) +
-      Math.max(0, bytesOfKind(store, "leases") + pending.leases - RESERVE_BYTES) +
-      Math.max(0, bytesOfKind(store, "access") + pending.access - RESERVE_BYTES)
+      Math.max(0, locks + pending.locks - RESERVE_BYTES) +
+      Math.max(0, leases + pending.leases - RESERVE_BYTES) +
+      Math.max(0, access + pending.access - RESERVE_BYTES)
     );
   }
 

@@ -28,9 +28,8 @@ export const LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "kv/store/store.js",
-        find: `yield* this.#expire(timeMs);
-        const refusal`,
-        put: "const refusal",
+        find: "if (timeMs >= this.#leases.deadlineMs)",
+        put: "if (false)",
       },
     ],
     ...BY_STORE,
