@@ -18,7 +18,7 @@ const keysPanel = byId("keys-panel", HTMLElement);
 const keyCount = byId("key-count", HTMLElement);
 
 /** Refreshes only while `isActive` returns true, and only the open tab. */
-export function showData(isActive: () => boolean): void {
+export function showData(isActive: () => boolean, hasTestKeys: () => boolean): void {
   const history = new KeyHistory((revision) => void editor.restore(revision));
   const editor = new KeyEditor(() => {
     void list.refresh();
@@ -27,7 +27,7 @@ export function showData(isActive: () => boolean): void {
   const list = new KeyList((key) => {
     void editor.open(key);
     void history.open(key);
-  });
+  }, hasTestKeys);
   const table = new TableView(
     (key) => {
       openTab("keys");

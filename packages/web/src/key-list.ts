@@ -2,16 +2,18 @@
 
 import { fromBase64, keyLabel, toBase64, toBytes } from "./bytes.ts";
 import { byId, make, setAttribute, setText } from "./dom.ts";
-import { type KeyPage, listKeys } from "./kv-client.ts";
+import { type KeyPage, listKeys, TEST_PREFIX } from "./kv-client.ts";
 import { counted, formatCount } from "./words.ts";
 
 const search = byId("search", HTMLInputElement);
 const list = byId("keys", HTMLElement);
 const total = byId("key-count", HTMLElement);
 const noKey = byId("no-key", HTMLElement);
+const testHint = hintOf(`The write test's keys aren't counted. Type ${TEST_PREFIX} to see them.`);
 
 export class KeyList {
   readonly #open: (key: string) => void;
+  readonly #hasTestKeys: () => boolean;
   #page: KeyPage | undefined;
   /** In base64, like all keys here. */
   #current: string | undefined;
@@ -19,7 +21,8 @@ export class KeyList {
   #asked = 0;
 
   /** `open` is called with a key that the user chose. */
-  constructor(open: (key: string) => void) {
+  constructor(open: (key: string) => void, hasTestKeys: () => boolean) {
+    this.#hasTestKeys = hasTestKeys;
     this.#open = open;
     const body = JSON.stringify({ key: btoa("foo"), value: btoa("bar") });
     setText(byId("example", HTMLElement), `curl ${location.origin}/v3/kv/put \\\n  -d '${body}'`);
@@ -76,15 +79,10 @@ export class KeyList {
     if (isNew) items.unshift(item(typed, "new"));
     noKey.classList.toggle("absent", items.length > 0 || this.#current !== undefined);
     const rest = count - keys.length;
-    if (rest > 0)
-      items.push(
-        make("li", { class: "soft hint" }, `${over}${formatCount(rest)} more. Search to see them.`),
-      );
-    if (items.length === 0) {
-      items.push(
-        make("li", { class: "soft hint" }, "No keys yet. Type a name above to write the first."),
-      );
-    }
+    if (rest > 0) items.push(hintOf(`${over}${formatCount(rest)} more. Search to see them.`));
+    if (items.length === 0)
+      items.push(hintOf("No keys yet. Type a name above to write the first."));
+    if (typed === "" && this.#hasTestKeys()) items.push(testHint);
     if (items.some((one, k) => one !== list.children[k]) || items.length !== list.children.length) {
       const focused = document.activeElement;
       list.replaceChildren(...items);
@@ -94,6 +92,10 @@ export class KeyList {
       setAttribute(button, "aria-current", String(button.dataset["key"] === this.#current));
     }
   }
+}
+
+function hintOf(text: string): Element {
+  return make("li", { class: "soft hint" }, text);
 }
 
 function itemOf(key: string, note: string): Element {

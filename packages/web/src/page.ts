@@ -154,7 +154,10 @@ show();
 listenToButtons();
 listenToPointer();
 receive();
-showData(() => !state.isSilent && !document.hidden);
+showData(
+  () => !state.isSilent && !document.hidden,
+  () => (state.cluster?.test?.acknowledged ?? 0) > 0,
+);
 followOverdueJobs(
   () => !state.isSilent,
   (jobs) => {

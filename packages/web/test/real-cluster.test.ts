@@ -100,6 +100,7 @@ test("a real cluster survives what the page does to it", { skip: withoutBrowser 
 
   assert.equal(await page.textContent("#lost"), "0");
   assert.equal(await page.textContent("#key-count"), "0 keys", "the test's keys aren't counted");
+  assert.match((await page.textContent("#keys")) ?? "", /The write test's keys aren't counted/);
   assert.deepEqual(await shifts(), []);
   const { test: writes } = await view();
   assert.deepEqual([writes?.lost, writes?.isRunning], [0, true]);
