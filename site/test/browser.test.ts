@@ -1,7 +1,7 @@
 /** `npm run test:site`: builds the site below a base path, and reads it in Chromium. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -75,6 +75,15 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
     await page.locator(".pager-link.next").click();
     await arrivalAt("guide/how-it-works");
     assert.equal(await page.locator(".VPSidebar .is-active").textContent(), "How it works");
+  });
+
+  test("the first screen has the README's command to install", async () => {
+    await visit("");
+    const command = page.locator(".install code");
+    const { y, height } = (await command.boundingBox()) ?? assert.fail();
+    assert.ok(y + height < LAPTOP.height);
+    const readme = readFileSync(path.join(ROOT, "README.md"), "utf8");
+    assert.equal(await command.textContent(), /^npm install \S+/m.exec(readme)?.[0]);
   });
 
   test("the search finds a section of the guide by its words", async () => {
