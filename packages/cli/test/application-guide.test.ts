@@ -15,10 +15,10 @@ import type { GuideMachines } from "./guide-machines.ts";
 import { counter } from "./spin-machine.ts";
 
 const monitoring = new Guide("monitoring.md");
-const upgrade = new Guide("upgrade.md");
+const upgrade = new Guide("changing-code.md");
 const backups = new Guide("backups.md");
 const trouble = new Guide("trouble.md");
-const gone = new Guide("all-disks-gone.md");
+const reference = new Guide("../reference/backups.md");
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const ALL = [1, 2, 3];
 
@@ -27,7 +27,7 @@ test("an application gets three members with backups, and outlives all their dis
   await deployThree(machines);
   await turnOnBackups(machines);
   await backUpByHand(machines);
-  await machines.run(gone.section("Practice it")("holdfast snapshot save"));
+  await machines.run(backups.section("Practice it")("holdfast snapshot save"));
 
   await machines.stop([3, 2]);
   await machines.until(trouble.section("Troubleshooting")("holdfast status"));
@@ -36,20 +36,16 @@ test("an application gets three members with backups, and outlives all their dis
 
   await machines.stop();
   loseDisks(machines);
-  const { text } = gone.section("Restore automatically")("HOLDFAST_BACKUP_RESTORE=");
+  const { text } = backups.section("Restore automatically")("HOLDFAST_BACKUP_RESTORE=");
   machines.settings = [...machines.settings, text];
   machines.start();
-  await machines.until(gone.section("Restore the cluster")("holdfast ask"));
+  await machines.until(backups.section("Restore the cluster")("holdfast ask"));
 
-  // These sections have no commands. The tests of restores have their situations.
-  gone.section("Members stop with `RESTORED_TWICE`");
-  gone.section("The restored member doesn't become ready");
-  gone.section("The automatic restore waits");
-  gone.section("The old cluster is still running");
-  backups.section("Go back to a backup");
-  assert.deepEqual([...backups.unfollowed(), ...gone.unfollowed()], []);
+  assert.deepEqual(backups.unfollowed(), []);
+  // The tests of the guide's programs and recipes compare the output of node and curl.
+  const left = [deploy, monitoring, upgrade, trouble].flatMap((page) => page.uncompared());
   assert.deepEqual(
-    [deploy, monitoring, upgrade, trouble].flatMap((page) => page.uncompared()),
+    left.filter((command) => !/^(node|curl) /.test(command)),
     [],
   );
 });
@@ -96,8 +92,7 @@ async function backUpByHand(machines: GuideMachines): Promise<void> {
 
 /** The members first take a write on empty disks, so the restore has to ask for the cluster. */
 async function restoreByHand(machines: GuideMachines): Promise<void> {
-  gone.section("All disks are gone");
-  const says = gone.section("Restore the cluster");
+  const says = backups.section("Restore the cluster");
   const folder = machines.local("/backups/app");
   const files = (): string[] => readdirSync(folder).filter((name) => name.endsWith(".snap"));
   const earlier = files();
@@ -115,7 +110,7 @@ async function restoreByHand(machines: GuideMachines): Promise<void> {
   await machines.runOnAll(says("mv "));
   says("Collect the backups");
   for (const on of [2, 3]) cpSync(machines.local("/backups/app", on), folder, { recursive: true });
-  const asks = gone.section("The command asks which cluster you want");
+  const asks = reference.section("The command asks which cluster you want");
   const restore = asks("holdfast snapshot restore");
   await machines.run(restore, { code: 1 });
   const chosen = asks("--cluster").text.replace(/\d+/, cluster);

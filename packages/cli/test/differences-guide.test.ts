@@ -1,4 +1,4 @@
-/** Follows docs/guide/differences.md: its messages, and the commands that choose a state. */
+/** Follows docs/reference/comparing.md: its messages, and the commands that choose a state. */
 
 import assert from "node:assert/strict";
 import { createReadStream, statSync } from "node:fs";
@@ -20,8 +20,8 @@ const shopIn = (zone: string, price = 1) =>
     queries: { all: (state) => state },
   });
 
-test("differences.md: one command makes a replaced state that of the cluster again", async (t) => {
-  const guide = new Guide("differences.md");
+test("comparing.md: one command makes a replaced state that of the cluster again", async (t) => {
+  const guide = new Guide("../reference/comparing.md");
   const says = guide.section("Get a replaced state back");
   const root = tmpDir(t);
   const addresses = await freeAddresses(3);

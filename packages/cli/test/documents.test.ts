@@ -22,6 +22,7 @@ import { COMMANDS } from "../src/commands/all.ts";
 import { runCommand } from "../src/program/command.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
+const WITH_COMMANDS = /^docs\/(guide\/|reference\/(backups|commands|comparing|priorities|tls)\.)/;
 
 interface Sample {
   /** File name with its extension. */
@@ -101,7 +102,7 @@ test("the programs in the documents compile, run, and print the output shown", a
 
 test("the program knows every command in the guides, with its flags", async () => {
   const texts = documents()
-    .filter((path) => path.startsWith("docs/guide/"))
+    .filter((path) => WITH_COMMANDS.test(path))
     .map((path) => readFileSync(join(ROOT, path), "utf8").replaceAll(/ \\\n\s*/g, " "));
   const found = texts.flatMap(
     (text) => text.match(/(?<=^ *(\$ )?)holdfast .+|(?<=`)holdfast [^`\n]* --[^`\n]+/gm) ?? [],

@@ -23,7 +23,7 @@ import {
 } from "./etcd-flag-scene.ts";
 
 const FORMS: readonly Form[] = ["flags", "variables", "file"];
-const REFERENCE = new URL("../../../../docs/reference/etcd-settings.md", import.meta.url);
+const REFERENCE = new URL("../../../../docs/reference/etcd.md", import.meta.url);
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 const ETCD_HELP = spawnSync("etcd", ["--help"]).output?.join("") ?? "";
 

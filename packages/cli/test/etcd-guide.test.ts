@@ -13,10 +13,9 @@ import { GuideMachines } from "./guide-machines.ts";
 
 const first = new Guide("etcd.md");
 const cluster = new Guide("etcd-cluster.md");
-const migrate = new Guide("etcd-migrate.md");
-const operate = new Guide("etcd-operate.md");
+const backups = new Guide("backups.md");
 const PEERS = "10.0.0.1:2380,10.0.0.2:2380,10.0.0.3:2380";
-const GET = operate.section("Restore a backup")("etcdctl get");
+const GET = first.section("Try it")("etcdctl get");
 
 test("three servers take the place of etcd, and are restored from a backup", {
   skip: missing("etcdctl", "curl"),
@@ -28,8 +27,8 @@ test("three servers take the place of etcd, and are restored from a backup", {
   await source.kill();
 
   await checkStatus(machines, "holdfast status");
-  await machines.until(operate.section("Monitor it")("curl"));
-  const members = operate.section("Add or remove a member");
+  await machines.until(cluster.section("Monitor it")("curl"));
+  const members = cluster.section("Add or remove a member");
   await machines.run(members("etcdctl member add"));
   await machines.run(members("etcdctl member remove"));
   await backUpByHand(machines);
@@ -37,7 +36,7 @@ test("three servers take the place of etcd, and are restored from a backup", {
   await restore(machines);
   await turnOnTls(machines);
   assert.deepEqual(
-    [first, cluster, migrate, operate].flatMap((page) => page.uncompared()),
+    [first, cluster].flatMap((page) => page.uncompared()),
     [],
   );
 });
@@ -64,7 +63,7 @@ async function checkStatus(machines: GuideMachines, beginning: string): Promise<
   const { settings } = machines;
   // With only etcd's variables, the command would first look for a cluster of `npm start`.
   machines.settings = [...settings, `HOLDFAST_MEMBERS=${PEERS}`];
-  await machines.until(operate.section("Operate a cluster of servers")(beginning));
+  await machines.until(cluster.section("Run the holdfast command")(beginning));
   machines.settings = settings;
 }
 
@@ -86,7 +85,7 @@ async function setUpThree(machines: GuideMachines): Promise<void> {
 }
 
 async function importFrom(machines: GuideMachines): Promise<void> {
-  const says = migrate.section("Import the data");
+  const says = first.section("Import the data");
   const command = says("holdfast import");
   const running = machines.launch(command.text);
   await running.prints(/Ctrl-C.*\n/);
@@ -96,15 +95,15 @@ async function importFrom(machines: GuideMachines): Promise<void> {
 }
 
 async function backUpByHand(machines: GuideMachines): Promise<void> {
-  const says = operate.section("Take a backup by hand");
-  await machines.until(says("etcdctl put"));
+  const says = cluster.section("Take a backup by hand");
+  await machines.until(first.section("Try it")("etcdctl put"));
   for (const beginning of ["ETCDCTL_ENDPOINTS=", "holdfast snapshot verify", "sudo install"]) {
     await machines.run(says(beginning));
   }
 }
 
 async function lookIntoBackup(machines: GuideMachines): Promise<void> {
-  const says = operate.section("Look into a backup");
+  const says = cluster.section("Look into a backup");
   // The addresses of a ninth host get free ports.
   const line = (beginning: string): string =>
     says(beginning).text.replaceAll("127.0.0.1", "10.0.0.9");
@@ -119,10 +118,10 @@ async function lookIntoBackup(machines: GuideMachines): Promise<void> {
 }
 
 async function restore(machines: GuideMachines): Promise<void> {
-  const says = operate.section("Restore a backup");
+  const says = cluster.section("Restore a backup");
   await machines.stop();
-  await machines.runOnAll(says("sudo mv"));
-  await machines.run(says("sudo -u holdfast holdfast snapshot restore"));
+  await machines.runOnAll(backups.section("Restore the cluster")("mv "));
+  await machines.run(says("holdfast snapshot restore"));
   machines.start();
   await machines.until(GET);
   // The scheduled backups may be from before the import, which brought this key.

@@ -1,4 +1,4 @@
-/** The application of docs/guide/deploy.md, with which the pages for operators continue. */
+/** The application of docs/guide/production.md, with which the pages for operators continue. */
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -6,19 +6,22 @@ import { stepsOf } from "@holdfast/testkit";
 import { Guide } from "./guide.ts";
 import { GuideMachines } from "./guide-machines.ts";
 
-export const deploy: Guide = new Guide("deploy.md");
+export const deploy: Guide = new Guide("production.md");
 
 /** Installs the program and its settings. `edit` may change the program first. */
 export async function installApplication(
   t: TestContext,
   edit: (program: string) => string = (program) => program,
 ): Promise<GuideMachines> {
-  const file = stepsOf("deploy.md").find((step) => step.kind === "file") ?? assert.fail();
+  const file = stepsOf("production.md").find((step) => step.kind === "file") ?? assert.fail();
   const { text: unit } = deploy.section("3. Run it under systemd")("[Unit]");
   assert.ok(unit.includes(`ExecStart=/usr/bin/node /srv/app/${file.name}`), unit);
   const machines = await GuideMachines.open(t, `node ${file.name}`);
+  machines.folder.saveCounter();
   machines.folder.save(file.name, edit(file.code));
   const says = deploy.section("2. Write the settings");
-  machines.settings = ["ID", "MEMBERS", "DIR"].map((name) => says(`HOLDFAST_${name}=`).text);
+  const settings = ["ID", "MEMBERS", "DIR"].map((name) => says(`HOLDFAST_${name}=`).text);
+  // On one host, the three web servers can't have the same port.
+  machines.settings = [...settings, "PORT=0"];
   return machines;
 }

@@ -35,9 +35,7 @@ import { counter } from "./spin-machine.ts";
 import { contentsOf, flipBitIn } from "./store-scenes.ts";
 import { everything } from "./writers.ts";
 
-const gone = new Guide("all-disks-gone.md");
 const recoverReference = new Guide("../reference/recover.md");
-const lostData = new Guide("../reference/lost-data.md");
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const MACHINE = ["--machine", fileURLToPath(new URL("spin-machine.js", import.meta.url))];
 /** Without snapshots, damage to the log costs entries. */
@@ -125,7 +123,7 @@ describe("recovery.md", TOGETHER, () => {
   });
 
   test("all three disks are lost twice, and scheduled backups have every acknowledged write", async (t) => {
-    const says = gone.section("Restore the cluster");
+    const says = backups.section("Restore the cluster");
     const to = tmpDir(t);
     const here = (text: string): string => text.replaceAll("/backups/app", to);
     const flags = [`--backup-dir=${to}`, "--backup-every-ms=900", "--backup-keep=2"];
@@ -465,7 +463,7 @@ describe("members.md", TOGETHER, () => {
   });
 
   test("after an old copy has lost writes, the history of the cluster is kept", async (t) => {
-    const { text: recover } = lostData.section("Choose a history")("holdfast recover");
+    const { text: recover } = recoverReference.section("Choose a history")("holdfast recover");
     const cluster = await GuideCluster.open(t);
     cluster.keepsOnly((await diverge(cluster)).ofCluster);
     renameSync(cluster.dir(1), cluster.path("away"));
@@ -480,5 +478,10 @@ describe("members.md", TOGETHER, () => {
 
 test("every section and every instruction of the two guides was followed", () => {
   assert.deepEqual([...members.unfollowed(), ...recovery.unfollowed()], []);
-  assert.deepEqual([...membersReference.uncompared(), ...backupsReference.uncompared()], []);
+  // application-guide.test.ts compares the output of the restore that asks for a cluster.
+  const asks = backupsReference.section("The command asks which cluster you want")("holdfast ");
+  assert.deepEqual(
+    [...membersReference.uncompared(), ...backupsReference.uncompared()],
+    [asks.text],
+  );
 });

@@ -1,4 +1,4 @@
-/** Follows docs/guide/priorities.md on servers, with the commands that are written there. */
+/** Follows docs/reference/priorities.md on servers, with the commands that are written there. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,7 +9,7 @@ import { GuideCluster } from "./guide-cluster.ts";
 import { valueIn } from "./guide-steps.ts";
 import { put, range } from "./kv-client.ts";
 
-const guide = new Guide("priorities.md");
+const guide = new Guide("../reference/priorities.md");
 
 test("two hosts and a small third keep the leader in place, and a learner serves reads", async (t) => {
   const cluster = await GuideCluster.open(t);

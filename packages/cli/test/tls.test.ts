@@ -68,24 +68,30 @@ test("a server with a bad certificate ends with one line that says why", async (
   assert.equal(code, 1);
 });
 
-test("docs/guide/tls.md: its commands make certificates, with which three members start", {
+test("docs/reference/tls.md: its commands make certificates, with which three members start", {
   skip: missingOpenssl(),
 }, async (t) => {
-  const guide = new Guide("tls.md");
+  const guide = new Guide("../reference/tls.md");
   const { text: fragment } = guide.section("Start the members")("const tls");
   // The program is the same on all machines, so each finds its files beside its data.
   const opening = fragment.replaceAll('"/etc/app', 'dirname(fromEnv().dir) + "');
   const machines = await installApplication(t, (program) =>
-    program.replace(/^const cluster.*/m, `import { dirname } from "node:path";\n${opening}`),
+    program.replace(
+      /^const tls = .*?^}\);/ms,
+      `import { dirname } from "node:path";\nconst app = Fastify();\n${opening}`,
+    ),
   );
   const { dir: cwd } = machines.folder;
-  const page = readFileSync(new URL("tls.md", GUIDE_DIR), "utf8");
+  const page = readFileSync(new URL("../reference/tls.md", GUIDE_DIR), "utf8");
   for (const [, commands = ""] of page.matchAll(/^```sh\n(.*?)^```/gms)) {
     execFileSync("sh", ["-ec", commands.replace("10.0.0.$n", "127.0.0.1")], { cwd, stdio: "pipe" });
   }
   for (const on of [1, 2, 3]) {
     for (const name of ["ca.crt", `member-${on}.crt`, `member-${on}.key`]) {
-      await machines.run({ text: `cp ${name} /etc/app/${name.replace(/-\d/, "")}` }, { on });
+      await machines.run(
+        { text: `cp ${name} /etc/app/${name.replace(/member-\d/, "tls")}` },
+        { on },
+      );
     }
   }
 

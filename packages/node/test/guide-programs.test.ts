@@ -8,7 +8,8 @@ import { readdirSync } from "node:fs";
 import { describe, test } from "node:test";
 import { GUIDE_DIR, ReaderFolder, shownPattern, stepsOf } from "@holdfast/testkit";
 
-const PAGES = readdirSync(GUIDE_DIR).filter((page) =>
+const OTHER_PAGES = ["../../README.md", "../reference/state-machine.md"];
+const PAGES = [...readdirSync(GUIDE_DIR), ...OTHER_PAGES].filter((page) =>
   stepsOf(page).some(({ kind }) => kind === "file"),
 );
 
@@ -16,6 +17,7 @@ describe("the programs of the guide print what their page shows", { concurrency:
   for (const page of PAGES) {
     test(page, async (t) => {
       const folder = await ReaderFolder.create(t);
+      folder.saveCounter();
       const saved = new Set<string>();
       for (const step of stepsOf(page)) {
         if (step.kind === "file") {

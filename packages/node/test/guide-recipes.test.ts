@@ -18,7 +18,6 @@ import {
 } from "@holdfast/testkit";
 
 const START = "start.md";
-const THREE = "three-members.md";
 const PRODUCTION = "production.md";
 
 /** Takes the place of a DNS name that has three replicas. */
@@ -35,6 +34,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     const [install = ""] = linesIn(START, "Install");
     assert.match(install, /^npm install (git\+\S+|\S*holdfast-[\d.]+\.tgz|\S+\/packages\/node\b)/);
     const folder = await folderWith(t, START);
+    await follow(folder, START, "Prepare for three");
     const members = await follow(folder, START, "Three processes");
     const [first, , last] = members;
     assert.ok(members.length === 3 && first !== undefined && last !== undefined);
@@ -47,33 +47,33 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     assert.equal(new Set(all).size, all.length);
   });
 
-  test("three-members.md: a fresh start leads to three voters, and back from their backups", async (t) => {
-    const folder = await folderWith(t, THREE);
-    await follow(folder, THREE, "Prepare the settings");
-    const members = await follow(folder, THREE, "Start fresh");
+  test("start.md: a fresh start leads to three voters, and back from their backups", async (t) => {
+    const folder = await folderWith(t, START);
+    await follow(folder, START, "Prepare for three");
+    const members = await follow(folder, START, "Three processes");
     await allCount(members);
     await checkCluster(folder);
 
-    const [save = assert.fail(), restore = assert.fail()] = commandsIn(THREE, "Practice a restore");
+    const [save = assert.fail()] = commandsIn("backups.md", "Practice it");
+    const page = readFileSync(new URL("backups.md", GUIDE_DIR), "utf8");
+    const [restore = assert.fail()] = /holdfast snapshot restore \/backups.*/.exec(page) ?? [];
     const counted = Math.max(...members.flatMap(numbersOf));
-    await folder.run(save);
+    await folder.run({ command: onLaptop(save.command), shown: "Saved …\n" });
     for (const one of members) await one.kill("SIGINT");
-    for (const command of linesIn(THREE, "Practice a restore")) {
-      await folder.run({ command, shown: "" });
-    }
-    await folder.run(restore);
-    const restored = await follow(folder, THREE, "Start fresh");
+    for (const id of [1, 2, 3]) await folder.run({ command: `mv data-${id} old-${id}`, shown: "" });
+    await folder.run({ command: onLaptop(restore), shown: "…\nWrote data-1: …\n…\n" });
+    const restored = await follow(folder, START, "Three processes");
     await allCount(restored);
     assert.ok(Math.min(...restored.flatMap(numbersOf)) > counted);
   });
 
-  test("three-members.md: a single process becomes one of three, and keeps its data", async (t) => {
-    const folder = await folderWith(t, THREE);
+  test("start.md: a single process becomes one of three, and keeps its data", async (t) => {
+    const folder = await folderWith(t, START);
     const alone = folder.start("node app.mjs");
     await alone.prints(/^2$/m);
     await alone.kill();
-    await follow(folder, THREE, "Prepare the settings");
-    const members = await follow(folder, THREE, "Keep your data");
+    await follow(folder, START, "Prepare for three");
+    const members = await follow(folder, START, "Keep your data");
     await allCount(members);
     assert.ok(Math.min(...members.flatMap(numbersOf)) > Math.max(...numbersOf(alone)));
     await checkCluster(folder);
@@ -88,7 +88,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
   });
 
   const skip = process.platform !== "linux" && "only Linux has all of 127.0.0.0/8";
-  test("production.md: its settings give three members with TLS and backups", {
+  test("production.md: the settings of pods give three members with TLS and backups", {
     skip,
   }, async (t) => {
     const folder = await folderWith(t, PRODUCTION);
@@ -97,9 +97,10 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     new CertificateAuthority(tls).sign("tls", { names: "DNS:visits" });
     // On one host, each replica has to listen on an IP address of its own.
     const code = readFileSync(join(folder.dir, "server.mjs"), "utf8");
-    folder.save("server.mjs", code.replace("machine: visits,", "$& listen: process.env.LISTEN,"));
+    folder.save("server.mjs", code.replace("machine: counter,", "$& listen: process.env.LISTEN,"));
     folder.save("resolver.mjs", RESOLVER);
-    const settings = linesIn(PRODUCTION, "The settings").join(" ").replaceAll("=/", "=");
+    const lines = linesIn("containers.md", "Kubernetes").filter((line) => /^HOLDFAST_/.test(line));
+    const settings = [...lines, "TLS_DIR=/tls"].join(" ").replaceAll("=/", "=");
     const ports = await freePorts(3);
     const replicas = ports.map((port, at) => {
       const own = settings.replace("visits-0", `visits-${at}`).replace("=data", `=data-${at}`);
@@ -121,7 +122,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
 
   test("changing-code.md: an edit after a crash gives the message that is shown", async (t) => {
     const page = "changing-code.md";
-    const [till] = stepsOf(page);
+    const till = stepsOf(page).find(({ kind }) => kind === "file");
     assert.ok(till?.kind === "file");
     const folder = await ReaderFolder.create(t);
     folder.save(till.name, till.code);
@@ -133,8 +134,17 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
   });
 });
 
+/** Translates a command of backups.md, as the table at the top of that page says. */
+function onLaptop(command: string): string {
+  return `npx ${command}`
+    .replace("10.0.0.1", "127.0.0.1")
+    .replace("/backups/app", "backups")
+    .replace("/var/lib/app/data", "data-1");
+}
+
 async function folderWith(t: TestContext, page: string): Promise<ReaderFolder> {
   const folder = await ReaderFolder.create(t);
+  folder.saveCounter();
   for (const step of stepsOf(page)) if (step.kind === "file") folder.save(step.name, step.code);
   return folder;
 }
@@ -158,8 +168,7 @@ async function follow(folder: ReaderFolder, page: string, heading: string): Prom
 }
 
 async function checkCluster(folder: ReaderFolder): Promise<void> {
-  const sections = ["Check the cluster", "Check the backups"];
-  for (const { command, shown } of sections.flatMap((heading) => commandsIn(THREE, heading))) {
+  for (const { command, shown } of commandsIn(START, "Check the cluster")) {
     // Any member may lead, and any may be the first to write its backup.
     const anyOrder = shown.replaceAll(/leader {2}|voter {3}/g, "…er …");
     await shows(folder, { command, shown: anyOrder.replaceAll(/member-\d/g, "member-…") });

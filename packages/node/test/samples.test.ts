@@ -22,8 +22,7 @@ const RUNNER = fileURLToPath(new URL("sample-runner.js", import.meta.url));
 const SOURCES = ["cluster", "member", "node"].flatMap((name) =>
   filesIn(`packages/${name}/src`, ".ts"),
 );
-/** The page about machines over bytes shows parts of programs that need a database. */
-const GUIDES = filesIn("docs/guide", ".md").filter((path) => !path.endsWith("state-machine.md"));
+const GUIDES = [...filesIn("docs/guide", ".md"), "docs/reference/api.md"];
 const PAGES = ["README.md", "packages/node/README.md", ...GUIDES];
 const RELEASED = filesIn("tests/compatibility/testdata", "samples.md");
 

@@ -36,7 +36,7 @@ export const EXEMPTIONS = {
   "reused-term": {
     check: "mishaps: lost entries are noticed",
     condition: "old copies have made an entry with the index and the term of one that they lost",
-    page: "reference/lost-data.md",
+    page: "reference/recover.md",
     sentence: "the cluster has reused their term, and is past them when the member returns",
   },
   "log-on-slow-disk": {
@@ -270,7 +270,7 @@ export const ASSUMPTIONS = {
   "dns-lists-the-data": {
     check: "founding: no second cluster commits while the first has data",
     condition: "no seat has data, and DNS omits the replicas that do",
-    page: "reference/lost-data.md",
+    page: "reference/recover.md",
     sentence: "empty disks while DNS omits every replica that has data",
   },
   "deployments-differ": {
@@ -282,7 +282,7 @@ export const ASSUMPTIONS = {
   "lone-founder-has-own-name": {
     check: "deployments: all members vote in the end",
     condition: "another cluster calls a lone founder by its number and its host name",
-    page: "reference/lost-data.md",
+    page: "reference/recover.md",
     sentence:
       "Before you reuse an ID and an address for a new cluster, stop all members of the old one",
   },
@@ -312,17 +312,17 @@ export const UNSIMULATED_LIMITS = {
   },
   "joiner-never-starts": {
     condition: "several members are joining, and nobody starts or removes one of them",
-    page: "guide/three-members.md",
+    page: "guide/start.md",
     sentence: "one that never starts holds up the rest until you remove it",
   },
   "streamed-state": {
     condition: "commands run while `holdfast state` prints more than 256 KiB",
-    page: "guide/commands.md",
+    page: "reference/commands.md",
     sentence: "a record that is added, removed or moved meanwhile may be missing or appear twice",
   },
   "huge-plain-object": {
     condition: "an operator looks at a plain object with very many keys",
-    page: "guide/commands.md",
+    page: "reference/commands.md",
     sentence: "looking at a huge one pauses the member",
   },
   "failing-process-keeps-job": {
@@ -347,7 +347,7 @@ export const UNSIMULATED_LIMITS = {
   },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
-    page: "guide/deploy.md",
+    page: "guide/tools.md",
     sentence: "Deno also keeps trusting an expired CA",
   },
 } as const;

@@ -82,6 +82,12 @@ export class ReaderFolder {
     writeFileSync(join(this.dir, name), this.withPorts(code));
   }
 
+  /** Saves the state machine of the first page, which the programs of later pages import. */
+  saveCounter(): void {
+    const file = stepsOf("start.md").find((step) => step.kind === "file") ?? assert.fail();
+    this.save(file.name, file.code);
+  }
+
   /** Starts a command as a terminal would, so `stdout` has both streams. */
   start(command: string): Program {
     const local = this.withPorts(command).replace("npx holdfast", `node "${CLI}"`);

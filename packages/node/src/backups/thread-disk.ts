@@ -60,7 +60,7 @@ export class ThreadDisk implements TargetDisk {
   }
 
   async syncDirectory(): Promise<void> {
-    // Windows can't sync a directory. See the platforms in docs/guide/deploy.md.
+    // Windows can't sync a directory. See the platforms in docs/guide/tools.md.
     if (process.platform === "win32") return;
     await attempt("Cannot sync the directory", async () => {
       const fd = await this.#call("openSync", this.#dir, READING);

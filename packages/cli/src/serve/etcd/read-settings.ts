@@ -146,7 +146,7 @@ function unknownFlag(name: string): UsageError {
   const problem = isOwn
     ? `Flag --${name} can't be combined with the settings of etcd`
     : `Unknown flag ${shown(`--${name}`)}`;
-  return new UsageError(`${problem}; see docs/reference/etcd-settings.md`);
+  return new UsageError(`${problem}; see docs/reference/etcd.md`);
 }
 
 /** The variables that have a value, without those of a service or link named etcd. */

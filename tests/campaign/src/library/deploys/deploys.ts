@@ -1,6 +1,6 @@
 /**
  * Deploys changed commands without a new version, to all members at once or to one of them, and
- * does what the guide tells an operator to do if members refuse: docs/guide/differences.md.
+ * does what the guide tells an operator to do if members refuse: docs/reference/comparing.md.
  */
 
 import type { At } from "@holdfast/cluster";
