@@ -61,9 +61,9 @@ test("a turn doesn't change the world that it starts from", () => {
 const FIELDS: Readonly<Record<string, string>> = {
   raft: `config term vote isElectionOpen role suspicion losses log commit removedAt handed applied snapshot compactableTo reads durableTerm
     durableVote writtenTerm writtenVote written inFlight writeSeq now random outbox`,
-  // Only a replica packs or unloads entries.
+  // Only a replica packs or unloads entries. The last five fields follow from the entries.
   log: `startIndex startTerm startTime packed packedCount recent durable configurations
-    unloadedTo outline loaded unreadable`,
+    unloadedTo outline loaded unreadable lastIndex lastTerm lastTime members membersIndex`,
   outbox:
     "send afterWrite truncateFrom snapshot restore compactTo sendChunks keepChunks reads failedReads events",
   follower: "kind leader heardAt electionAt incoming",

@@ -31,10 +31,16 @@ export function checkShape(raft: Raft): void {
   assert(raft.writtenTerm <= raft.term, "state: wrote a later term");
   assert((raft.snapshot?.index ?? 0) >= log.startIndex, "state: gap between snapshot and log");
   assert(log.unloadedTo <= log.startIndex || log.unloadedTo < log.lastIndex, "state: all unloaded");
-  const { membersIndex, members } = log;
+  const { membersIndex, members, lastIndex } = log;
+  assert(log.lastTerm === storedTerm(log, lastIndex), "state: last term is out of date");
   const isInLog = membersIndex <= log.inMemoryAfter || log.at(membersIndex).members === members;
   assert(isInLog, "state: members that are not in the log");
   checkRole(raft);
+}
+
+/** Like `termAt`, which answers for the last entry without looking at it. */
+function storedTerm(log: Raft["log"], index: Index): Term {
+  return index > log.inMemoryAfter ? log.at(index).term : log.termAt(index);
 }
 
 function checkLog({ log }: Raft): void {
@@ -139,7 +145,7 @@ export function checkStep(before: Before, raft: Raft): void {
     if (raft.log.membersIndex > before.lastIndex) checkNewMembers(raft);
     if (before.lastIndex >= raft.log.startIndex) {
       assert(
-        raft.log.termAt(before.lastIndex) === before.lastTerm,
+        storedTerm(raft.log, before.lastIndex) === before.lastTerm,
         "leader: overwrote its own log",
       );
     }

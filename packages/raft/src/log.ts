@@ -42,6 +42,14 @@ export class Log {
   startIndex: Index;
   startTerm: Term;
   startTime: number;
+  /** The last entry, or the start of an empty log. Only the log's methods may change these. */
+  lastIndex: Index;
+  lastTerm: Term;
+  lastTime: number;
+  /** The newest members in the log. */
+  members: Members;
+  /** The index of the entry that recorded the newest members; 0 for the founders. */
+  membersIndex: Index;
   /** @internal The entries up to here are unloaded. The last entry of the log never is. */
   unloadedTo: Index = 0;
   /** @internal The driver can't read this unloaded entry, so it goes once a snapshot covers it. */
@@ -66,9 +74,10 @@ export class Log {
   readonly configurations: Configuration[];
 
   constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded) {
-    this.startIndex = start.index;
-    this.startTerm = start.term;
-    this.startTime = start.time;
+    this.startIndex = this.lastIndex = this.membersIndex = start.index;
+    this.startTerm = this.lastTerm = start.term;
+    this.startTime = this.lastTime = start.time;
+    this.members = start.members;
     this.configurations = [{ index: start.index, members: start.members }];
     if (unloaded !== undefined) {
       assert(entries.length > 0, "log: the last entry is unloaded");
@@ -78,6 +87,7 @@ export class Log {
       for (const { index, members } of unloaded.outline.landmarks) {
         if (members && index > start.index) this.configurations.push({ index, members });
       }
+      endAt(this, unloaded.last);
     }
     for (const entry of entries) this.push(entry);
     this.durable = this.lastIndex;
@@ -93,29 +103,6 @@ export class Log {
   /** @internal No later entry is compacted or unloaded. */
   get inMemoryAfter(): Index {
     return Math.max(this.startIndex, this.unloadedTo);
-  }
-
-  get lastIndex(): Index {
-    return this.startIndex + this.packedCount + this.recent.length;
-  }
-
-  get lastTerm(): Term {
-    return this.termAt(this.lastIndex);
-  }
-
-  get lastTime(): number {
-    const { lastIndex } = this;
-    return lastIndex === this.startIndex ? this.startTime : this.at(lastIndex).time;
-  }
-
-  /** The newest members in the log. */
-  get members(): Members {
-    return (this.configurations.at(-1) as Configuration).members;
-  }
-
-  /** The index of the entry that recorded the newest members; 0 for the founders. */
-  get membersIndex(): Index {
-    return (this.configurations.at(-1) as Configuration).index;
   }
 
   /** The members as of `index`. For an index before the start of the log: those at its start. */
@@ -139,6 +126,7 @@ export class Log {
 
   /** The term at `index`. Also works for `startIndex`. */
   termAt(index: Index): Term {
+    if (index === this.lastIndex) return this.lastTerm;
     if (index === this.startIndex) return this.startTerm;
     const isUnloaded = index <= this.unloadedTo && index > this.startIndex;
     return isUnloaded ? (this.outline as LogOutline).termAt(index) : this.at(index).term;
@@ -164,7 +152,12 @@ export class Log {
     assert(entry.term >= this.lastTerm, "log.push: term goes back");
     this.recent.push(entry);
     const { index, members } = entry;
-    if (members !== undefined) this.configurations.push({ index, members });
+    this.lastIndex = index;
+    this.lastTerm = entry.term;
+    this.lastTime = entry.time;
+    if (members === undefined) return;
+    this.configurations.push({ index, members });
+    endAt(this, index);
   }
 
   /**
@@ -214,7 +207,8 @@ export class Log {
     assert(from > this.startIndex + this.packedCount, "log.truncateFrom: before the start");
     assert(from <= this.lastIndex, "log.truncateFrom: beyond the end");
     this.recent.length = from - this.startIndex - this.packedCount - 1;
-    while (this.membersIndex >= from) this.configurations.pop();
+    while ((this.configurations.at(-1) as Configuration).index >= from) this.configurations.pop();
+    endAt(this, from - 1);
     if (this.durable >= from) this.durable = from - 1;
   }
 
@@ -225,8 +219,7 @@ export class Log {
     if (this.durable < index) this.durable = index;
     if (index === this.startIndex) return;
     const term = this.termAt(index);
-    // The time matters only in an empty log, and an unloaded entry is never the last.
-    const time = index <= this.unloadedTo ? this.startTime : this.at(index).time;
+    const time = timeAt(this, index);
     this.outline?.dropBefore(index);
     const first = this.configurations.findLastIndex((one) => one.index <= index);
     this.configurations.splice(0, first);
@@ -251,10 +244,11 @@ export class Log {
     this.loaded = NOTHING_LOADED;
     this.recent.length = 0;
     this.startIndex = index;
-    this.startTerm = term;
+    this.startTerm = this.lastTerm = term;
     this.startTime = time;
     this.configurations.length = 0;
     this.configurations.push({ index, members });
+    endAt(this, index);
     this.durable = 0;
   }
 
@@ -316,6 +310,22 @@ export class Log {
     while (at >= this.startIndex && this.termAt(at) > term) at--;
     return at;
   }
+}
+
+/** Sets the fields that describe the end of the log, which every step reads several times. */
+function endAt(log: Log, last: Index): void {
+  const { index, members } = log.configurations.at(-1) as Configuration;
+  // `termAt` relies on `lastIndex`, so that field changes afterwards.
+  log.lastTerm = log.termAt(last);
+  log.lastTime = timeAt(log, last);
+  log.lastIndex = last;
+  log.members = members;
+  log.membersIndex = index;
+}
+
+/** The time of an unloaded entry is unknown. It isn't needed, as another entry always follows. */
+function timeAt(log: Log, index: Index): number {
+  return index <= log.inMemoryAfter ? log.startTime : log.at(index).time;
 }
 
 function runWith({ loaded }: Log, index: Index): readonly Entry[] | undefined {

@@ -19,6 +19,8 @@ const SEQ_WITHOUT_ANSWER = 0;
  */
 export function replicate(raft: Raft, leader: Leader): void {
   for (const peer of leader.peers) {
+    const hasAll = peer.next > raft.log.lastIndex && peer.commitSent >= raft.commit;
+    if (hasAll && peer.flow === "stream" && peer.commitIndexDueAt === NEVER) continue;
     if (peer.flow !== "snapshot" && peer.next <= raft.log.startIndex)
       beginSnapshot(raft, leader, peer);
     if (peer.flow === "snapshot") sendChunk(raft, leader, peer);

@@ -38,7 +38,15 @@ const STATES: readonly Broken[] = [
     message: "state: members that are not in the log",
     scene: plain,
     breakIt: ({ log }) => {
-      log.configurations.push({ index: 2, members: membersOf([1, 2]) });
+      log.membersIndex = 2;
+      log.members = membersOf([1, 2]);
+    },
+  },
+  {
+    message: "state: last term is out of date",
+    scene: plain,
+    breakIt: ({ log }) => {
+      log.lastTerm = 0;
     },
   },
   {
@@ -387,8 +395,8 @@ for (const { message, scene, breakIt } of STEPS) {
   });
 }
 
-test("the tables have all 30 assertions on states and all 14 on steps", () => {
-  assert.equal(new Set(STATES.map(({ message }) => message)).size, 30);
+test("the tables have all 31 assertions on states and all 14 on steps", () => {
+  assert.equal(new Set(STATES.map(({ message }) => message)).size, 31);
   assert.equal(new Set(STEPS.map(({ message }) => message)).size, 14);
 });
 

@@ -154,6 +154,8 @@ function compare(log: Log, model: Model): void {
   const { start, last } = model;
   assert.equal(log.lastIndex, last.index);
   assert.equal(log.lastTerm, last.term);
+  assert.equal(log.lastTime, model.entries.at(-1)?.time ?? log.startTime);
+  assert.equal(log.membersIndex, log.configurations.at(-1)?.index);
   assert.equal(log.durable, model.durable);
   assert.deepEqual(log.entries, model.entries);
   for (let index = Math.max(0, start.index - 2); index <= last.index + 2; index++) {

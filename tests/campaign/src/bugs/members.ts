@@ -96,7 +96,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: LOG,
-        find: "while (this.membersIndex >= from)",
+        find: "while (this.configurations.at(-1).index >= from)",
         put: "while (false)",
       },
     ],
