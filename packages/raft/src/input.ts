@@ -27,7 +27,12 @@ export type Input =
    * Confirm that this node still leads, so that a client can read (thesis §6.4). `id` comes back in
    * `Effects.reads` or `Effects.failedReads`; each read has its own.
    */
-  | { readonly kind: "read"; readonly id: number }
+  | {
+      readonly kind: "read";
+      readonly id: number;
+      /** @internal The peer that asks. It followed this node after the read had begun (reads-7). */
+      readonly from?: NodeId | undefined;
+    }
   /** All writes up to and including `seq` are on disk. */
   | { readonly kind: "persisted"; readonly seq: number }
   /** The state machine has applied all entries up to `index`. */

@@ -3,7 +3,8 @@
  * later leader has committed anything that the reader could miss.
  */
 
-import { reachedByMajority } from "./quorum.ts";
+import { NO_NODE, type NodeId } from "./entry.ts";
+import { isMajority, reachedByMajority } from "./quorum.ts";
 import { sendEmpty } from "./replicate.ts";
 import { sometimes } from "./sometimes.ts";
 import { type Leader, peerOf, type Raft } from "./state.ts";
@@ -12,12 +13,23 @@ import { type Leader, peerOf, type Raft } from "./state.ts";
 export const READS_MAX = 10_000;
 
 /** Takes a read. It comes back in the effects, in `reads` or in `failedReads`. */
-export function read(raft: Raft, id: number): void {
+export function read(raft: Raft, id: number, from: NodeId = NO_NODE): void {
   const { role, config, reads, commit, outbox } = raft;
   // Without an entry of its own term, the leader may never learn what is committed (reads-1).
   const canConfirm = role.kind === "leader" && config.noop && reads.length < READS_MAX;
-  if (canConfirm) reads.push({ id, index: Math.max(commit, role.firstIndex), after: role.seq });
-  else outbox.failedReads.push(id);
+  if (!canConfirm) {
+    outbox.failedReads.push(id);
+    return;
+  }
+  const index = Math.max(commit, role.firstIndex);
+  const peer = peerOf(role, from);
+  // A peer that lags gains from a round, which sends it the commit index and any paced entries.
+  const isCurrent = peer?.match === raft.log.lastIndex && peer.commitSent >= index;
+  // This deviates from the thesis: the request counts as the answer of its sender, which knew no
+  // later leader after the read had begun. It proves nothing for any other read (reads-7).
+  if (isCurrent && isMajority(raft.log.members, (voter) => voter === from || voter === config.id)) {
+    outbox.reads.push({ id, index });
+  } else reads.push({ id, index, after: role.seq });
 }
 
 /**

@@ -88,7 +88,7 @@ function dispatch(raft: Raft, input: Input): StepResult {
     case "propose":
       return propose(raft, input);
     case "read":
-      read(raft, input.id);
+      read(raft, input.id, input.from);
       return DONE;
     case "persisted":
       return resultOf(onPersisted(raft, input.seq) || countDurable(raft));

@@ -1,4 +1,4 @@
-/** Linearizable reads (thesis §6.4): `reads-1` to `reads-6` and F1 to F10 of the catalogue. */
+/** Linearizable reads (thesis §6.4): `reads-1` to `reads-7` and F1 to F10 of the catalogue. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -44,6 +44,55 @@ test("thesis §6.4 a read is confirmed at the commit index once a majority has a
   node.receive(answer(round[1] as Message));
   node.settle();
   assert.deepEqual([...node.reads], [[7, 3]]);
+});
+
+/** A leader that has sent its commit index to all peers. */
+function idleLeader(voters: number): Bench {
+  const node = matchedLeader({ voters, log: [1, 1], config: NOOP });
+  node.later(node.raft.config.heartbeatMs);
+  node.settle();
+  return node;
+}
+
+test("reads-7 among three voters, a follower's request confirms its own read and no other", () => {
+  const node = idleLeader(3);
+  node.step({ kind: "read", id: 1, from: 2 });
+  assert.deepEqual(node.settle(), []);
+  read(node, 2);
+  node.step({ kind: "read", id: 3, from: 2 });
+  node.settle();
+  assert.deepEqual(Object.fromEntries(node.reads), { 1: 3, 3: 3 });
+});
+
+test("reads-7 a request needs a round unless its sender and the leader are a majority", () => {
+  const changes = [
+    { voters: [1, 2, 3, 4] },
+    { voters: [1, 3, 4], learners: [2] },
+    { outgoing: [1, 4, 5] },
+  ];
+  for (const change of changes) {
+    const node = idleLeader(5);
+    node.raft.log.members = { ...membersUpTo(3), ...change };
+    node.step({ kind: "read", id: 1, from: 2 });
+    node.settle();
+    assert.equal(node.reads.size, 0, JSON.stringify(change));
+  }
+});
+
+test("reads-7 a follower with entries in flight gets a round, which ends their pacing", () => {
+  const node = idleLeader(3);
+  node.step({ kind: "propose", commands: [EMPTY] });
+  node.settle();
+  node.step({ kind: "read", id: 1, from: 2 });
+  assert.equal(pick(node.settle(), "append-request").length, 2);
+});
+
+test("F4 reads-7 a follower's read waits for the first entry of a new leader", () => {
+  const node = leader({ log: [1, 1, 1], commit: 1, config: NOOP });
+  node.settle();
+  node.step({ kind: "read", id: 1, from: 2 });
+  node.settle();
+  assert.equal(node.reads.size, 0);
 });
 
 test("F5 a leader without a majority answers no read, and a single server needs no other", () => {

@@ -3,7 +3,7 @@
  * (ReadIndex, thesis §6.4).
  */
 
-import type { Effects, Index } from "@holdfast/raft";
+import type { Effects, Index, NodeId } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
 import type { ReadRequest } from "../wire/read-packets.ts";
 
@@ -23,17 +23,17 @@ export class ReadIndex {
     return this.#pending.size;
   }
 
-  request(answer: Answer): void {
+  request(answer: Answer, from?: NodeId): void {
     const id = ++this.#lastId;
     this.#pending.set(id, answer);
-    this.#core.step({ kind: "read", id });
+    this.#core.step({ kind: "read", id, from });
   }
 
-  /** Another node asks, on behalf of its clients. */
+  /** Another node asks, for reads that began before it last took this node for its leader. */
   take({ from, to, id }: ReadRequest): void {
     this.request((index) => {
       this.#core.send({ kind: "read-response", from: to, to: from, id, index });
-    });
+    }, from);
   }
 
   /** The core has confirmed some reads, and can't confirm others. */

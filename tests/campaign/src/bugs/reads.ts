@@ -25,6 +25,14 @@ export const READ_BUGS: readonly PlantedBug[] = [
     seedsMax: 1000,
   },
   {
+    name: "read-confirmed-by-asker",
+    title: "A follower's request confirms its read, although it and the leader are not a majority",
+    cites: ["F5"],
+    changes: [{ file: CORE, find: "voter === from || voter === config.id", put: "true" }],
+    expect: WRONG,
+    seedsMax: 1000,
+  },
+  {
     name: "read-counts-requests",
     title: "A request counts as its own answer",
     cites: ["F5"],
