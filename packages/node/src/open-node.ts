@@ -90,7 +90,11 @@ export async function openParts<R, M extends Machine<R>>(
     const leaderlessMs = (): number | undefined => replica?.status().leaderHeardMsAgo;
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
     const { observe, release } = heldBack(settings.observe);
-    const given = replicaOptions({ ...settings, observe }, config, parts);
+    const given = replicaOptions(
+      settings.observe ? { ...settings, observe } : settings,
+      config,
+      parts,
+    );
     // A member brings its own watch among the hooks. This one is for a bare node.
     const watchOrigin = originWatch({ clock: given.clock, call: network.call.bind(network) });
     const all = { watchOrigin, ...given, ...hooks };
@@ -197,9 +201,13 @@ function replicaOptions<R>(
     random: () => randomInt(2 ** 32),
     ...(release === undefined ? {} : { release }),
     ...numbersFor("replica", options),
-    probe: probe === undefined ? metrics : joinProbes(metrics, probe),
+    probe: probe === undefined ? metrics.stages : joinProbes(metrics.stages, probe),
     observe: (change) => {
       probe?.observe(change);
+      if (change.kind !== "appended") metrics.stages.observe(change);
+      // Each write causes these two, and they name no member.
+      if (change.kind === "appended" || change.kind === "committed")
+        return options.observe?.(change);
       const event = numberedEvent(change);
       metrics.observe(event);
       log.event(event, leaderlessMs);

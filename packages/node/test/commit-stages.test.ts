@@ -44,7 +44,7 @@ test("a leader's entries are timed to its disk, to a majority, and until they ar
   stages.writing(entries(9, 9));
   stages.observe({ kind: "committed", index: 8 });
   now = 4;
-  for (const index of [6, 7, 8]) stages.applied(index);
+  for (const index of [6, 7, 8]) stages.applied({ index });
   now = 10;
   stages.durable(first);
 

@@ -50,6 +50,12 @@ describe("syncs of file data", () => {
     assert.deepEqual(disk.threads, ["background", "main", "main"]);
   });
 
+  it("allow for the thread switches in that proof", async () => {
+    const disk = new TimedDisk();
+    await disk.stall(1.5);
+    assert.equal(await disk.syncSmall(1), "main");
+  });
+
   it("don't take a sync without new bytes as that proof", async () => {
     const disk = new TimedDisk();
     for (let i = 0; i < 100; i++) await disk.syncs.run(3, 0);

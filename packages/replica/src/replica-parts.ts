@@ -169,22 +169,7 @@ export class ReplicaParts<R> {
     this.sessions.watcher = this.outcomes;
     probe?.opened?.(raft);
     if (snapshot !== undefined) probe?.restored?.(snapshot);
-    const parts = {
-      disk: this.disk,
-      retention: this.retention,
-      window: this.window,
-      pump: this.pump,
-      admission: this.admission,
-      chunks: this.chunks,
-      proposer: this.proposer,
-      clients: this.clients,
-      commits: new CommitRequests(this.driver, this.#options.machine),
-      ticks: this.ticks,
-      handshakes: this.handshakes,
-      reads: this.reads,
-      readIndex: this.readIndex,
-      housekeeper: this.housekeeper,
-    };
+    const parts = { commits: new CommitRequests(this.driver, this.#options.machine), ...this };
     const { driver, pump, handshakes } = this;
     const { disk, foundingMark, restoring, neighborhood } = this.#options;
     const { entrance, meeting } = handshakes;
@@ -273,10 +258,10 @@ export class ReplicaParts<R> {
   }
 
   #makeHousekeeper(): Housekeeper {
-    const { driver: core, chunks, repair, reserve, snapshots: local } = this;
+    const { driver: core, chunks, repair, snapshots: local } = this;
     const { clock } = this.#options;
     const store = this.#store;
-    return new Housekeeper({ core, clock, store, chunks, repair, reserve, local });
+    return new Housekeeper({ core, clock, store, chunks, repair, local });
   }
 
   #makeChunks(): SnapshotChunks {

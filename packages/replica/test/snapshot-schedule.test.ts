@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Index } from "@holdfast/raft";
+import { entryBytes } from "@holdfast/raft/internal";
 import {
   type ScheduleInputs,
   type SnapshotPolicy,
@@ -173,6 +174,6 @@ function firstDue(
   const data = new Uint8Array(128 << 10);
   let index = 0;
   while (schedule.due === undefined || schedule.due === deferred)
-    schedule.count({ index: ++index, term: 1, time: 0, kind: "command", data });
+    schedule.count(entryBytes({ index: ++index, term: 1, time: 0, kind: "command", data }));
   return index;
 }

@@ -1,8 +1,9 @@
 /** What other nodes wait for comes first in a turn. Only latency depends on this order. */
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import type { Probe } from "@holdfast/replica/internal";
+import { Driver } from "../src/driver/driver.ts";
 import { inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 
@@ -27,5 +28,30 @@ test("a leader's entries leave for both followers before it writes them itself",
     await cluster.replica(leader).propose(bytes("second"));
 
     assert.deepEqual(steps.get(leader)?.slice(0, 3), ["flush append", "flush append", "write"]);
+  });
+});
+
+test("a follower takes no turn just because its write is durable", async () => {
+  const steps: string[] = [];
+  const probe = (id: number): Probe => ({
+    durable: () => steps.push(`durable ${id}`),
+    sending: ({ kind }) => steps.push(kind),
+  });
+  await inCluster({ probe }, async (cluster) => {
+    await cluster.startAll();
+    const leader = await cluster.leader();
+    const { clock } = cluster;
+    await new Promise<void>((resolve) => clock.setTimer(2000, resolve));
+    const { requestTurn } = Driver.prototype;
+    const spy = mock.method(Driver.prototype, "requestTurn", function (this: Driver) {
+      steps.push("turn");
+      requestTurn.call(this);
+    });
+    steps.length = 0;
+
+    await cluster.replica(leader).propose(bytes("lone")).finally(() => spy.mock.restore());
+
+    const at = steps.findIndex((one) => one.startsWith("durable") && one !== `durable ${leader}`);
+    assert.equal(steps[at + 1], "append-response", steps.join());
   });
 });

@@ -10,7 +10,7 @@ import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim/internal"
 /** The texts in all calls of `name` in a package, sorted. Other arguments stay as they are. */
 function calls(name: string, folder: "raft" | "replica"): readonly string[] {
   const source = fileURLToPath(new URL(`../../../${folder}/src/`, import.meta.url));
-  const call = new RegExp(`(?<!function )\\b${name}\\(\\s*("[^"]*"|.)`, "g");
+  const call = new RegExp(`(?<!function )\\b${name}(?:\\?\\.)?\\(\\s*("[^"]*"|.)`, "g");
   const files = readdirSync(source, { recursive: true, encoding: "utf8" });
   return files
     .filter((file) => file.endsWith(".ts"))

@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
-import type { Greeting, Lane } from "@holdfast/replica";
+import type { Greeting, Lane, Receiver } from "@holdfast/replica";
 import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
 import { formatRemote, sourceOf } from "./address.ts";
 import { endSocket } from "./end.ts";
@@ -33,8 +33,7 @@ export interface IncomingOptions {
   readonly onWelcome: (connection: Incoming) => void;
   /** An operator or a client has connected. `rest` has the first bytes of its requests. */
   readonly onClient: (socket: Socket, rest: Buffer, certificate: MemberCheck | undefined) => void;
-  /** Returns false if the packet is invalid. */
-  readonly onPacket: (connection: Incoming, packet: Uint8Array) => boolean;
+  readonly receiver: Pick<Receiver, "received">;
   readonly onClose: (connection: Incoming) => void;
 }
 
@@ -65,7 +64,7 @@ export class Incoming {
     this.options = options;
     this.address = socket.remoteAddress ?? "";
     this.ip = sourceOf(socket);
-    this.frames = new FrameReader(options.packetBytesMax, (payload) => this.onPayload(payload));
+    this.frames = new FrameReader(options.packetBytesMax, this.onPayload);
     this.deadline = setTimeout(() => this.reject("too-slow"), options.handshakeMs);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
@@ -102,10 +101,10 @@ export class Incoming {
   private begin(socket: Socket, certificate: MemberCheck | undefined): void {
     this.socket = socket;
     this.certificate = certificate;
-    socket.on("data", (piece: Buffer) => this.onData(piece));
+    socket.on("data", this.onData);
   }
 
-  private onData(piece: Buffer): void {
+  private readonly onData = (piece: Buffer): void => {
     if (this.closed) return;
     this.silentMs = 0;
     try {
@@ -116,7 +115,7 @@ export class Incoming {
       else if (error instanceof FrameError) this.distrust(error.why);
       else throw error;
     }
-  }
+  };
 
   private onFirstBytes(piece: Buffer): void {
     const read = this.handshake.push(piece);
@@ -168,16 +167,17 @@ export class Incoming {
     }, this.options.ackMs);
   }
 
-  private onPayload(payload: Uint8Array): void {
-    if (this.closed) return;
+  private readonly onPayload = (payload: Uint8Array): void => {
+    const { caller } = this;
+    if (this.closed || caller === undefined) return;
     if (payload.length === 0) {
       this.isPinged = true;
       return;
     }
     this.receivedPackets++;
-    if (this.options.onPacket(this, payload)) return;
+    if (this.options.receiver.received(caller.from, caller.lane, payload)) return;
     this.distrust("malformed packet");
-  }
+  };
 
   private onBadHandshake(error: HandshakeError): void {
     // A peer of another version, or one with TLS, gets an answer, so that it can report the reason.

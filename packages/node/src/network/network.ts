@@ -13,6 +13,7 @@ import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import { serveClient } from "../clients/client-lane.ts";
+import { systemClock } from "../system/clock.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -140,17 +141,17 @@ class RealNetwork implements TcpNetwork {
   }
 
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
-    return this.sendWithin(to, lane, packet, 0);
+    return this.peers.get(to)?.lanes.get(lane)?.send(packet, 0) ?? false;
   }
 
   /** @internal */
   sendWithin(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean {
-    return this.peers.get(to)?.send(lane, packet, delayMs) ?? false;
+    return this.peers.get(to)?.lanes.get(lane)?.send(packet, delayMs) ?? false;
   }
 
   /** @internal */
   flushLane(to: NodeId, lane: Lane): void {
-    this.peers.get(to)?.flush(lane);
+    this.peers.get(to)?.lanes.get(lane)?.flushIfDue();
   }
 
   setPeer(id: NodeId, addresses: readonly string[]): void {
@@ -233,7 +234,7 @@ class RealNetwork implements TcpNetwork {
           limits: this.limits,
           reporter: this.reporter,
           receiver,
-          now: () => performance.now(),
+          now: systemClock().now,
           track: (socket) => this.track(socket),
           onConnected: () => peer.connected(),
           onUnconnected: (isRefused) => {
@@ -293,7 +294,7 @@ class RealNetwork implements TcpNetwork {
       greet: (hello, ip) => receiver.greeted(hello, (from) => this.isHeard(from), ip),
       onWelcome: (welcome) => this.onWelcome(welcome),
       onClient: (client, rest, certificate) => this.onClient(client, rest, certificate),
-      onPacket: (from, packet) => this.onPacket(from, packet),
+      receiver,
       onClose: (ended) => this.onClose(ended),
     });
     this.connections.add(connection);
@@ -337,12 +338,6 @@ class RealNetwork implements TcpNetwork {
     if (caller === undefined || peer === undefined) return;
     if (peer.takeMove(connection.ip) && this.receiver !== undefined) this.dial(peer, this.receiver);
     peer.welcome(caller.lane, connection);
-  }
-
-  private onPacket(connection: Incoming, packet: Uint8Array): boolean {
-    const { caller } = connection;
-    if (caller === undefined || this.closing !== undefined) return true;
-    return this.receiver?.received(caller.from, caller.lane, packet) ?? true;
   }
 
   private onClose(connection: Incoming): void {

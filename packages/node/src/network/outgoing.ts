@@ -351,7 +351,7 @@ export class OutgoingLane {
 
   private flush(): void {
     this.isFlushDue = false;
-    clearTimeout(this.delay);
+    if (this.delay !== undefined) clearTimeout(this.delay);
     this.delay = undefined;
     if (this.state !== "connected" || this.blocked || this.queue.length === 0) return;
     const packets = this.queue;

@@ -42,7 +42,7 @@ export class Peer {
   private refusal: "none" | "noted" | "reported" = "none";
   /** Set from a move to another IP address until the next connection to the peer. */
   private movedTo: string | undefined;
-  private lanes = new Map<Lane, OutgoingLane>();
+  lanes: Map<Lane, OutgoingLane> = new Map();
   private readonly incoming = new Map<Lane, Incoming>();
   /** Totals of closed connections. */
   private receivedPackets = 0;
@@ -76,14 +76,6 @@ export class Peer {
   dial(open: (lane: Lane) => OutgoingLane): void {
     this.closeLanes();
     for (const lane of LANES) this.lanes.set(lane, open(lane));
-  }
-
-  send(lane: Lane, packet: Uint8Array, delayMs: number): boolean {
-    return this.lanes.get(lane)?.send(packet, delayMs) ?? false;
-  }
-
-  flush(lane: Lane): void {
-    this.lanes.get(lane)?.flushIfDue();
   }
 
   /** Called every `passedMs`. */

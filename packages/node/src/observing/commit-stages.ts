@@ -71,7 +71,7 @@ export class CommitStages {
   }
 
   observe(event: RaftEvent): void {
-    if (event.kind === "committed") this.#committed(event.index);
+    if (event.kind === "committed" && this.#isLeading) this.#committed(event.index);
     else if (event.kind === "became-leader") this.#isLeading = true;
     else if (event.kind === "stepped-down") {
       this.#isLeading = false;
@@ -93,12 +93,11 @@ export class CommitStages {
   }
 
   /** Called for each entry, so it reads the clock only if a batch ends. */
-  applied(index: Index): void {
-    if (index >= this.#apply.next) this.#apply.leave(index, this.#now());
+  applied({ index }: { readonly index: Index }): void {
+    if (this.#isLeading && index >= this.#apply.next) this.#apply.leave(index, this.#now());
   }
 
   #committed(index: Index): void {
-    if (!this.#isLeading) return;
     const now = this.#now();
     for (;;) {
       const batch = this.#majority.leave(index, now);

@@ -4,10 +4,9 @@
  */
 
 import { channel } from "node:diagnostics_channel";
-import { performance } from "node:perf_hooks";
-import type { Entry, NodeId, RaftEvent, Write } from "@holdfast/raft";
-import type { Probe } from "@holdfast/replica/internal";
+import type { NodeId, RaftEvent } from "@holdfast/raft";
 import type { PeerStats } from "../network/peer.ts";
+import { systemClock } from "../system/clock.ts";
 import { CommitStages, type Committed } from "./commit-stages.ts";
 import { Histogram } from "./histogram.ts";
 import { leaderIn } from "./leader-in-event.ts";
@@ -18,7 +17,7 @@ const ELECTIONS = channel("holdfast:election");
 const SYNCS = channel("holdfast:sync");
 const STALLS = channel("holdfast:stall");
 
-export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied"> {
+export class NodeMetrics {
   readonly syncTimes: Histogram = new Histogram();
   readonly loopDelays: Histogram = new Histogram();
   readonly stages: CommitStages;
@@ -36,37 +35,20 @@ export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied
 
   constructor(id: NodeId) {
     this.#id = id;
-    this.stages = new CommitStages(
-      () => performance.now(),
-      (committed) => {
-        this.onCommitted(committed);
-        if (COMMITS.hasSubscribers) COMMITS.publish({ node: id, ...committed });
-      },
-    );
+    this.stages = new CommitStages(systemClock().now, (committed) => {
+      this.onCommitted(committed);
+      if (COMMITS.hasSubscribers) COMMITS.publish({ node: id, ...committed });
+    });
   }
 
+  /** Takes all events except `appended` and `committed`. */
   observe(event: RaftEvent): void {
-    this.stages.observe(event);
-    // Each write causes these two, and they say nothing about leaders.
-    if (event.kind === "appended" || event.kind === "committed") return;
     this.onEvent(event);
     const led = leaderIn(event, this.#id);
     if (event.kind === "became-candidate") this.elections++;
     else if (led !== undefined) this.leaders++;
     else if (event.kind !== "stepped-down") return;
     if (ELECTIONS.hasSubscribers) ELECTIONS.publish({ node: this.#id, ...event, ...led });
-  }
-
-  writing(write: Write): void {
-    this.stages.writing(write);
-  }
-
-  durable(write: Write): void {
-    this.stages.durable(write);
-  }
-
-  applied({ index }: Entry): void {
-    this.stages.applied(index);
   }
 
   synced(ms: number): void {

@@ -8,12 +8,12 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** The system clock. Timers keep the process alive until they fire or are canceled. */
 export function systemClock(): Clock {
-  return { now: () => performance.now(), setTimer, soon };
+  return { now: performance.now.bind(performance), setTimer, soon };
 }
 
 /** Like `systemClock`, but its timers don't keep the process alive. */
 export function backgroundClock(): Clock {
-  return { ...systemClock(), setTimer: (delayMs, run) => new SystemTimer(delayMs, run, true) };
+  return { ...systemClock(), setTimer: (delayMs, run) => setTimer(delayMs, run, true) };
 }
 
 /** `soon` runs after the data that the event loop has already read from sockets in this round. */
@@ -21,33 +21,16 @@ function soon(run: () => void): void {
   setImmediate(run);
 }
 
-function setTimer(delayMs: number, run: () => void): Timer {
-  return new SystemTimer(delayMs, run, false);
-}
-
-class SystemTimer implements Timer {
-  private readonly run: () => void;
-  private readonly isBackground: boolean;
-  private handle: NodeJS.Timeout | undefined;
-
-  constructor(delayMs: number, run: () => void, isBackground: boolean) {
-    this.run = run;
-    this.isBackground = isBackground;
-    // Round up, as Node drops fractions. An infinite delay waits in steps, forever.
-    this.wait(Math.max(0, Math.ceil(delayMs)));
-  }
-
-  cancel(): void {
-    clearTimeout(this.handle);
-    this.handle = undefined;
-  }
-
-  private wait(leftMs: number): void {
-    if (leftMs > TIMEOUT_MS_MAX) {
-      this.handle = setTimeout(() => this.wait(leftMs - TIMEOUT_MS_MAX), TIMEOUT_MS_MAX);
-    } else {
-      this.handle = setTimeout(this.run, leftMs);
-    }
-    if (this.isBackground) this.handle.unref();
-  }
+function setTimer(delayMs: number, run: () => void, isBackground = false): Timer {
+  let rest: Timer | undefined;
+  const wait = (): void => {
+    rest = setTimer(delayMs - TIMEOUT_MS_MAX, run, isBackground);
+  };
+  // Round up, as Node drops fractions. An infinite delay waits in steps, forever.
+  const handle =
+    delayMs > TIMEOUT_MS_MAX
+      ? setTimeout(wait, TIMEOUT_MS_MAX)
+      : setTimeout(run, Math.max(0, Math.ceil(delayMs)));
+  if (isBackground) handle.unref();
+  return { cancel: () => (rest === undefined ? clearTimeout(handle) : rest.cancel()) };
 }

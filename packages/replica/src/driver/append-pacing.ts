@@ -42,9 +42,9 @@ export class AppendPacing {
     if (pace !== undefined) pace.isLate = index <= this.#raft.commit;
   }
 
-  /** How long this request may wait for later ones, in ms. Call this once for each request. */
-  delayOf({ to, entries, commit }: AppendRequest): number {
-    const follower = entries.length > 0 ? this.#find(to) : undefined;
+  /** How long a request with entries may wait for later ones, in ms. Call this once for each. */
+  delayOf({ to, commit }: AppendRequest): number {
+    const follower = this.#find(to);
     if (follower === undefined) return 0;
     const { now, config } = this.#raft;
     const pace = this.#paces.get(follower);
@@ -62,6 +62,7 @@ export class AppendPacing {
 
   #find(id: NodeId): Follower | undefined {
     const { role } = this.#raft;
-    return role.kind === "leader" ? role.peers.find((peer) => peer.id === id) : undefined;
+    if (role.kind === "leader") for (const peer of role.peers) if (peer.id === id) return peer;
+    return undefined;
   }
 }

@@ -1,6 +1,11 @@
 /**
  * The loop around the core: passes inputs to it as they arrive, and carries out its effects once
  * per turn.
+ *
+ * A lone write takes several turns on each member, so a turn calls only the parts that have work.
+ * Other duties, such as removing files or following a change of members, depend on too many things
+ * to announce them. They are polled in the upkeep. That runs twice per heartbeat interval while the
+ * member only replicates and reads, and in every turn for a while after anything else has happened.
  */
 
 import {
@@ -34,6 +39,7 @@ import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
 import type { Housekeeper } from "../store/space/housekeeper.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
 import type { LogWindow } from "../store/space/log-window.ts";
+import type { SnapshotReserve } from "../store/space/snapshot-reserve.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import { AppendPacing } from "./append-pacing.ts";
 import type { Core } from "./core.ts";
@@ -47,15 +53,17 @@ export interface DriverParts {
   readonly window: Pick<LogWindow, "isActive" | "mayApply" | "count" | "check">;
   readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
-  readonly admission: Pick<AdmissionQueue, "advance">;
+  readonly admission: Pick<AdmissionQueue, "hasWork" | "advance">;
+  readonly proposals: { readonly toSend: { readonly size: number } };
   readonly proposer: Pick<Proposer<never>, "retry">;
-  readonly clients: Pick<ClientCommands<never>, "retry">;
+  readonly clients: Pick<ClientCommands<never>, "hasWork" | "retry">;
   readonly commits: Pick<CommitRequests, "renew">;
-  readonly ticks: Pick<Ticks, "appendIfDue" | "dueInMs">;
+  readonly ticks: Pick<Ticks, "appendIfDue">;
   readonly handshakes: Pick<Handshakes, "follow">;
-  readonly reads: Pick<Reads, "ask">;
+  readonly reads: Pick<Reads, "hasWork" | "ask">;
   readonly readIndex: Pick<ReadIndex, "ended">;
-  readonly housekeeper: Pick<Housekeeper, "check">;
+  readonly housekeeper: Pick<Housekeeper, "hasWork" | "check">;
+  readonly reserve: Pick<SnapshotReserve, "check">;
 }
 
 export interface DriverOptions {
@@ -74,6 +82,19 @@ export interface DriverOptions {
  */
 const PACK_ENTRIES = 128;
 
+/** The kinds of inputs, messages and events that occur in plain writes and reads. */
+const ROUTINE: ReadonlySet<(Input | Packet | RaftEvent)["kind"]> = new Set([
+  "tick",
+  "propose",
+  "read",
+  "persisted",
+  "applied",
+  "append-request",
+  "append-response",
+  "appended",
+  "committed",
+] as const);
+
 const STOPPED: StepResult = { ok: false, reason: "not-leader", detail: "The member has stopped" };
 const OVERLOADED: StepResult = {
   ok: false,
@@ -86,6 +107,7 @@ export class Driver implements Core, DiskQueueEvents {
   /** Tracks how far the state machine lags behind the log of the cluster. */
   readonly catchUp: CatchUp = new CatchUp();
   readonly pacing: AppendPacing;
+  isRunning = false;
   readonly #options: DriverOptions;
   readonly #timer: DeadlineTimer;
   readonly #recent = new RecentInputs();
@@ -97,8 +119,13 @@ export class Driver implements Core, DiskQueueEvents {
   /** False if the last turn has left committed entries in the log, because the machine lags. */
   #mayApply = true;
   #sendAtTurnEnd: Packet[] = [];
-  /** Created once, because a new closure for each turn would be slow. */
-  readonly #runTurn = (): void => this.#turn();
+  /** Something that isn't routine has happened since the last turn. */
+  hasNews = true;
+  /** Every turn before this time includes the upkeep. */
+  #alertUntil = 0;
+  #upkeepAt = 0;
+  /** The applied index from which the log may have a group to pack. */
+  #packAt = 0;
   /** Durable writes that are reported a turn late, oldest first. Used only in simulations. */
   readonly #unreported: Write[] = [];
 
@@ -114,13 +141,10 @@ export class Driver implements Core, DiskQueueEvents {
     });
   }
 
-  get isRunning(): boolean {
-    return this.#parts !== undefined;
-  }
-
   /** Starts the network and the timer. */
   start(parts: DriverParts, receiver: Receiver): void {
     this.#parts = parts;
+    this.isRunning = true;
     this.#options.network.start(receiver);
     this.#timer.arm(deadlineOf(this.raft));
   }
@@ -128,6 +152,7 @@ export class Driver implements Core, DiskQueueEvents {
   /** Afterwards nothing is stepped, sent or reported. */
   stop(): void {
     this.#parts = undefined;
+    this.isRunning = false;
     this.#timer.stop();
   }
 
@@ -136,16 +161,14 @@ export class Driver implements Core, DiskQueueEvents {
     return this.#now;
   }
 
-  step(input: Input): StepResult {
-    if (this.#parts === undefined) return STOPPED;
-    const adds = input.kind === "propose" && input.commands.length > 0;
-    if (adds && this.#isOverloaded(this.#parts)) return OVERLOADED;
-    return this.stepUnlimited(input);
-  }
-
-  /** Like `step`, but also takes proposals while the disk or the state machine can't keep up. */
-  stepUnlimited(input: Input): StepResult {
-    if (this.#parts === undefined) return STOPPED;
+  /** Unless `isLimited`, it takes proposals even if the disk or the machine can't keep up. */
+  step(input: Input, isLimited = true): StepResult {
+    const parts = this.#parts;
+    if (parts === undefined) return STOPPED;
+    const { kind } = input;
+    const adds = kind === "propose" && input.commands.length > 0;
+    if (adds && isLimited && this.#isOverloaded(parts)) return OVERLOADED;
+    this.hasNews ||= !ROUTINE.has(kind === "received" ? input.message.kind : kind);
     const { probe } = this.#options;
     const now = this.now();
     this.#recent.note(input, now);
@@ -159,10 +182,24 @@ export class Driver implements Core, DiskQueueEvents {
     }
     probe?.stepped?.(input, now);
     // A refused proposal has no effects. Some are retried in each turn, which would never end.
-    if (input.kind === "propose" && !result.ok) return result;
+    if (kind === "propose" && !result.ok) return result;
     // `applied` has no effects, and the rest of the current turn does what depends on the state.
-    if (input.kind !== "applied" || !this.#isApplying) this.requestTurn();
+    if (this.#isTurnDue || (kind === "applied" && this.#isApplying)) return result;
+    if (kind !== "persisted" || this.#awaitsDisk(parts)) this.requestTurn();
     return result;
+  }
+
+  /**
+   * Whether a durable write may have left work for a turn. Mostly it hasn't: a follower only sends
+   * the messages of that write, and a leader still needs an acknowledgment.
+   */
+  #awaitsDisk({ admission, housekeeper, window }: DriverParts): boolean {
+    const { role, commit, handed, now, outbox } = this.raft;
+    // The vote that a candidate has saved can win the election, which is an event.
+    if (commit > handed || outbox.events.length > 0 || now < this.#alertUntil) return true;
+    const isSteady =
+      role.kind === "leader" ? role.transfer === undefined : role.kind === "follower";
+    return !isSteady || admission.hasWork || housekeeper.hasWork || window.isActive;
   }
 
   /**
@@ -171,14 +208,14 @@ export class Driver implements Core, DiskQueueEvents {
   durable(write: Write): void {
     if (this.#unreported.length > 0) {
       this.#unreported.push(write);
-    } else if (maybe("driver: tell of a durable write a turn later")) {
+    } else if (maybe?.("driver: tell of a durable write a turn later")) {
       this.#unreported.push(write);
       this.#options.clock.soon(() => this.#reportLate());
     } else {
       if (this.isRunning) this.#options.probe?.durable?.(write);
       this.step({ kind: "persisted", seq: write.seq });
       for (const message of write.thenSend) this.send(message);
-      this.turnEarly();
+      if (maybe) this.turnEarly();
     }
   }
 
@@ -188,9 +225,18 @@ export class Driver implements Core, DiskQueueEvents {
    */
   send(packet: Packet): boolean {
     if (!this.isRunning) return false;
-    if (maybe("driver: lose a packet")) return true;
-    const isSent = this.#transmit(packet);
-    return maybe("driver: send a packet twice") ? this.#transmit(packet) || isSent : isSent;
+    if (maybe?.("driver: lose a packet")) return true;
+    const { network, probe } = this.#options;
+    const lane = laneOf(packet);
+    const hasEntries = packet.kind === "append-request" && packet.entries.length > 0;
+    const delayMs = hasEntries ? this.pacing.delayOf(packet) : 0;
+    const send = (delayMs > 0 && network.sendWithin) || network.send;
+    let isSent = false;
+    for (let copies = maybe?.("driver: send a packet twice") ? 2 : 1; copies > 0; copies--) {
+      probe?.sending?.(packet);
+      if (send.call(network, packet.to, lane, encodePacket(packet), delayMs)) isSent = true;
+    }
+    return isSent;
   }
 
   sendWithTurn(packet: Packet): void {
@@ -219,7 +265,7 @@ export class Driver implements Core, DiskQueueEvents {
    * within a turn, or before the caller of `step` has its result, effects must wait.
    */
   turnEarly(): void {
-    if (maybe("driver: carry out effects after a single input")) this.#turn();
+    if (maybe?.("driver: carry out effects after a single input")) this.#turn();
   }
 
   /**
@@ -236,16 +282,6 @@ export class Driver implements Core, DiskQueueEvents {
     return isOverloaded;
   }
 
-  #transmit(packet: Packet): boolean {
-    const { network, probe } = this.#options;
-    probe?.sending?.(packet);
-    const lane = laneOf(packet);
-    const bytes = encodePacket(packet);
-    const delayMs = packet.kind === "append-request" ? this.pacing.delayOf(packet) : 0;
-    if (delayMs === 0 || !network.sendWithin) return network.send(packet.to, lane, bytes);
-    return network.sendWithin(packet.to, lane, bytes, delayMs);
-  }
-
   /** Reports all delayed writes at once, like a slower disk. */
   #reportLate(): void {
     const writes = this.#unreported.splice(0);
@@ -254,7 +290,7 @@ export class Driver implements Core, DiskQueueEvents {
     for (const write of writes) this.#options.probe?.durable?.(write);
     this.step({ kind: "persisted", seq: last.seq });
     for (const { thenSend } of writes) for (const message of thenSend) this.send(message);
-    this.turnEarly();
+    if (maybe) this.turnEarly();
   }
 
   /**
@@ -264,67 +300,100 @@ export class Driver implements Core, DiskQueueEvents {
   requestTurn(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    this.#options.clock.soon(this.#runTurn);
+    this.#options.clock.soon(this.#turn);
   }
 
-  #turn(): void {
-    if (maybe("driver: tick before the deadline")) {
-      this.#isTurnDue = true;
-      this.step({ kind: "tick" });
-    }
-    // It may step a read, whose effects belong to this turn.
+  readonly #turn = (): void => {
+    // The effects of these first steps belong to this turn.
     this.#isTurnDue = true;
-    this.#parts?.reads.ask();
-    this.#isTurnDue = false;
-    if (this.#parts === undefined) return;
+    if (maybe?.("driver: tick before the deadline")) this.step({ kind: "tick" });
     const { raft } = this;
-    this.#mayApply = raft.handed === raft.applied || this.#parts.window.mayApply;
+    const parts = this.#parts;
+    if (parts?.reads.hasWork) parts.reads.ask();
     try {
-      this.#carryOut(collectEffects(raft, this.#mayApply), this.#parts);
+      // On a busy leader they must wait for the end of the turn, where a tick goes first.
+      if (parts?.clients.hasWork && raft.log.lastIndex === raft.applied) parts.clients.retry();
+      this.#isTurnDue = false;
+      if (parts === undefined || !this.isRunning) return;
+      this.#mayApply = raft.handed === raft.applied || parts.window.mayApply;
+      const effects = collectEffects(raft, this.#mayApply);
+      this.#carryOut(effects, parts);
+      this.#callParts(parts, effects.write !== undefined);
     } catch (error) {
       this.broken(error);
-      return;
     }
-    if (this.#parts !== undefined) this.#timer.arm(this.#nextStepAt(this.#parts));
+  };
+
+  #carryOut(effects: Effects, parts: DriverParts): void {
+    const { events, send, write, sendChunks, keepChunks, restore, apply } = effects;
+    if (events.length > 0) this.#observe(events);
+    if (send.length + this.#sendAtTurnEnd.length > 0) this.#sendAll(send);
+    if (write !== undefined) this.#write(write, parts);
+    if (sendChunks.length + keepChunks.length > 0) {
+      for (const wanted of sendChunks) parts.chunks.send(wanted);
+      for (const chunk of keepChunks) parts.chunks.keep(chunk);
+    }
+    if (restore !== undefined) parts.pump.restore(restore);
+    if (apply.length > 0) this.#apply(effects, parts);
+    if (effects.reads.length + effects.failedReads.length > 0) parts.readIndex.ended(effects);
+  }
+
+  #callParts(parts: DriverParts, hasWritten: boolean): void {
+    const { raft } = this;
+    const { now } = raft;
+    const isUpkeep = this.hasNews || now >= this.#upkeepAt || parts.housekeeper.hasWork;
+    let stepAt = deadlineOf(raft);
+    // First, because the commands that wait may use up all that the leader accepts.
+    if (raft.role.kind === "leader") stepAt = this.#lead(parts, stepAt);
+    else if (isUpkeep || hasWritten) parts.ticks.appendIfDue();
+    if (parts.admission.hasWork) parts.admission.advance();
+    if (isUpkeep || parts.proposals.toSend.size > 0) parts.proposer.retry();
+    if (isUpkeep || parts.clients.hasWork) parts.clients.retry();
+    if (isUpkeep || hasWritten) parts.reserve.check();
+    if (isUpkeep) this.#keepUp(parts);
+    if (parts.window.isActive) parts.window.check();
+    if (maybe || raft.applied >= this.#packAt) this.#pack();
+    this.#timer.arm(stepAt);
   }
 
   /**
-   * When to step the core if nothing happens before. A leader without peers may need no step, but
-   * log time only grows with steps, and things in the state machine expire by it (log-time-3).
+   * Returns when to step the core if nothing happens before. A leader without peers may need no
+   * step, but log time only grows with steps, and things in the machine expire by it (log-time-3).
    */
-  #nextStepAt({ ticks }: DriverParts): number {
-    const { raft } = this;
-    const deadline = deadlineOf(raft);
-    const isForTime = deadline === Number.POSITIVE_INFINITY && raft.role.kind === "leader";
-    const stepAt = isForTime ? raft.now + raft.config.electionTimeoutMs : deadline;
-    return Math.min(stepAt, raft.now + Math.max(1, ticks.dueInMs));
+  #lead({ ticks }: DriverParts, deadline: number): number {
+    const { log, term, applied, now, config } = this.raft;
+    this.catchUp.note(log.lastIndex, term, applied, now);
+    const stepAt =
+      deadline === Number.POSITIVE_INFINITY ? now + config.electionTimeoutMs : deadline;
+    const dueInMs = ticks.appendIfDue();
+    return Math.min(stepAt, this.raft.now + Math.max(1, dueInMs));
   }
 
-  #carryOut(effects: Effects, parts: DriverParts): void {
-    const { chunks, ticks, readIndex } = parts;
-    const { observe } = this.#options;
-    if (observe !== undefined) for (const event of effects.events) observe(event);
-    this.#sendAll(effects.send);
-    if (effects.write !== undefined) this.#write(effects.write, parts);
-    parts.retention.check(!parts.disk.isBlocked);
-    for (const wanted of effects.sendChunks) chunks.send(wanted);
-    for (const chunk of effects.keepChunks) chunks.keep(chunk);
-    this.#apply(effects, parts);
-    readIndex.ended(effects);
-    const { role, log, term, applied, now } = this.raft;
-    if (role.kind === "leader") this.catchUp.note(log.lastIndex, term, applied, now);
-    // First, because the commands that wait may use up all that the leader accepts.
-    ticks.appendIfDue();
-    parts.admission.advance();
-    parts.proposer.retry();
-    parts.clients.retry();
-    parts.handshakes.follow();
-    parts.housekeeper.check();
-    if (parts.window.isActive) parts.window.check();
+  #keepUp({ retention, disk, handshakes, housekeeper }: DriverParts): void {
+    const { now, config, log, commit, outbox } = this.raft;
+    if (this.hasNews || log.membersIndex > commit) this.#alertUntil = now + config.heartbeatMs;
+    this.hasNews = false;
+    this.#upkeepAt = now < this.#alertUntil ? now : now + config.heartbeatMs / 2;
+    // Applying may have led to a compaction, which is in the write of the next turn.
+    retention.check(!disk.isBlocked && outbox.compactTo === 0);
+    handshakes.follow();
+    housekeeper.check();
+  }
+
+  #pack(): void {
+    const { log, applied } = this.raft;
     // Packing moves all later entries, so the groups are larger during a long replay.
     const group = Math.max(PACK_ENTRIES, (log.lastIndex - applied) >>> 6);
-    if (maybe("driver: pack the log at once")) log.pack(applied, 1);
+    if (maybe?.("driver: pack the log at once")) log.pack(applied, 1);
     else log.pack(applied - PACK_ENTRIES, group);
+    this.#packAt = applied + PACK_ENTRIES;
+  }
+
+  #observe(events: readonly RaftEvent[]): void {
+    for (const event of events) {
+      this.hasNews ||= !ROUTINE.has(event.kind);
+      this.#options.observe?.(event);
+    }
   }
 
   #sendAll(messages: readonly Packet[]): void {
@@ -339,16 +408,14 @@ export class Driver implements Core, DiskQueueEvents {
 
   #write(write: Write, { commits, disk, window }: DriverParts): void {
     if (write.entries.length > 0) {
-      commits.renew();
+      if (this.raft.role.kind === "follower") commits.renew();
       window.count(write.entries);
     }
     this.#options.probe?.writing?.(write);
     disk.push(write);
   }
 
-  #apply({ restore, apply, write }: Effects, { pump }: DriverParts): void {
-    if (restore !== undefined) pump.restore(restore);
-    if (apply.length === 0) return;
+  #apply({ apply, write }: Effects, { pump }: DriverParts): void {
     // A write starts only after this turn, and other nodes wait for it.
     if (write !== undefined) {
       pump.applySoon(apply);

@@ -96,14 +96,14 @@ export class PeerReceiver implements Receiver {
     }
     if (
       packet.kind === "snapshot-request" &&
-      (this.#parts.chunks.isOverloaded || maybe("driver: find the disk busy with chunks"))
+      (this.#parts.chunks.isOverloaded || maybe?.("driver: find the disk busy with chunks"))
     ) {
       sometimes("driver: a snapshot chunk is dropped because the disk is slow");
       return true;
     }
     this.#parts.probe?.received?.(packet);
     if (!this.#dispatch(packet)) return false;
-    this.#driver.turnEarly();
+    if (maybe) this.#driver.turnEarly();
     return true;
   }
 
@@ -132,10 +132,11 @@ export class PeerReceiver implements Receiver {
   /** Passes a message to the core. False if no node of this cluster would send it. */
   #step(message: Message): boolean {
     const { handshakes } = this.#parts;
-    if (message.kind === "append-response") this.#driver.pacing.note(message);
+    const isAnswer = message.kind === "append-response";
+    if (isAnswer) this.#driver.pacing.note(message);
     const result = this.#driver.step({ kind: "received", message });
     if (!result.ok && result.reason === "malformed") return false;
-    checkMessage(this.#driver, message);
+    if (!isAnswer) checkMessage(this.#driver, message);
     handshakes.heard(message);
     const { raft, catchUp } = this.#driver;
     if (message.kind === "append-request" && message.term === raft.term) {

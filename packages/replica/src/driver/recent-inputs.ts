@@ -2,85 +2,57 @@
 
 import type { Input, Message } from "@holdfast/raft";
 
+/** What is kept of an input that has a payload. */
 interface Summary {
-  at: number;
-  kind: string;
-  /** The peer that it comes from or is about; 0 for local inputs. */
-  peer: number;
-  term: number;
+  readonly kind: Message["kind"] | "propose";
+  /** The peer that it comes from; 0 for a proposal. */
+  readonly peer: number;
+  readonly term: number;
   /** Identifies the input among others of its kind: an index, a sequence number or a count. */
-  value: number;
+  readonly value: number;
 }
+
+type Kept = Summary | Exclude<Input, { kind: "received" | "propose" }>;
 
 const KEPT = 50;
 
-/** A ring buffer of summaries. It doesn't keep the payloads in memory. */
+/** A ring buffer. It doesn't keep the payloads in memory. */
 export class RecentInputs {
-  readonly #ring: Summary[] = [];
+  readonly #ring: { readonly at: number; readonly kept: Kept }[] = [];
   #next = 0;
 
   note(input: Input, at: number): void {
-    let summary = this.#ring[this.#next];
-    if (summary === undefined) {
-      summary = { at: 0, kind: "", peer: 0, term: 0, value: 0 };
-      this.#ring.push(summary);
-    }
-    summary.at = at;
-    fill(summary, input);
+    let kept: Kept;
+    if (input.kind === "received") {
+      const { message } = input;
+      const value = "seq" in message ? message.seq : numberIn(message);
+      kept = { kind: message.kind, peer: message.from, term: message.term, value };
+    } else if (input.kind === "propose") {
+      kept = { kind: "propose", peer: 0, term: 0, value: input.commands.length };
+    } else kept = input;
+    this.#ring[this.#next] = { at, kept };
     this.#next = (this.#next + 1) % KEPT;
   }
 
   /** Oldest first, one line each. */
   lines(): readonly string[] {
     const ordered = [...this.#ring.slice(this.#next), ...this.#ring.slice(0, this.#next)];
-    return ordered.map(({ at, kind, peer, term, value }) => {
-      const from = peer === 0 ? "" : ` peer ${peer}`;
-      const when = term === 0 ? "" : ` term ${term}`;
-      return `${at.toFixed(3)} ${kind}${from}${when} ${value}`;
-    });
+    return ordered.map(({ at, kept }) => `${at.toFixed(3)} ${kept.kind} ${detailsOf(kept)}`);
   }
 }
 
-function fill(summary: Summary, input: Input): void {
-  summary.kind = input.kind;
-  summary.peer = 0;
-  summary.term = 0;
-  summary.value = 0;
-  switch (input.kind) {
-    case "received":
-      summary.kind = input.message.kind;
-      summary.peer = input.message.from;
-      summary.term = input.message.term;
-      summary.value = numberIn(input.message);
-      break;
-    case "propose":
-      summary.value = input.commands.length;
-      break;
-    case "read":
-      summary.value = input.id;
-      break;
-    case "persisted":
-      summary.value = input.seq;
-      break;
-    case "snapshot-unreadable":
-      summary.peer = input.to;
-      summary.value = input.index;
-      break;
-    case "unreachable":
-      summary.peer = input.peer;
-      summary.value = input.isDown === true ? 1 : 0;
-      break;
-    case "tick":
-    case "founded":
-    case "change-members":
-    case "transfer":
-      break;
-    default:
-      summary.value = input.index;
+function detailsOf(kept: Kept): string | number {
+  if ("value" in kept) {
+    const { peer, term, value } = kept;
+    return `${peer === 0 ? "" : `peer ${peer} `}${term === 0 ? "" : `term ${term} `}${value}`;
   }
+  if (kept.kind === "read") return kept.id;
+  if (kept.kind === "persisted") return kept.seq;
+  if (kept.kind === "snapshot-unreadable") return `peer ${kept.to} ${kept.index}`;
+  if (kept.kind === "unreachable") return `peer ${kept.peer} ${kept.isDown === true ? 1 : 0}`;
+  return "index" in kept ? kept.index : 0;
 }
 
-function numberIn(message: Message): number {
-  if ("seq" in message) return message.seq;
+function numberIn(message: Exclude<Message, { seq: number }>): number {
   return "electionTerm" in message ? message.electionTerm : message.lastIndex;
 }

@@ -225,7 +225,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.#contacts.announcedBy(id);
   }
 
-  /** Called at the end of each turn: connects to new members, and records what has changed. */
+  /** Called in each upkeep: connects to new members, and records what has changed. */
   follow(): void {
     // A restored node goes on calling the others in its list, although they aren't members.
     if (!this.#restored.isAlone) this.#contacts.follow(this.#core.raft.log.members);
@@ -295,7 +295,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   heard(message: Message): void {
     this.#contacts.needsAnswer(message.from);
     this.#withdrawals.heard(message.from);
-    this.#listings.heard(message);
+    if (message.kind === "append-request")
+      this.#listings.leaderCommit = Math.max(this.#listings.leaderCommit, message.commit);
     const peer = this.#peers.get(message.from);
     if (peer === undefined) return;
     peer.start = peer.announced;

@@ -4,7 +4,7 @@
  * number. That only chooses the words of `trouble`: no decision depends on it.
  */
 
-import { type Index, type Message, NO_NODE } from "@holdfast/raft";
+import { type Index, NO_NODE } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { Hello } from "./hello.ts";
@@ -15,7 +15,7 @@ import type { Listing } from "./waits.ts";
 export class Listings {
   readonly #core: Pick<Core, "raft" | "now">;
   /** The highest commit index that a leader has reported. */
-  #leaderCommit: Index = 0;
+  leaderCommit: Index = 0;
   /** What the newest configuration that any peer has spoken of says about this node. */
   #newest: Listing | undefined;
 
@@ -29,11 +29,6 @@ export class Listings {
     if (this.#newest === undefined || this.#newest.index <= log.membersIndex) return undefined;
     const { record, index } = this.#newest;
     return record === "own" && removedAt > index ? undefined : record;
-  }
-
-  heard(message: Message): void {
-    if (message.kind !== "append-request") return;
-    this.#leaderCommit = Math.max(this.#leaderCommit, message.commit);
   }
 
   /** A member has answered this node. */
@@ -65,6 +60,6 @@ export class Listings {
     if (role.kind !== "follower") return role.kind === "leader";
     const isLed =
       role.leader !== NO_NODE && this.#core.now() - role.heardAt <= config.electionTimeoutMs;
-    return isLed && !isOutside(raft) && log.lastIndex >= this.#leaderCommit;
+    return isLed && !isOutside(raft) && log.lastIndex >= this.leaderCommit;
   }
 }

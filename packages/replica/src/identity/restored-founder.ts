@@ -89,7 +89,7 @@ export class RestoredFounder {
     return undefined;
   }
 
-  /** Called at the end of each turn. */
+  /** Called in each upkeep. */
   follow(): void {
     const entrance = this.#entrance;
     // If the other members are removed again, they must stay out.

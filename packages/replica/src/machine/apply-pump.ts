@@ -123,8 +123,11 @@ export class ApplyPump<R> {
   }
 
   apply(entries: readonly Entry[]): void {
+    const isIdle = !this.#isRunning && !this.#isStopped && this.#queue.length === 0;
     this.#add(entries);
-    this.resume();
+    // The last run has ended with the reads and the snapshot that were due before these entries.
+    if (isIdle) void this.#run(this.#queue[0] as Batch);
+    else this.resume();
   }
 
   /** Like `apply`, but after the current turn. */
@@ -161,9 +164,11 @@ export class ApplyPump<R> {
    * Stays synchronous unless there is a pause or a promise, so that results are returned in the
    * turn of the commit.
    */
-  async #run(): Promise<void> {
+  async #run(first?: Batch): Promise<void> {
     this.#isRunning = true;
     try {
+      const begun = first && this.#slice(first);
+      if (begun !== undefined) await begun;
       while (!this.#isStopped) {
         const wait = this.#next();
         if (wait === "idle") break;
@@ -186,7 +191,7 @@ export class ApplyPump<R> {
     const isInStep = this.#at.index >= this.#options.machineHas;
     const pause = isInStep ? this.#parts.snapshots.takeIfDue(this.#at) : undefined;
     if (pause !== undefined) return pause;
-    this.#skipToNewest();
+    if (this.#queue.length > 1) this.#skipToNewest();
     const work = this.#queue[0];
     if (work === undefined) return "idle";
     return "entries" in work ? this.#slice(work) : this.#restore(work);
@@ -220,7 +225,7 @@ export class ApplyPump<R> {
         return wait;
       }
       if (this.#isStopped) return undefined;
-      if (maybe("apply: rest after an entry")) {
+      if (maybe?.("apply: rest after an entry")) {
         this.#report();
         return this.#delay(ENTRY_DELAY_MS);
       }
@@ -228,7 +233,7 @@ export class ApplyPump<R> {
       this.#noteCost(end - now);
       now = end;
       const tookMs = end - began;
-      if (tookMs >= sliceMs || maybe("apply: pause after an entry")) {
+      if (tookMs >= sliceMs || maybe?.("apply: pause after an entry")) {
         this.lastSlice = { tookMs, end };
         sometimes("apply: other work runs between two entries");
         this.#report();
@@ -321,7 +326,7 @@ export class ApplyPump<R> {
     const { snapshots, sessions, probe, outcomes } = this.#parts;
     const isNew = meta.index >= Math.max(this.#at.index, machineHas);
     assert(isNew, "apply pump: snapshot goes back");
-    if (maybe("apply: rest before a snapshot")) await this.#delay(SNAPSHOT_DELAY_MS);
+    if (maybe?.("apply: rest before a snapshot")) await this.#delay(SNAPSHOT_DELAY_MS);
     if (this.#isStopped) return;
     this.busySince = this.#options.clock.now();
     this.restoring = meta.index;
@@ -355,7 +360,8 @@ export class ApplyPump<R> {
     const newest = this.#queue.findLastIndex((work) => !("entries" in work));
     if (newest > 0) sometimes("apply: a snapshot is skipped for a newer one");
     for (const work of this.#queue.splice(0, newest)) {
-      if ("entries" in work) for (const entry of work.entries) this.#forget(entry);
+      if ("entries" in work)
+        for (const entry of work.entries) this.#pendingBytes -= entryBytes(entry);
     }
     return newest > 0;
   }
@@ -363,13 +369,10 @@ export class ApplyPump<R> {
   #finish(batch: Batch, entry: Entry): void {
     batch.next++;
     this.#at = entry;
-    this.#forget(entry);
-    this.#parts.snapshots.count(entry);
+    const bytes = entryBytes(entry);
+    this.#pendingBytes -= bytes;
+    this.#parts.snapshots.count(bytes);
     this.#parts.probe?.applied?.(entry);
-  }
-
-  #forget(entry: Entry): void {
-    this.#pendingBytes -= entryBytes(entry);
   }
 
   #fail(error: unknown): void {

@@ -202,17 +202,18 @@ class Combination implements CombinedMachine<string, unknown> {
 
   get deadline(): number {
     let first = Number.POSITIVE_INFINITY;
-    for (const { machine } of this.#parts) first = Math.min(first, deadlineOf(machine));
+    for (const { machine } of this.#parts) first = Math.min(first, machine.deadline ?? first);
     return first;
   }
 
   get isWatched(): boolean {
-    return this.#parts.some(({ machine }) => machine.isWatched === true);
+    for (const { machine } of this.#parts) if (machine.isWatched === true) return true;
+    return false;
   }
 
   async expire(at: Moment): Promise<void> {
     for (const { machine } of this.#parts) {
-      if (at.time >= deadlineOf(machine)) await machine.expire?.(at);
+      if (at.time >= (machine.deadline ?? Number.POSITIVE_INFINITY)) await machine.expire?.(at);
     }
   }
 
@@ -299,10 +300,6 @@ function withPrefix({ prefix }: Pick<Part, "prefix">, bytes: Uint8Array, pool: P
   writer.raw(prefix);
   writer.raw(bytes);
   return writer.take();
-}
-
-function deadlineOf({ deadline }: VersionedMachine<unknown>): number {
-  return deadline ?? Number.POSITIVE_INFINITY;
 }
 
 /** Calls `release` once the whole state has been read, if the machine hasn't done so before. */

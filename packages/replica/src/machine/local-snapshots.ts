@@ -3,8 +3,8 @@
  * compact the log.
  */
 
-import type { Entry, Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
-import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
+import type { Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
+import { assert, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
 import { maybe } from "../maybe.ts";
@@ -120,10 +120,10 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#ruleOn("space").kind === "take";
   }
 
-  /** Counts an applied entry. */
-  count(entry: Entry): void {
-    this.#schedule.count(entry);
-    this.unsavedBytes += entryBytes(entry);
+  /** Counts an applied entry of this size. */
+  count(bytes: number): void {
+    this.#schedule.count(bytes);
+    this.unsavedBytes += bytes;
   }
 
   /** The state machine was restored from another node's snapshot. */
@@ -142,8 +142,12 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     if (this.taking !== undefined || this.#isStopped) return undefined;
     const { due } = this.#schedule;
     const isDue = due !== undefined && this.#ruleOn(due).kind === "take";
-    if (!isDue && this.#waiters.length === 0 && !this.#takesByChance()) return undefined;
     const isRequested = this.#waiters.length > 0;
+    const isWanted =
+      isDue ||
+      isRequested ||
+      (maybe?.("snapshots: take one that is not due") && this.#ruleOn("caller").kind === "take");
+    if (!isWanted) return undefined;
     const waiters = this.#admitWaiters();
     if (!isDue && isRequested && waiters.length === 0) return undefined;
     if (isDue) this.#schedule.next(at.index);
@@ -230,10 +234,6 @@ export class LocalSnapshots<R> implements SnapshotRequests {
       else (ruling.kind === "take" ? admitted : this.#waiters).push(waiter);
     }
     return admitted;
-  }
-
-  #takesByChance(): boolean {
-    return maybe("snapshots: take one that is not due") && this.#ruleOn("caller").kind === "take";
   }
 
   #metaOf({ index, term, time }: Moment): SnapshotMeta {

@@ -119,7 +119,7 @@ export class LocalState {
       this.#isBehind = true;
       this.#alarm.by(now + NOTE_MS);
     }
-    this.#onReplayed();
+    if (this.#resolveReplayed !== undefined) this.#onReplayed();
   }
 
   /** The machine needs several turns for this entry, and may show a part of its effect. */

@@ -29,7 +29,7 @@ export class Slicer {
       for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
         if (isStopped()) throw new SnapshotRefusedError("The member has stopped");
         yield chunk.length <= SLICE_BYTES ? chunk : chunk.subarray(at, at + SLICE_BYTES);
-        if (this.#clock.now() < until && !maybe("snapshots: pause after a piece")) continue;
+        if (this.#clock.now() < until && !maybe?.("snapshots: pause after a piece")) continue;
         await new Promise<void>((resolve) => {
           this.#clock.soon(resolve);
         });

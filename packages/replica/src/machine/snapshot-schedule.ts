@@ -3,8 +3,7 @@
  * read, so the nodes of a cluster take turns.
  */
 
-import type { Entry, Index } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
+import type { Index } from "@holdfast/raft";
 import type { LogLimit, MachineHooks } from "./machine-hooks.ts";
 
 export interface SnapshotPolicy {
@@ -90,9 +89,8 @@ export class SnapshotSchedule {
     return logLimit !== undefined && this.#exceeds(logLimit) && !this.#inputs.hasLateFollower();
   }
 
-  /** Counts an applied entry. */
-  count(entry: Entry): void {
-    const bytes = entryBytes(entry);
+  /** Counts an applied entry of this size. */
+  count(bytes: number): void {
     this.#entriesLeft--;
     this.#bytesLeft -= bytes;
     this.#entries++;

@@ -31,7 +31,7 @@ export class SerialMap<V extends object> implements Iterable<[number, V]> {
   }
 
   set(key: number, value: V): void {
-    if (this.has(key)) this.take(key);
+    if (this.size > 0) this.take(key);
     // Keeps the ring sparse: HTTP/2 stream ids use every other slot, and some calls end late.
     if (4 * this.size >= this.#values.length) this.#resize(2 * this.#values.length);
     this.#put(key, value);

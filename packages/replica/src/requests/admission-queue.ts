@@ -36,6 +36,8 @@ interface Queued {
 }
 
 export class AdmissionQueue {
+  /** Whether turns must call `advance`. */
+  hasWork = false;
   /** The moving average of the time for which a paced command blocks this process, in ms. */
   commandMs = 0;
   readonly #core: Core;
@@ -73,9 +75,10 @@ export class AdmissionQueue {
     return this.#enqueue(commands, from);
   }
 
-  /** Appends the commands whose turn has come. Called in each turn. */
+  /** Appends the commands whose turn has come. */
   advance(): void {
-    if (this.#queue.size === 0) return;
+    this.hasWork = this.#queue.size > 0;
+    if (!this.hasWork) return;
     this.#followTerm();
     for (const [key, { data, from }] of this.#queue) {
       // One is always admitted, or a stream of urgent commands could starve the queue.
@@ -118,8 +121,11 @@ export class AdmissionQueue {
   }
 
   #append(commands: readonly Uint8Array[], forwardedBy: NodeId): StepResult {
-    const input = { kind: "propose", commands, entryKind: "service" } as const;
-    return this.#core.step(forwardedBy === NO_NODE ? input : { forwardedBy, ...input });
+    return this.#core.step(
+      forwardedBy === NO_NODE
+        ? { kind: "propose", commands, entryKind: "service" }
+        : { kind: "propose", commands, entryKind: "service", forwardedBy },
+    );
   }
 
   #add(command: ServiceCommand & CommandPlace, from: NodeId): void {
@@ -128,6 +134,7 @@ export class AdmissionQueue {
     const data = encodeServiceCommand(command);
     this.#queue.set(key, { data, from });
     this.#bytes += data.length;
+    this.hasWork = true;
   }
 
   #remove(key: string): void {

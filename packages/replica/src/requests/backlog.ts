@@ -11,7 +11,7 @@ interface BacklogParts {
   readonly driver: {
     readonly raft: Raft;
     readonly isRunning: boolean;
-    stepUnlimited(input: Input): StepResult;
+    step(input: Input, isLimited: boolean): StepResult;
   };
   readonly ticks: { readonly logTimeMs: number };
   readonly admission: { readonly commandMs: number };
@@ -46,7 +46,7 @@ export class Backlog {
    */
   append(commands: readonly Uint8Array[]): Moment | undefined {
     if (!this.#isReadable) return undefined;
-    const result = this.#parts.driver.stepUnlimited(
+    const result = this.#parts.driver.step(
       commands.length > 0
         ? { kind: "propose", commands }
         : {
@@ -54,6 +54,7 @@ export class Backlog {
             commands: [encodeServiceCommand({ kind: "tick" })],
             entryKind: "service",
           },
+      false,
     );
     return result.ok ? this.#parts.driver.raft.log.at(result.last) : undefined;
   }

@@ -53,6 +53,8 @@ interface Known<R> extends LogEntrance {
 const OVERHEAD_BYTES = 32;
 
 export class ClientCommands<R> implements SessionWatcher<R> {
+  /** @internal Whether turns must call `retry` although the leader is the same. */
+  hasWork = false;
   readonly #core: Core;
   readonly #known: Known<R>;
   readonly #countMax: number;
@@ -130,13 +132,15 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       map.set(first, second, pending);
       this.#alarm.by(deadline);
       // Everything that arrives in one turn is sent together.
+      this.hasWork = true;
       this.#core.requestTurn();
     });
   }
 
-  /** Sends what is new, and what the last leader may have lost. Called in each turn. */
+  /** Sends what is new, and what the last leader may have lost. */
   retry(): void {
-    if (this.#pending.size === 0) return;
+    this.hasWork = this.#pending.size > 0;
+    if (!this.hasWork) return;
     const { raft } = this.#core;
     const leader = leaderOf(raft);
     if (leader === NO_NODE) return;
@@ -155,6 +159,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       bytes = 0;
     }
     if (batch.length > 0) this.#send(batch, leader);
+    this.hasWork = now < this.#pause.until;
   }
 
   /** Unanswered requests to `peer` are probably lost. */
@@ -171,6 +176,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     } else if (from === leaderOf(this.#core.raft)) {
       pending.retryAt = this.#pause.begin();
       this.#alarm.by(pending.retryAt);
+      this.hasWork = true;
     }
   }
 
@@ -179,6 +185,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   answered({ session, seq }: CommandId, answer: Answer<R>): void {
+    if (this.#pending.size === 0) return;
     const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
     const isForgotten = answer.kind === "expired" && pending.isMissed;
@@ -192,6 +199,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const answer = command.kind === "open" ? undefined : sessions.answerTo(command);
       if (answer === undefined) {
         pending.isMissed = true;
+        this.hasWork = true;
         pending.retryAt = 0;
       } else {
         pending.end(answer);
@@ -233,6 +241,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   #repeatAll(): void {
     this.#pause.end();
     for (const pending of this.#pending) pending.retryAt = 0;
+    this.hasWork = true;
     this.#core.requestTurn();
   }
 
@@ -249,6 +258,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     }
     if (this.#pending.size === 0) return;
     this.#alarm.by(Math.max(next, now + CHECK_INTERVAL_MS));
+    this.hasWork = true;
     this.#core.requestTurn();
   }
 }

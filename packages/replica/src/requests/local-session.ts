@@ -54,7 +54,7 @@ export class LocalSession<R> {
   request(): ServiceCommand {
     if (!this.#isRequested) this.#nth++;
     this.#isRequested = true;
-    const ttlMs = maybe("sessions: open one that ends soon") ? SHORT_TTL_MS : TTL_MS;
+    const ttlMs = maybe?.("sessions: open one that ends soon") ? SHORT_TTL_MS : TTL_MS;
     return { kind: "open", client: this.#client, nth: this.#nth, ttlMs };
   }
 

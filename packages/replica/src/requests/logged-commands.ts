@@ -70,7 +70,7 @@ export class LoggedCommands {
 
   /** The index of the command's entry, or 0. */
   #unappliedAt(command: ServiceCommand): Index {
-    const place = placeOf(command);
+    const place = this.#inOrder.size > 0 ? placeOf(command) : undefined;
     return (place && this.#byPlace.get(place.session, place.seq)?.index) ?? 0;
   }
 
@@ -94,7 +94,7 @@ export class LoggedCommands {
     }
     const start = Math.max(applied, log.startIndex);
     // A leader appends nothing while it hasn't applied its unloaded entries, so it adds no copy.
-    this.#forgetUpTo(Math.max(start, log.unloadedTo));
+    if (this.#inOrder.size > 0) this.#forgetUpTo(Math.max(start, log.unloadedTo));
     // A log that ends with an entry of the current term is a prefix of the leader's (§5.3).
     const last = log.lastTerm === term ? log.lastIndex : commit;
     for (let index = Math.max(start, this.#readIndex, log.unloadedTo) + 1; index <= last; index++) {
@@ -122,7 +122,7 @@ export class LoggedCommands {
 
 /** Whether a command needs an entry, if its sender may be past all entries up to `passed`. */
 function isKept(loggedAt: Index, passed: Index): boolean {
-  return loggedAt <= passed || maybe("sessions: append a copy of a command");
+  return loggedAt <= passed || maybe?.("sessions: append a copy of a command") === true;
 }
 
 /**

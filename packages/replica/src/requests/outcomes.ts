@@ -30,6 +30,7 @@ export class Outcomes<R> implements SessionWatcher<R> {
 
   /** The state machine has applied the command in this entry. */
   applied(entry: Pick<Entry, "index" | "term">, result: R): void {
+    if (this.#proposals.byIndex.isEmpty && entry.term === this.#appliedTerm) return;
     this.#settle(entry, { result, index: entry.index, term: entry.term });
   }
 

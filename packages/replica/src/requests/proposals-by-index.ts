@@ -8,6 +8,10 @@ export class ProposalsByIndex<R> {
   /** Those with the same index, from different terms, form a list (`next`). */
   readonly #first = new SerialMap<Proposal<R>>();
 
+  get isEmpty(): boolean {
+    return this.#first.size === 0;
+  }
+
   add(proposal: Proposal<R>): void {
     proposal.next = this.#first.get(proposal.index);
     this.#first.set(proposal.index, proposal);

@@ -39,6 +39,7 @@ export class Proposals<R> {
 
   /** The proposals to send, for the first time or again. */
   readonly #toSend = new Chain<Proposal<R>>();
+  readonly toSend: Omit<Chain<Proposal<R>>, "add" | "delete"> = this.#toSend;
   /** What commands come to whose callers have stopped waiting. */
   readonly #late = new WeakMap<OutcomeUnknownError, Promise<Applied<R>>>();
   #unsentBytes = 0;
@@ -59,11 +60,6 @@ export class Proposals<R> {
 
   get all(): Iterable<Proposal<R>> {
     return this.#all;
-  }
-
-  /** The proposals to send, for the first time or again. */
-  get toSend(): Omit<Chain<Proposal<R>>, "add" | "delete"> {
-    return this.#toSend;
   }
 
   /**

@@ -93,7 +93,7 @@ export class Proposer<R> {
     if (peer === leaderOf(this.#core.raft)) this.#repeatAll();
   }
 
-  /** Sends what waits for a leader, and what the last leader may have lost. Called in each turn. */
+  /** Sends what waits for a leader, and what the last leader may have lost. */
   retry(): void {
     const { raft } = this.#core;
     const leader = leaderOf(raft);

@@ -44,6 +44,8 @@ interface Request {
 }
 
 export class Reads {
+  /** Whether turns must call `ask`. */
+  hasWork = false;
   readonly #core: Core;
   readonly #readIndex: ReadIndex;
   readonly #options: ReadsOptions;
@@ -91,6 +93,7 @@ export class Reads {
     }
     this.#all.add(read.link);
     this.#waiting.push(read);
+    this.hasWork = true;
     this.#alarm.by(read.deadline);
     this.#core.requestTurn();
     return read.outcome;
@@ -101,7 +104,8 @@ export class Reads {
    * each turn, so that all reads of the turn share the request.
    */
   ask(): void {
-    if (this.#all.size === 0) return;
+    this.hasWork = this.#all.size > 0;
+    if (!this.hasWork) return;
     const { raft } = this.#core;
     const now = this.#core.now();
     const leader = leaderOf(raft);
@@ -154,7 +158,7 @@ export class Reads {
   /** The state includes everything up to `index`, and no command is being applied. */
   applied(index: Index): void {
     for (;;) {
-      const [oldest] = this.#confirmed;
+      const oldest = this.#confirmed[0];
       if (oldest === undefined || oldest.index > index) return;
       this.#confirmed.shift();
       for (const read of oldest.reads) if (this.#all.delete(read.link)) read.answer(oldest.index);

@@ -58,7 +58,7 @@ export class Ticks {
    * Time from the last step of the core until the state machine needs a tick, in ms; Infinity if it
    * needs none.
    */
-  get dueInMs(): number {
+  get #dueInMs(): number {
     const { role, log, term, applied, config } = this.#core.raft;
     if (role.kind !== "leader" || role.transfer !== undefined) return NEVER;
     // The core would refuse it. The commit that makes space leads to another turn.
@@ -75,18 +75,29 @@ export class Ticks {
   }
 
   /**
-   * Called in each turn. Commands in flight don't replace a tick: they may be for a part of the
-   * machine in which nothing expires.
+   * Called in each turn of a leader, and when the log or the leader changes. Returns `#dueInMs`.
+   * Commands in flight don't replace a tick: they may be for a part of the machine in which nothing
+   * expires.
    */
-  appendIfDue(): void {
+  appendIfDue(): number {
     const { raft } = this.#core;
-    if (leaderOf(raft) === NO_NODE || this.#seen.time !== raft.log.lastTime) {
+    const { role } = raft;
+    const isLeading = role.kind === "leader";
+    if (this.#seen.time !== raft.log.lastTime || (!isLeading && leaderOf(raft) === NO_NODE)) {
       this.#seen = { time: raft.log.lastTime, at: raft.now };
     }
+    if (!isLeading) return NEVER;
     if (raft.log.lastIndex !== this.#notedIndex) this.#noteTime();
-    if (this.dueInMs > 0 && !this.#isSessionDue()) return;
+    const dueInMs = this.#dueInMs;
+    // Any entry ends a session, and it does no harm if one ends late (sessions-7).
+    const isSessionDue =
+      role.time >= this.#sessions.deadline &&
+      role.transfer === undefined &&
+      raft.log.lastIndex === raft.applied;
+    if (dueInMs > 0 && !isSessionDue) return dueInMs;
     sometimes("sessions: a leader lets log time pass");
     this.#append();
+    return this.#dueInMs;
   }
 
   /** Records the log time before this node stops leading, if the machine waits for it. */
@@ -94,13 +105,6 @@ export class Ticks {
     const { role, log } = this.#core.raft;
     const isWaiting = (this.#machine.deadline ?? NEVER) < NEVER;
     if (isWaiting && role.kind === "leader" && role.time >= log.lastTime + 1) this.#append();
-  }
-
-  /** Any entry ends a session, and it does no harm if one ends late (sessions-7). */
-  #isSessionDue(): boolean {
-    const { role, log, applied } = this.#core.raft;
-    if (role.kind !== "leader" || role.transfer !== undefined) return false;
-    return role.time >= this.#sessions.deadline && log.lastIndex === applied;
   }
 
   #noteTime(): void {

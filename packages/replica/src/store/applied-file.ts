@@ -18,6 +18,7 @@ const VERSION = 1;
 const IDLE_MAGIC = "HFIS";
 /** The note never grows, so a full disk doesn't matter, and it fits into one sector. */
 const NOTE_BYTES = 64;
+const PADDING = new Uint8Array(NOTE_BYTES);
 
 export interface AppliedNote {
   /** The start of the node that wrote it; 0 if the state had not caught up with the cluster. */
@@ -69,7 +70,7 @@ export class AppliedFile {
       writer.count(term);
     }
     writer.u32(writer.crc32(0, 0));
-    while (writer.length < NOTE_BYTES) writer.byte(0);
+    writer.raw(PADDING.subarray(writer.length));
     this.#writeAt(0, writer.view());
   }
 

@@ -61,12 +61,13 @@ export class DiskQueue {
     assert(write.seq > this.#lastSeq, "disk queue: sequence");
     this.#lastSeq = write.seq;
     if (this.#hasFailed) return;
-    this.#pendingBytes += bytesOf(write);
+    const bytes = bytesOf(write);
+    this.#pendingBytes += bytes;
     if (this.#isBlocked) {
       sometimes("disk queue: a write waits for a snapshot");
       this.#waiting.push(write);
     } else if (write.snapshot === undefined) {
-      this.#append(write);
+      this.#append(write, bytes);
     } else {
       this.#waiting.push(write);
       void this.#unblock();
@@ -90,15 +91,15 @@ export class DiskQueue {
     });
   }
 
-  #append(write: Write): void {
+  #append(write: Write, bytes = bytesOf(write)): void {
     this.#inFlight++;
     this.#targets.wal.append(write).then(
       () => {
         this.#inFlight--;
-        this.#pendingBytes -= bytesOf(write);
+        this.#pendingBytes -= bytes;
         if (this.#hasFailed) return;
         this.#events.durable(write);
-        this.#wakeIdlers();
+        if (this.#idlers.length > 0) this.#wakeIdlers();
       },
       (error: unknown) => {
         this.#inFlight--;

@@ -30,7 +30,7 @@ export interface Restoring {
 export interface RestoringNode {
   readonly disk: Disk;
   readonly store: OpenStore;
-  readonly driver: Core & { readonly isRunning: boolean };
+  readonly driver: Core & { readonly isRunning: boolean; hasNews: boolean };
   readonly pump: { restore(meta: SnapshotMeta): void };
   readonly entrance: Entrance;
   readonly finder: Finder;
@@ -95,5 +95,6 @@ async function begin(
   beginFromSnapshot(raft, restored, driver.now());
   probe?.opened?.(raft);
   pump.restore(meta);
+  driver.hasNews = true;
   driver.requestTurn();
 }

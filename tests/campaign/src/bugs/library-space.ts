@@ -43,7 +43,7 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     name: "snapshot-reserve-taken",
     title: "The log takes the disk space that the next snapshot needs",
     cites: ["space-8"],
-    changes: [{ file: "replica/store/space/housekeeper.js", find: "reserve.check();", put: "" }],
+    changes: [{ file: "replica/driver/driver.js", find: "parts.reserve.check();", put: ";" }],
     engine: "store-engine.js",
     expect: STUCK,
     seedsMax: 2000,

@@ -118,14 +118,17 @@ export class SnapshotChunks {
     if (wanted.offset === 0) {
       onTransfer?.(wanted.snapshot.index, !this.#outgoing.has(wanted.to));
       const isAble = takesPacks?.(wanted.to) === true;
-      this.#announces.set(wanted.to, isAble && !maybe("snapshots: send a checkpoint as one image"));
+      this.#announces.set(
+        wanted.to,
+        isAble && !maybe?.("snapshots: send a checkpoint as one image"),
+      );
     }
     let outgoing = this.#outgoing.get(wanted.to);
     if (outgoing?.advance(wanted) !== true) {
       outgoing?.end();
       const announcesPacks = this.#announces.get(wanted.to);
       const chunk: typeof store.chunk = (index, offset) =>
-        maybe("snapshots: a chunk for a peer can't be read")
+        maybe?.("snapshots: a chunk for a peer can't be read")
           ? Promise.resolve(undefined)
           : store.chunk(index, offset, announcesPacks);
       outgoing = new OutgoingSnapshot(core, { chunk }, wanted);
@@ -263,7 +266,7 @@ export class SnapshotChunks {
    */
   async #reportChecked({ index, term }: SnapshotMeta, ok: boolean): Promise<boolean> {
     const { core } = this.#options;
-    if (maybe("snapshots: take long to check one")) {
+    if (maybe?.("snapshots: take long to check one")) {
       await this.#pauses.wait(SNAPSHOT_DELAY_MS, undefined);
     }
     core.step({ kind: "snapshot-checked", index, term, ok });

@@ -245,7 +245,9 @@ export class SnapshotStore {
   async chunk(index: Index, offset: number, announcesPacks = false): Promise<Chunk | undefined> {
     const stored = this.#find(index);
     if (stored === undefined || !this.packs.areSoundIn(stored)) return undefined;
-    const chunkBytes = maybe("snapshots: send a piece of one byte") ? 1 : this.#options.chunkBytes;
+    const chunkBytes = maybe?.("snapshots: send a piece of one byte")
+      ? 1
+      : this.#options.chunkBytes;
     return await readChunk(this.reader, stored, { offset, chunkBytes, announcesPacks });
   }
 

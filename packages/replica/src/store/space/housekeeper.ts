@@ -18,7 +18,6 @@ import type { OpenStore } from "../open-store.ts";
 import type { SnapshotRepair } from "../scrub/snapshot-repair.ts";
 import type { SnapshotChunks } from "../snapshots/chunks.ts";
 import { isContentError } from "../snapshots/incoming-snapshot.ts";
-import type { SnapshotReserve } from "./snapshot-reserve.ts";
 
 /** The longest pause between two attempts, in election timeouts. */
 const BACKOFF_MAX = 16;
@@ -31,7 +30,6 @@ export interface HousekeeperOptions {
   readonly store: OpenStore;
   readonly chunks: Pick<SnapshotChunks, "dropAbandoned" | "shortage">;
   readonly repair: Pick<SnapshotRepair, "checkNow">;
-  readonly reserve: Pick<SnapshotReserve, "check">;
   readonly local: Pick<
     LocalSnapshots<unknown>,
     "lacksSpace" | "mayTakeEarly" | "taking" | "request"
@@ -39,6 +37,8 @@ export interface HousekeeperOptions {
 }
 
 export class Housekeeper {
+  /** Whether every turn must call `check`, because space is short. */
+  hasWork = false;
   readonly #options: HousekeeperOptions;
   readonly #pauses: Pauses;
   /** Ends the current pause between two attempts. */
@@ -70,10 +70,9 @@ export class Housekeeper {
     };
   }
 
-  /** Called in every turn of the driver, so it only compares a few numbers. */
+  /** Called in each upkeep of the driver, so it only compares a few numbers. */
   check(): void {
-    const { store, chunks, reserve } = this.#options;
-    reserve.check();
+    const { store, chunks } = this.#options;
     chunks.dropAbandoned();
     if (store.snapshots.hasUnneeded || this.#mayHaveOrphans) this.#pruning ??= this.#prune();
     if (this.#isShortOfSpace()) this.#recovering ??= this.#recover();
@@ -81,6 +80,7 @@ export class Housekeeper {
     // The log has found space, which it would use up during a long pause.
     if (this.#wasLogFull && !isLogFull) this.#retryPause?.end();
     this.#wasLogFull = isLogFull;
+    this.hasWork = this.#recovering !== undefined;
   }
 
   /** Gives up the precautions once, as on a full disk. It is for a member that refuses writes. */

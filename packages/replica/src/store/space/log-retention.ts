@@ -60,7 +60,7 @@ export class LogRetention {
   }
 
   /**
-   * Called in every turn of the driver, so it only compares a few numbers. `hasAllWrites` says that
+   * Called in each upkeep of the driver, so it only compares a few numbers. `hasAllWrites` says that
    * `append` has had every write of the core, so that a compaction can't overtake one.
    */
   check(hasAllWrites: boolean): void {

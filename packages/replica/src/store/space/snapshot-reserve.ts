@@ -69,7 +69,7 @@ export class SnapshotReserve {
     this.#expiresAt = core.raft.now + MEASUREMENT_MS;
   }
 
-  /** Called in every turn of the driver. */
+  /** Called in each upkeep of the driver, and before each write to the log begins. */
   check(): void {
     const { store, local, segmentBytes } = this.#options;
     const { unsavedBytes } = local;

@@ -40,7 +40,8 @@ export class LogExtent {
    */
   objection(record: WalRecord): string | undefined {
     if (record.head !== undefined) return this.#headObjection(record.head);
-    return this.#hardStateObjection(record.hardState) ?? this.#logObjection(record);
+    const { hardState } = record;
+    return (hardState && this.#hardStateObjection(hardState)) ?? this.#logObjection(record);
   }
 
   /** Applies `record`. Call `objection` first. */
@@ -63,8 +64,7 @@ export class LogExtent {
     }
   }
 
-  #hardStateObjection(next: HardState | undefined): string | undefined {
-    if (next === undefined) return undefined;
+  #hardStateObjection(next: HardState): string | undefined {
     const { term, vote } = this.hardState;
     if (next.term < term) return "the term decreases";
     const isOtherVote = next.term === term && vote !== NO_NODE && next.vote !== vote;

@@ -59,7 +59,7 @@ export function recordOf(write: Write): WalRecord {
 }
 
 export function isEmpty(record: WalRecord): boolean {
-  return flagsOf(record) === 0;
+  return record.entries.length === 0 && flagsOf(record) === 0;
 }
 
 const HEAD = 1;
@@ -87,6 +87,13 @@ function flagsOf(record: WalRecord): number {
     (record.entries.length === 0 ? 0 : ENTRIES) |
     (record.compact === undefined ? 0 : COMPACT)
   );
+}
+
+/** At least `recordBytes`, and quicker to find: it takes each number as 8 bytes. */
+export function recordBytesMax({ entries }: WalRecord): number {
+  let bytes = 1 + 14 * 8;
+  for (const entry of entries) bytes += 3 * 8 + payloadOf(entry).length;
+  return bytes;
 }
 
 /** The number of bytes that `putRecord` writes. */

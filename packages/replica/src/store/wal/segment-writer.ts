@@ -85,11 +85,11 @@ export class Tail {
   }
 
   /**
-   * Whether `records` fit without exceeding `segmentBytes`. `bodyBytes` is their total size
-   * without frames.
+   * Whether `records` fit without exceeding `segmentBytes`. `bodyBytes` is at least their total
+   * size without frames.
    */
   hasRoomFor(records: readonly WalRecord[], bodyBytes: number, segmentBytes: number): boolean {
-    let length = this.usedBytes;
+    let length = this.#chain.offset;
     if (length + bodyBytes + records.length * FRAME_BYTES_MAX <= segmentBytes) return true;
     for (const record of records) length += frameBytes(record, length, this.usedBytes);
     return length <= segmentBytes;

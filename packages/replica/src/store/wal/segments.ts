@@ -57,8 +57,9 @@ export class SegmentList {
     if (truncateFrom !== 0) this.#lower(truncateFrom - 1);
     const last = entries.at(-1);
     if (last === undefined) return;
-    this.newest.lastIndex = last.index;
-    this.newest.lastTerm = last.term;
+    const { newest } = this;
+    newest.lastIndex = last.index;
+    newest.lastTerm = last.term;
   }
 
   /** The last entry of the newest segment that ends at or before `index`. */

@@ -43,7 +43,7 @@ export class Spare {
    * that it contains old data.
    */
   take(): { readonly recycled: boolean } | undefined {
-    if (this.#state !== "ready" || maybe("wal: begin a segment without the spare"))
+    if (this.#state !== "ready" || maybe?.("wal: begin a segment without the spare"))
       return undefined;
     sometimes("wal: the spare becomes a segment");
     this.#state = "taken";

@@ -10,7 +10,14 @@ import { type Disk, DiskError, isFull } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
 import { WalClosedError, WalFailedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
-import { isEmpty, type LogPoint, MARK, recordBytes, recordOf, type WalRecord } from "./record.ts";
+import {
+  isEmpty,
+  type LogPoint,
+  MARK,
+  recordBytesMax,
+  recordOf,
+  type WalRecord,
+} from "./record.ts";
 import { segmentName } from "./segment-header.ts";
 import type { NewSegment, SegmentWriter, Tail, WalOptions } from "./segment-writer.ts";
 import type { Segment, SegmentList } from "./segments.ts";
@@ -28,7 +35,7 @@ interface Batch {
   readonly waiting: readonly Waiting[];
   /** The records in `waiting` that are not empty. */
   readonly records: readonly WalRecord[];
-  /** Total size of the records without their frames. */
+  /** At least the total size of the records without their frames. */
   readonly bytes: number;
 }
 
@@ -206,7 +213,7 @@ export class Wal {
   #enqueue(record: WalRecord): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#closing !== undefined) return Promise.reject(new WalClosedError());
-    const isTrimmed = firstChangedBy(record) <= this.#trimmedTo;
+    const isTrimmed = this.#trimmedTo > 0 && firstChangedBy(record) <= this.#trimmedTo;
     if (isTrimmed || this.#accepted.objection(record) !== undefined) {
       return Promise.reject(new InvariantError("wal.append: write contradicts the log"));
     }
@@ -223,6 +230,7 @@ export class Wal {
       // batch.
       await undefined;
       const batch = this.#takeBatch();
+      if (this.#hold !== undefined && this.#failure === undefined) await this.#waitForSnapshot();
       try {
         // After a failure, nothing more may be written: it could become durable without the earlier
         // writes.
@@ -245,7 +253,7 @@ export class Wal {
     let bytes = 0;
     for (const { record } of this.#queue) {
       if (!isEmpty(record)) {
-        const more = recordBytes(record);
+        const more = recordBytesMax(record);
         if (records.length > 0 && isBatchFull(bytes + more)) break;
         bytes += more;
         records.push(record);
@@ -256,16 +264,17 @@ export class Wal {
   }
 
   /** Resolves when the records are on disk. */
-  async #commit(batch: Batch): Promise<void> {
-    if (this.#hold !== undefined) await this.#waitForSnapshot();
+  #commit(batch: Batch): Promise<void> | undefined {
     const records = withoutCompactionsBefore(this.#trimmedTo, batch.records);
     const mustRoll = this.#segments.newest.isDamaged || this.#trimPoint(records) !== undefined;
-    if (records.length === 0 && !mustRoll) return;
+    if (records.length === 0 && !mustRoll) return undefined;
     if (records.length > 1) sometimes("wal: several writes share a sync");
     const tail = this.#tail;
-    if (mustRoll || (tail.hasBatches && this.#isSegmentFull(records, batch.bytes)))
-      await this.#roll(records);
-    else await this.#extend(tail, records);
+    const isSegmentFull =
+      tail.hasBatches &&
+      (maybe?.("wal: begin a segment early") ||
+        !tail.hasRoomFor(records, batch.bytes, this.#options.segmentBytes));
+    return mustRoll || isSegmentFull ? this.#roll(records) : this.#extend(tail, records);
   }
 
   #madeDurable(records: readonly WalRecord[]): void {
@@ -292,11 +301,6 @@ export class Wal {
       return await this.#roll(records);
     }
     this.#madeDurable(records);
-  }
-
-  #isSegmentFull(records: readonly WalRecord[], bytes: number): boolean {
-    if (maybe("wal: begin a segment early")) return true;
-    return !this.#tail.hasRoomFor(records, bytes, this.#options.segmentBytes);
   }
 
   /**
@@ -404,7 +408,7 @@ export class Wal {
    * are durable.
    */
   #cleanUp(): void {
-    if (this.#failure !== undefined || maybe("wal: put off what nobody waits for")) return;
+    if (this.#failure !== undefined || maybe?.("wal: put off what nobody waits for")) return;
     const { segmentBytes, preallocate } = this.#options;
     for (;;) {
       const segment = this.#segments.takeObsolete(this.#durable.start.index);
@@ -427,7 +431,7 @@ export class Wal {
       return syncNames(this.#disk);
     }
     const { preallocate } = this.#options;
-    const canRecycle = preallocate && !maybe("wal: remove a segment instead of using it again");
+    const canRecycle = preallocate && !maybe?.("wal: remove a segment instead of using it again");
     if (canRecycle && (await this.#spare.recycle(segment.name))) {
       sometimes("wal: an old segment is reused");
       return;
@@ -465,7 +469,7 @@ export class Wal {
     await this.#housekeeping;
     try {
       const isMarkDue = this.#failure === undefined && !this.#isMarked;
-      if (isMarkDue && !maybe("wal: close without a mark")) {
+      if (isMarkDue && !maybe?.("wal: close without a mark")) {
         // Proves that the last batch was durable, so that later damage to it isn't mistaken for a
         // torn write.
         this.#tail.write([MARK]);
@@ -481,5 +485,5 @@ export class Wal {
 }
 
 function isBatchFull(bytes: number): boolean {
-  return bytes > BATCH_BYTES_MAX || maybe("wal: sync before all that waits is written");
+  return bytes > BATCH_BYTES_MAX || maybe?.("wal: sync before all that waits is written") === true;
 }
