@@ -20,8 +20,6 @@ export class RealFile implements DiskFile {
   private state: "open" | "closed" = "open";
   /** The first failed sync. After that, the state of this file on disk is unknown. */
   private syncFailure: DiskError | undefined;
-  /** Set once the file is closed or a sync has failed. Returns the error for any change. */
-  private refusal: (() => DiskError) | undefined;
   private pending = 0;
   private whenIdle: (() => void) | undefined;
 
@@ -71,16 +69,13 @@ export class RealFile implements DiskFile {
   }
 
   write(position: number, bytes: Uint8Array): void {
-    if (this.refusal !== undefined) throw this.refusal();
+    this.checkUsable();
     let done = 0;
     try {
       // A write may accept fewer bytes than given (fault:write-short).
       while (done < bytes.length) {
-        const taken = this.fs.write(
-          this.fd,
-          done === 0 ? bytes : bytes.subarray(done),
-          position + done,
-        );
+        const rest = done === 0 ? bytes : bytes.subarray(done);
+        const taken = this.fs.write(this.fd, rest, position + done);
         if (taken === 0)
           throw new DiskError("io", `Cannot write ${this.path}: no bytes were written`);
         done += taken;
@@ -95,7 +90,7 @@ export class RealFile implements DiskFile {
 
   /** Not through `run`: a lone write waits for each layer of promises. */
   async sync(): Promise<void> {
-    if (this.refusal !== undefined) throw this.refusal();
+    this.checkUsable();
     this.pending++;
     try {
       await this.flush();
@@ -104,7 +99,6 @@ export class RealFile implements DiskFile {
       // nothing (fault:sync-failed).
       const error = asDiskError(`Cannot sync ${this.path}`, cause);
       this.syncFailure ??= error;
-      this.refusal ??= () => error;
       throw error;
     } finally {
       this.ended();
@@ -115,7 +109,7 @@ export class RealFile implements DiskFile {
   }
 
   async truncate(size: number): Promise<void> {
-    if (this.refusal !== undefined) throw this.refusal();
+    this.checkUsable();
     // Truncate synchronously, so that later writes and syncs come after it even if the caller
     // doesn't await.
     await this.run("truncate", () => {
@@ -127,7 +121,6 @@ export class RealFile implements DiskFile {
   async close(): Promise<void> {
     if (this.state === "closed") return;
     this.state = "closed";
-    this.refusal = this.closedError;
     // The descriptor must not be reused for another file while an operation still uses it.
     if (this.pending > 0) {
       await new Promise<void>((resolve) => {
@@ -157,7 +150,7 @@ export class RealFile implements DiskFile {
   }
 
   private async run<T>(verb: string, action: () => T | Promise<T>): Promise<T> {
-    if (this.state === "closed") throw this.closedError();
+    this.checkOpen();
     this.pending++;
     try {
       return await attempt(`Cannot ${verb} ${this.path}`, action);
@@ -171,7 +164,12 @@ export class RealFile implements DiskFile {
     if (this.pending === 0) this.whenIdle?.();
   }
 
-  private closedError(): DiskError {
-    return new DiskError("closed", `File ${this.path} is closed`);
+  private checkOpen(): void {
+    if (this.state === "closed") throw new DiskError("closed", `File ${this.path} is closed`);
+  }
+
+  private checkUsable(): void {
+    this.checkOpen();
+    if (this.syncFailure !== undefined) throw this.syncFailure;
   }
 }
