@@ -51,7 +51,7 @@ function checkLists(txn: TxnRequest, operationsMax: number): StoreErrorCode | un
   const { compare = [], success = [], failure = [] } = txn;
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > operationsMax) return "too-many-operations";
-  if (compare.some(({ key }) => key.length === 0)) return "empty-key";
+  for (const { key } of compare) if (key.length === 0) return "empty-key";
   for (const operations of [success, failure]) {
     for (const operation of operations) {
       const error = checkFields(operation, operationsMax - longest);

@@ -13,6 +13,7 @@ export {
   type Waiter,
   type WantedValue,
 } from "./cache/value-cache.ts";
+export { guardedPutOf, mayBeMark } from "./guarded-put.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";
@@ -32,6 +33,7 @@ export {
   decodeCommand,
   decodeKnownCommand,
   encodeCommand,
+  encodeGuardedPut,
   hasExtras,
   withCaller,
   withoutExtras,

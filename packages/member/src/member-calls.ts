@@ -35,6 +35,7 @@ export type MemberReplica = Pick<
   | "backlog"
   | "releases"
   | "reaches"
+  | "formatStatus"
   | "formatsFile"
   | "status"
   | "coreStatus"

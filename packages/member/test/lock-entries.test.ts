@@ -42,6 +42,7 @@ for (const way of ["follower", "client"] as const) {
       for (const replica of scene.replicas) {
         const status = replica.status.bind(replica);
         replica.status = () => ({ ...status(), format });
+        replica.formatStatus = replica.status;
       }
       const lock = () => scene[way].lock("a", () => {});
       const once = () => scene[way].once("job", () => {});

@@ -305,6 +305,11 @@ export class Replica<R> {
   }
 
   /** @internal Quicker than `status`. */
+  formatStatus(): { readonly id: NodeId; readonly format: number } {
+    return { id: this.#parts.driver.raft.config.id, format: this.#parts.handshakes.format };
+  }
+
+  /** @internal Quicker than `status`. */
   get standing(): Standing {
     return standingOf(this.#parts.driver.raft, this.#options.clock);
   }

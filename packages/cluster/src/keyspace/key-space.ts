@@ -10,10 +10,9 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@holdfast/kv";
-import { compareBytes, isSingleKey, keyText } from "@holdfast/kv/internal";
+import { compareBytes, isSingleKey, keyText, mayBeMark } from "@holdfast/kv/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import { Grants } from "../recipes/grants.ts";
-import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { ReadMemory } from "../recipes/read-memory.ts";
@@ -48,8 +47,6 @@ export type Written = TxnResponse & {
 /** Old marks that are copied in one command. */
 const COPIES_MAX = 200;
 const GRANTS_MAX = 3;
-const QUOTE = bytesOf('"');
-const AFTER_QUOTE = bytesOf("#");
 
 const spaces = new WeakMap<StorePort, KeySpace>();
 
@@ -240,12 +237,7 @@ function optimistic(txn: TxnRequest, touched: readonly KeyRange[] = touchedBy(tx
     return { compare: touched.map(withoutLeases), success: write };
   }
   // The value of a mark is a JSON string. So most keys with a lease need no second try.
-  const mayBeMark: Compare[] = [
-    { key, target: "lease", result: "greater", operand: 0n },
-    { key, target: "value", result: "greater", operand: QUOTE },
-    { key, target: "value", result: "less", operand: AFTER_QUOTE },
-  ];
-  return { compare: mayBeMark, failure: write };
+  return { compare: mayBeMark(key), failure: write };
 }
 
 /** A lone put needs no transaction of its own, which each member would decode and carry out. */

@@ -4,6 +4,7 @@
  */
 
 import type { Caller } from "../auth/auth-request.ts";
+import { mayBeMark } from "../guarded-put.ts";
 import type { Command, LeaseGrantRequest } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
 import { constant, optional, repeated, single } from "./field.ts";
@@ -97,6 +98,7 @@ const TTL_TXN: Message<Extract<Command, { readonly kind: "txn" }>> = new Message
   revoke: optional(6, "revoke", LEASE_ID),
 });
 const TTL_TXN_KIND = 127;
+const GUARDED_PUT_KIND = 126;
 
 const output = new ProtoWriter();
 
@@ -123,6 +125,14 @@ export function encodeCommand(command: Command): Uint8Array {
   return output.take();
 }
 
+/** Needs cluster format 6: see `guardedPutOf`. The next command overwrites it. */
+export function encodeGuardedPut(put: RequestOf<"put">): Uint8Array {
+  output.reset();
+  PUT_REQUEST.writeFields(output, put);
+  output.varint(GUARDED_PUT_KIND, 0);
+  return output.view();
+}
+
 /** The command with a request that a client has encoded. The next command overwrites it. */
 export function commandOf(kind: Kind, request: Uint8Array): Uint8Array {
   output.reset();
@@ -147,6 +157,10 @@ export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   const plain = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1)?.command : bytes;
   if (plain?.[0] === TTL_TXN_KIND) return TTL_TXN.decode(plain, 1);
+  if (plain?.[0] === GUARDED_PUT_KIND) {
+    const put = PUT_REQUEST.decode(plain, 1);
+    return put && { kind: "txn", compare: mayBeMark(put.key), success: [], failure: [put] };
+  }
   const kind = KINDS[(plain?.[0] ?? 0) - 1];
   return plain && kind && MESSAGES[kind].decode(plain, 1);
 }

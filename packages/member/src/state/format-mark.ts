@@ -4,14 +4,24 @@
  * But that member stops at a command for an unknown machine, which is what the mark looks like.
  */
 
-import { EMPTY } from "@holdfast/raft/internal";
-import { concatBytes, joinCommand, startsWith } from "@holdfast/replica/internal";
+import { EMPTY, receiversOf } from "@holdfast/raft/internal";
+import { joinCommand, startsWith } from "@holdfast/replica/internal";
+import type { MemberReplica } from "../member-calls.ts";
 
-const MARK = joinCommand("format-6", EMPTY).slice();
+const MARKED_FORMAT = 6;
+const NAME = "format-6";
+const MARK = joinCommand(NAME, EMPTY).slice();
+
+/** Whether all members are known to read such entries. */
+export function readsMarked(replica: MemberReplica): boolean {
+  const { id, format } = replica.formatStatus();
+  // A member that has yet to found or join its cluster knows no others, and counts only itself.
+  return format >= MARKED_FORMAT && receiversOf(replica.members).includes(id);
+}
 
 /** `entry` is a command of the member's combined machines. */
 export function marked(entry: Uint8Array): Uint8Array {
-  return concatBytes([MARK, entry]);
+  return joinCommand(NAME, entry);
 }
 
 /** The entry without its mark, if it has one. */

@@ -12,7 +12,15 @@ import {
   validatedNow,
 } from "@holdfast/cluster/internal";
 import type { Caller, Command, StoreMachine } from "@holdfast/kv";
-import { commandOf, encodeCommand, hasExtras, OWNER, withCaller } from "@holdfast/kv/internal";
+import {
+  commandOf,
+  encodeCommand,
+  encodeGuardedPut,
+  guardedPutOf,
+  hasExtras,
+  OWNER,
+  withCaller,
+} from "@holdfast/kv/internal";
 import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines } from "@holdfast/replica";
 import type { MemberHooks, SnapshotRequests, SnapshotRuling } from "@holdfast/replica/internal";
@@ -30,7 +38,7 @@ import type { HistoryLimit } from "../store/history-limit.ts";
 import type { Quota } from "../store/quota.ts";
 import { ApplicationPart } from "./application-part.ts";
 import { Calendar } from "./calendar.ts";
-import { marked, unmarked } from "./format-mark.ts";
+import { marked, readsMarked, unmarked } from "./format-mark.ts";
 import type { LocalReads } from "./local-reads.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
 import type { ValueSources } from "./other-copies.ts";
@@ -226,9 +234,13 @@ export class MemberMachine {
 
   /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
-    const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
+    const isExtended = hasExtras(command);
+    const put = isExtended ? undefined : guardedPutOf(command);
+    const replica = this.#runtime?.replica;
+    const short = put && replica && readsMarked(replica) ? encodeGuardedPut(put) : undefined;
+    const bytes = short ?? (encoded ? commandOf(command.kind, encoded) : encodeCommand(command));
     const entry = this.combined.command("store", caller ? withCaller(bytes, caller) : bytes);
-    return hasExtras(command) ? marked(entry) : entry;
+    return isExtended || short ? marked(entry) : entry;
   }
 
   isHeld({ key, token }: Holder): boolean {

@@ -6,8 +6,8 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Caller, Command } from "@holdfast/kv";
 import { hasExtras, normalizeTxn, withoutExtras } from "@holdfast/kv/internal";
-import { receiversOf } from "@holdfast/raft/internal";
 import type { MemberReplica } from "../member-calls.ts";
+import { readsMarked } from "../state/format-mark.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { storeRefused } from "./store-refused.ts";
 
@@ -21,16 +21,9 @@ export interface Encoding {
 /** Commands that not all members can read until the ledger has begun, with cluster format 2. */
 const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
 
-/** From this cluster format on, all members read the TTLs, grant and revoke of a transaction. */
-const EXTRAS_FORMAT = 6;
-
 /** The command without its extras, unless all members read them. Its writer can do without. */
 export function inFormat(command: Command, replica: MemberReplica): Command {
-  if (!hasExtras(command)) return command;
-  const { id, format } = replica.status();
-  // A member that has yet to found or join its cluster knows no others, and counts only itself.
-  const isKnown = receiversOf(replica.members).includes(id);
-  return isKnown && format >= EXTRAS_FORMAT ? command : withoutExtras(command);
+  return !hasExtras(command) || readsMarked(replica) ? command : withoutExtras(command);
 }
 
 /** Returns the entry for the log. Throws `NotDone` or `StoreRefused`. */

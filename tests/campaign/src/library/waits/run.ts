@@ -35,6 +35,7 @@ export class WaitsRun extends Floor {
       if (replica === undefined || !isMixed) continue;
       const status = replica.status.bind(replica);
       replica.status = () => (isMixed ? { ...status(), format: 5 } : status());
+      replica.formatStatus = replica.status;
     }
     await expiringKeys(this, {
       prefix: "healthy",
