@@ -1,6 +1,6 @@
 /**
  * Rare but legal paths of production code that only a simulation takes. In production `maybe`
- * is undefined, so `maybe?.("...")` costs one comparison and no call.
+ * is undefined, so each point costs one comparison and no call.
  */
 
 /** How long the simulated delays last: after an entry, and at a whole snapshot. In milliseconds. */
