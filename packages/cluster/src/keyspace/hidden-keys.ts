@@ -34,8 +34,11 @@ export function isOfRecipe(kv: Pick<KeyValue, "key" | "lease">): boolean {
   if (kv.lease <= 0n) return false;
   if (isOfJob(kv)) return true;
   // The store asks this for each key with a lease, so the key doesn't become a text.
-  const end = bytesOf(queueKey("", kv.lease));
-  return kv.key.length >= end.length && startsWith(kv.key.subarray(-end.length), end);
+  const end = queueKey("", kv.lease);
+  const start = kv.key.length - end.length;
+  let at = 0;
+  while (at < end.length && kv.key[start + at] === end.charCodeAt(at)) at++;
+  return at === end.length;
 }
 
 /** Whether it is a mark, the copy of one, or the record of a schedule. */

@@ -51,7 +51,7 @@ export class Waiters {
     conditions?: readonly Compare[],
   ): Promise<Arrival> {
     const { clock } = this.#platform;
-    const { signal, name } = lease;
+    const { fired: signal, name } = lease;
     // Nothing relies on it yet, so a late answer doesn't end it (overload-3).
     lease.isWaiting = true;
     const limits = { signal, timeoutMs: deadline.timeoutMs };
@@ -60,7 +60,7 @@ export class Waiters {
     if (newest !== "alone") await this.#passQueue(lease, permits, newest, deadline, onWait);
     // After an outage or a late answer, the holder would lose the name as soon as it has it.
     while (lease.isStale) {
-      if (signal.aborted) throw signal.reason;
+      if (signal.aborted) throw lease.signal.reason;
       if (deadline.timeoutMs === 0) throw noAnswer(name, undefined);
       await pause(clock, Math.min(CHECK_MS, deadline.timeoutMs), signal);
     }
@@ -106,7 +106,7 @@ export class Waiters {
     onWait: () => void,
   ): Promise<void> {
     const { store } = this.#platform;
-    const { signal, name } = lease;
+    const { fired: signal, name } = lease;
     const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
     const local = this.#queues.get(queueId(name, permits));
     let blockers: Queue | undefined;
@@ -130,7 +130,7 @@ export class Waiters {
     if (waitMs === 0) throw busy(lease.name);
     deadline.beginWait();
     const { store, clock } = this.#platform;
-    const signal = new JoinedSignal(lease.signal);
+    const signal = new JoinedSignal(lease.fired);
     const timer = Number.isFinite(waitMs) ? clock.setTimer(waitMs, signal.fire) : undefined;
     const read: Read = (request) => store.range(request, noTimeout(signal));
     const id = queueId(lease.name, permits);
@@ -145,7 +145,7 @@ export class Waiters {
         blockers = blockersOf(lease, permits, await readUpTo(lease, permits, read, local));
       } while (blockers.kvs.length > 0);
     } catch (error) {
-      throw signal.aborted && !lease.signal.aborted ? busy(lease.name) : error;
+      throw signal.aborted && !lease.fired.aborted ? busy(lease.name) : error;
     } finally {
       timer?.cancel();
       signal.fire();
@@ -215,7 +215,6 @@ function blockersOf(lease: HeldLease, permits: number, queue: Queue): Queue {
   const [own, ...before] = queue.kvs;
   // Operators may delete keys to free a name.
   lease.found(own);
-  const { signal } = lease;
-  if (signal.aborted) throw signal.reason;
+  if (lease.fired.aborted) throw lease.signal.reason;
   return { ...queue, kvs: hasPermit(before, permits) ? [] : before.slice(0, permits) };
 }

@@ -38,7 +38,7 @@ export class Jobs {
       isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
     let isDue = false;
     const lateMarks = this.#lateMarks;
-    const look = async ({ signal }: HeldLease, onWait: () => void): Promise<void> => {
+    const look = async ({ fired: signal }: HeldLease, onWait: () => void): Promise<void> => {
       if (this.#runs.has(name)) onWait();
       await this.#afterOwnRun(claim, signal);
       // It may have been done while this process waited.

@@ -191,7 +191,11 @@ export class HeldLease implements Lease {
   readonly #terms: LeaseTerms;
   readonly #holdMs: number;
   readonly #periodMs: number;
-  readonly #controller: ReturnType<Platform["createController"]>;
+  /** Many holders never read their signal, so it and its error are made on demand. */
+  #controller: ReturnType<Platform["createController"]> | undefined;
+  readonly #fired = new JoinedSignal();
+  /** Why the signal has fired; undefined before. */
+  #why: string | undefined;
   readonly #aborted = (): void => this.fire("was given up by the signal in the options");
   readonly #releasing = latch();
   /** Fires when the lease is released, or has ended in the store. */
@@ -225,7 +229,6 @@ export class HeldLease implements Lease {
     this.#holdMs = (ttlMs - JUMP_MS) / SPEED_RATIO;
     const spareMs = Math.max(PERIOD_MS_MIN, this.#holdMs - FAILOVER_MS);
     this.#periodMs = Math.min(this.#holdMs / RENEWALS_PER_HOLD, spareMs);
-    this.#controller = platform.createController();
     this.#look = { ageMs: 0, steadyMs: platform.clock.now(), dateMs: platform.date() };
     signal?.addEventListener("abort", this.#aborted);
     terms.keeper.add(this);
@@ -239,7 +242,17 @@ export class HeldLease implements Lease {
   /** Looks at the clocks first: after a pause, its owner may run before the timers do. */
   get signal(): LeaseSignal {
     this.#check();
+    if (this.#controller === undefined) {
+      this.#controller = this.#platform.createController();
+      if (this.#why !== undefined) this.#abort();
+    }
     return this.#controller.signal;
+  }
+
+  /** Like `signal`, without a reason. */
+  get fired(): Signal {
+    this.#check();
+    return this.#fired;
   }
 
   /** How long the holder can still rely on the lease, in ms; also while its work winds down. */
@@ -329,11 +342,13 @@ export class HeldLease implements Lease {
 
   /** Asks the holder to stop. The name stays taken. */
   fire(why: string): void {
-    if (this.#controller.signal.aborted) return;
+    if (this.#why !== undefined) return;
+    this.#why = why;
     this.#firedMs = this.#ageMs();
     this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
-    this.#controller.abort(new LeaseEnded(`The lease on ${shown(this.name)} ${why}`));
+    this.#abort();
+    this.#fired.fire();
   }
 
   /** Like `release`, for callers that don't wait. */
@@ -356,6 +371,10 @@ export class HeldLease implements Lease {
     return this.release();
   }
 
+  #abort(): void {
+    this.#controller?.abort(new LeaseEnded(`The lease on ${shown(this.name)} ${this.#why}`));
+  }
+
   #isKept(ageMs: number): boolean {
     return !this.#over.aborted && ageMs < this.#firedMs + this.keepMs;
   }
@@ -376,7 +395,7 @@ export class HeldLease implements Lease {
   #checkInTime(): void {
     const restMs = this.#check();
     this.#timer?.cancel();
-    if (restMs > CHECK_MS || this.isWaiting || this.#controller.signal.aborted) return;
+    if (restMs > CHECK_MS || this.isWaiting || this.#why !== undefined) return;
     this.#timer = this.#platform.clock.setTimer(restMs, () => this.#checkInTime());
   }
 
@@ -388,7 +407,7 @@ export class HeldLease implements Lease {
   }
 
   #lapse(): void {
-    if (this.#controller.signal.aborted) return;
+    if (this.#why !== undefined) return;
     this.hasLapsed = true;
     this.fire("may have ended: the cluster hasn't confirmed it in time");
   }

@@ -296,7 +296,7 @@ export class OwnedLeases {
   /** Throws `NotDone` unless work can begin under the lease. */
   #checkHeld(lease: HeldLease): void {
     this.checkOpen();
-    if (lease.signal.aborted) throw failureOf(lease, lease.signal.reason);
+    if (lease.fired.aborted) throw failureOf(lease, lease.signal.reason);
   }
 
   #grant(lease: HeldLease): HeldLease {

@@ -40,8 +40,8 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/recipes/lease.js",
-        find: "this.#check();\n        return this.#controller.signal;",
-        put: "return this.#controller.signal;",
+        find: "this.#check();\n        if (this.#controller === undefined)",
+        put: "if (this.#controller === undefined)",
       },
     ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
