@@ -31,6 +31,7 @@ export {
   commandOf,
   decodeCaller,
   decodeCommand,
+  decodeKind,
   decodeKnownCommand,
   encodeCommand,
   encodeGuardedPut,

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, Store } from "../src/index.ts";
+import { decodeKind, encodeCommand, withCaller } from "../src/protobuf/command.ts";
 
 const put = (key: number, lease = 0n) => ({ kind: "put", key: Uint8Array.of(key), lease }) as const;
 const NEVER = [{ key: Uint8Array.of(1), target: "mod", result: "less", operand: 0 } as const];
@@ -43,6 +44,14 @@ test("overload-7 a renewal isn't certain after a transaction that may revoke its
   const renewal = coming({ kind: "lease-keep-alive", id: 7n });
   assert.notEqual(store.forecast([renewal]).responseTo(renewal), undefined);
   assert.equal(store.forecast([coming(FREE), renewal]).responseTo(renewal), undefined);
+});
+
+test("the kind of a command is known without its request, also after a caller", () => {
+  for (const command of [TAKE, put(1), { kind: "lease-renew", runs: [] } as const]) {
+    const bytes = encodeCommand(command);
+    assert.equal(decodeKind(bytes), command.kind);
+    assert.equal(decodeKind(withCaller(bytes, { user: "a", authRevision: 1 })), command.kind);
+  }
 });
 
 test("a revoke in a transaction needs the same permission as one alone", () => {

@@ -3,7 +3,7 @@
 import { NotDone } from "@holdfast/cluster";
 import { type CallOptions, CallWindow } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
-import { decodeCommand } from "@holdfast/kv/internal";
+import { decodeKind } from "@holdfast/kv/internal";
 import { NO_NODE } from "@holdfast/raft";
 import { splitCommand } from "@holdfast/replica/internal";
 import type { MemberCalls } from "./member-calls.ts";
@@ -21,7 +21,7 @@ export const PACED: readonly Command["kind"][] = [
 /** Whether an entry of the member's log has a command of the application, or one of `PACED`. */
 export function isPaced(entry: Uint8Array): boolean {
   const [part, bytes] = splitCommand(unmarked(entry));
-  const kind = part === "store" ? decodeCommand(bytes)?.kind : undefined;
+  const kind = part === "store" ? decodeKind(bytes) : undefined;
   return kind === undefined ? part === "app" : PACED.includes(kind);
 }
 

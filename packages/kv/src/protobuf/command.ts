@@ -171,6 +171,13 @@ export function decodeKnownCommand(bytes: Uint8Array): Command | undefined {
   return kind && MESSAGES[kind].decodeKnown(bytes.subarray(1));
 }
 
+/** The kind of an encoded command, without reading its request. */
+export function decodeKind(bytes: Uint8Array): Kind | undefined {
+  const first = (bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1)?.command : bytes)?.[0] ?? 0;
+  // The forms of a transaction that only the log has are numbered beyond the list.
+  return first > KINDS.length ? "txn" : KINDS[first - 1];
+}
+
 /** The caller of an encoded command, if it has one. */
 export function decodeCaller(bytes: Uint8Array): Caller | undefined {
   const called = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1) : undefined;
