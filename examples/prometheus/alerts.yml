@@ -74,7 +74,7 @@ groups:
           summary: The members of {{ $labels.job }} have different states.
           description: >-
             Halt any rollout. Run `holdfast status` to see what differs, correct the code, and choose a
-            state with `holdfast member adopt` (../reference/comparing.md).
+            state with `holdfast member adopt` (docs/reference/comparing.md).
 
       - alert: HoldfastQuotaNear
         expr: max by (cluster, namespace, job) (holdfast_store_bytes / (holdfast_store_quota_bytes > 0)) > 0.8
