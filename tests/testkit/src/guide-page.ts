@@ -55,6 +55,7 @@ export class ReaderFolder {
   /** The variables of the reader's terminals. Node's test runner reports as it does in one. */
   readonly variables: NodeJS.ProcessEnv = {
     NODE_TEST_CONTEXT: undefined,
+    PORT: undefined,
     NODE_OPTIONS: "--test-reporter=spec",
   };
   readonly #t: TestContext;
