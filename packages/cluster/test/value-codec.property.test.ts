@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
-import { readFlatList } from "../src/values/flat-list.ts";
+import { readSmallValue } from "../src/values/small-value.ts";
 import {
   decodeChunks,
   decodeValue,
@@ -27,6 +27,7 @@ test("any value is decoded unchanged, and its bytes match the documented format"
     fc.property(fc.oneof(leaf, value), (one) => {
       const bytes = encode(one);
       assert.deepEqual([...bytes], simpleBytes(one));
+      assert.deepEqual(encodeList([one, one], { ...ANY, isPlain: true }), encode([one, one]));
       const back = decodeValue(bytes);
       assert.equal(describe(back), describe(one));
       assert.deepEqual(encode(back), bytes);
@@ -57,17 +58,21 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
     assert.throws(() => encodeList([odd], wrapped), { name: "ValueError" });
 });
 
-test("a flat list is read as the general reader reads it, also if it is cut or damaged", () => {
-  const item = fc.oneof(fc.maxSafeNat(), fc.string(), fc.uint8Array(), fc.boolean());
+test("a small value is read as the general reader reads it, also if it is cut or damaged", () => {
+  const flat = fc.oneof(fc.maxSafeNat(), fc.string(), fc.uint8Array(), fc.boolean());
+  const item = fc.oneof(
+    flat,
+    fc.tuple(flat, flat).map(([a, b]) => ({ a, b: [{ b }, a] })),
+  );
   fc.assert(
     fc.property(fc.array(item, { maxLength: 4 }), fc.nat(255), (items, byte) => {
       const bytes = encode(items);
-      assert.deepEqual(readFlatList(bytes), items);
-      assert.equal(readFlatList(Uint8Array.of(...bytes, byte)), undefined);
+      assert.deepEqual(readSmallValue(bytes), items);
+      assert.equal(readSmallValue(Uint8Array.of(...bytes, byte)), undefined);
       for (let at = 0; at < bytes.length; at++) {
-        assert.equal(readFlatList(bytes.subarray(0, at)), undefined);
+        assert.equal(readSmallValue(bytes.subarray(0, at)), undefined);
         for (const damaged of [bytes.with(at, byte), bytes.with(at, byte % 20)]) {
-          const list = readFlatList(damaged);
+          const list = readSmallValue(damaged);
           if (list) assert.deepEqual(list, new ValueReader(damaged, false).end());
         }
       }

@@ -4,7 +4,7 @@
  */
 
 import { concatBytes } from "@holdfast/replica/internal";
-import { readFlatList } from "./flat-list.ts";
+import { readSmallValue } from "./small-value.ts";
 import { type Purpose, ValueBytesError } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";
 import { Tape } from "./value-tape.ts";
@@ -56,7 +56,7 @@ export function encodeUpTo(
 
 /** Decodes the output of `encodeValue`. Throws `ValueBytesError`. */
 export function decodeValue(bytes: Uint8Array): unknown {
-  return readFlatList(bytes) ?? new ValueReader(bytes, false).end();
+  return readSmallValue(bytes) ?? new ValueReader(bytes, false).end();
 }
 
 /** For bytes from another process. Undefined unless they are a list that this release can read. */

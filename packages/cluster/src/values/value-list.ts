@@ -2,11 +2,14 @@
 
 import { encodeUpTo } from "./value-codec.ts";
 import type { Purpose } from "./value-errors.ts";
-import { ARRAY, BYTES } from "./value-format.ts";
+import { ARRAY, BYTES, OBJECT } from "./value-format.ts";
 import { ValueWriter } from "./value-writer.ts";
 
-/** Longer items go through the walker, which can stop at the size limit. */
-const FLAT_LENGTH_MAX = 4096;
+/** What is longer or deeper goes through the walker, which finds cycles and can stop at a limit. */
+const LENGTH_MAX = 4096;
+const ITEMS_MAX = 64;
+const SIZE_MAX = 32 << 10;
+const PLAIN_LEVELS = 8;
 
 /** The bytes of `encodeValue`, for a list that has neither holes nor named properties. */
 export function encodeList(list: readonly unknown[], purpose: Purpose): Uint8Array {
@@ -19,47 +22,57 @@ export function encodeListUpTo(
   list: readonly unknown[],
   purpose: Purpose,
 ): Uint8Array | undefined {
+  const writer = new ValueWriter(purpose);
   try {
-    if (isFlat(list)) return encodeFlat(bytesMax, list, purpose);
+    // Only the walker looks for getters and the like, so it gets all objects of a program.
+    if (writeItems(writer, list, purpose.isPlain ? PLAIN_LEVELS : 0))
+      return writer.size > bytesMax ? undefined : writer.takePooled();
   } catch {
     // An item only pretends to be bytes. The walker throws the proper `ValueError`.
+  } finally {
+    writer.release();
   }
   return encodeUpTo(bytesMax, list, purpose);
 }
 
-function encodeFlat(
-  bytesMax: number,
-  list: readonly unknown[],
-  purpose: Purpose,
-): Uint8Array | undefined {
-  const writer = new ValueWriter(purpose);
+/** These functions return false if they give up. Arrays and objects may nest `levels` deep. */
+function writeItems(writer: ValueWriter, list: readonly unknown[], levels: number): boolean {
+  if (list.length > ITEMS_MAX) return false;
   writer.head(ARRAY, list.length);
-  for (const item of list) {
-    if (item instanceof Uint8Array) writer.head(BYTES, item);
-    else writer.leaf(item);
-  }
-  const bytes = writer.size > bytesMax ? undefined : writer.takePooled();
-  writer.release();
-  return bytes;
-}
-
-/** Short primitives, and bytes at most once: the same object again would be a reference. */
-function isFlat(list: readonly unknown[]): boolean {
-  let objects = 0;
-  for (const item of list) {
-    if (!isShortPrimitive(item) && (++objects > 1 || !isShortBytes(item))) return false;
+  for (let at = 0; at < list.length; at++) {
+    if (!(at in list && writeValue(writer, list[at], levels))) return false;
   }
   return true;
 }
 
-function isShortPrimitive(item: unknown): boolean {
-  if (typeof item === "string") return item.length <= FLAT_LENGTH_MAX;
-  return typeof item === "number" || typeof item === "boolean" || item === undefined;
+function writeValue(writer: ValueWriter, value: unknown, levels: number): boolean {
+  if (writer.size > SIZE_MAX) return false;
+  if (typeof value === "object" && value !== null) {
+    if (!writer.enter(value)) return true;
+    const isWritten = writeObject(writer, value, levels);
+    writer.leave(value);
+    return isWritten;
+  }
+  if (typeof value === "function" || typeof value === "symbol") return false;
+  if (typeof value === "string" && value.length > LENGTH_MAX) return false;
+  writer.leaf(value);
+  return true;
 }
 
-function isShortBytes(item: unknown): boolean {
-  if (!ArrayBuffer.isView(item) || Object.getPrototypeOf(item) !== Uint8Array.prototype)
-    return false;
-  const { length } = item as Uint8Array;
-  return length > 0 && length <= FLAT_LENGTH_MAX;
+function writeObject(writer: ValueWriter, object: object, levels: number): boolean {
+  const prototype: unknown = Object.getPrototypeOf(object);
+  if (prototype === Uint8Array.prototype && (object as Uint8Array).length <= LENGTH_MAX) {
+    writer.head(BYTES, object as Uint8Array);
+    return true;
+  }
+  if (levels === 0) return false;
+  if (prototype === Array.prototype) return writeItems(writer, object as unknown[], levels - 1);
+  if (prototype !== Object.prototype) return false;
+  const names = Object.keys(object);
+  writer.head(OBJECT, names);
+  for (const name of names) {
+    writer.name(name);
+    if (!writeValue(writer, Reflect.get(object, name), levels - 1)) return false;
+  }
+  return true;
 }

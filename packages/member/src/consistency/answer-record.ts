@@ -168,7 +168,9 @@ export class AnswerRecord {
     const { number: version } = this.#options.application.current.version;
     writer.reset();
     for (const field of [FORMAT, start.storeId, version, this.#since]) writer.count(field);
-    writeHashes(writer, { index, values: Array.from(this.#results.values(), (one) => one.value) });
+    writer.count(index);
+    writer.count(this.#results.size);
+    for (const { value } of this.#results.values()) writer.u32(value);
     for (const { latest } of this.#samples) writeHashes(writer, latest);
     const checksum = writer.crc32(0, 0);
     writer.u32(checksum);

@@ -165,9 +165,13 @@ function itemAt(object: object, tag: number | undefined, key: Key): unknown {
 
 /** The texts, numbers and property names in an input. */
 export function keysIn(input: unknown): readonly Key[] {
-  if (!isObject(input)) return isKey(input) ? [input] : [];
+  if (input === undefined) return [];
+  return isKey(input) ? [input] : keysBelow(input);
+}
+
+function keysBelow(input: unknown): readonly Key[] {
   const names: string[] = [];
-  const values: unknown[] = [input];
+  const values = [input];
   for (const value of values) {
     if (!isObject(value)) continue;
     for (const inner of valuesIn(value)) {
