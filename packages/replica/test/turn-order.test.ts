@@ -49,9 +49,33 @@ test("a follower takes no turn just because its write is durable", async () => {
     });
     steps.length = 0;
 
-    await cluster.replica(leader).propose(bytes("lone")).finally(() => spy.mock.restore());
+    await cluster
+      .replica(leader)
+      .propose(bytes("lone"))
+      .finally(() => spy.mock.restore());
 
     const at = steps.findIndex((one) => one.startsWith("durable") && one !== `durable ${leader}`);
     assert.equal(steps[at + 1], "append-response", steps.join());
+  });
+});
+
+test("a forwarded command leaves first for the follower that waits for it", async () => {
+  let flushed: number[] = [];
+  const probe = (): Probe => ({
+    received: ({ kind }) => {
+      if (kind === "forward-request") flushed = [];
+    },
+  });
+  await inCluster({ probe }, async (cluster) => {
+    const attach = cluster.network.attach.bind(cluster.network);
+    cluster.network.attach = (id) =>
+      Object.assign(attach(id), { flushLane: (to: number) => flushed.push(to) });
+    await cluster.startAll();
+    const leader = await cluster.leader();
+
+    for (const follower of [1, 2, 3].filter((id) => id !== leader)) {
+      for (const text of ["one", "two"]) await cluster.replica(follower).propose(bytes(text));
+      assert.equal(flushed.filter((to) => to !== leader)[0], follower);
+    }
   });
 });

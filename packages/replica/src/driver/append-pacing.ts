@@ -25,6 +25,8 @@ interface Pace {
 type Follower = Extract<Raft["role"], { readonly kind: "leader" }>["peers"][number];
 
 export class AppendPacing {
+  /** A follower whose callers wait for the entries of this turn. The driver clears it. */
+  awaitedBy: NodeId | undefined;
   readonly #raft: Raft;
   /** The core has a new object for each follower in each term, so nothing here gets stale. */
   readonly #paces = new WeakMap<Follower, Pace>();
@@ -54,6 +56,7 @@ export class AppendPacing {
     }
     const delayMs = Math.min(DELAY_MS_MAX, config.commitIndexDelayMs);
     const hasCallers = follower.awaited > pace.commit || now < follower.watchedUntil;
+    if (hasCallers) this.awaitedBy = to;
     if (pace.isLate && !hasCallers && now < pace.sentAt + delayMs) return delayMs;
     pace.sentAt = now;
     pace.commit = commit;

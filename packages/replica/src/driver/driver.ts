@@ -402,8 +402,12 @@ export class Driver implements Core, DiskQueueEvents {
       for (const packet of this.#sendAtTurnEnd) this.send(packet);
       this.#sendAtTurnEnd = [];
     }
-    // Other nodes wait for them, so they leave before the rest of the turn.
-    for (const message of messages) this.#options.network.flushLane?.(message.to, laneOf(message));
+    // Other nodes wait for them, so they leave before the rest of the turn. Each takes a system
+    // call, so a follower with callers goes first.
+    const { network } = this.#options;
+    if (this.pacing.awaitedBy !== undefined) network.flushLane?.(this.pacing.awaitedBy, "append");
+    this.pacing.awaitedBy = undefined;
+    for (const message of messages) network.flushLane?.(message.to, laneOf(message));
   }
 
   #write(write: Write, { commits, disk, window }: DriverParts): void {
