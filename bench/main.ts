@@ -64,7 +64,7 @@ Runs the given benchmarks, or all except those that
 --scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
-  For growth it names sizes (history, 50mb, 500mb, 500mb-130k, 2gb, 100k, 1m) or servers.
+  For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.
   For overload it names loads (commands, locks, jobs, schedules, watches).
   For reads it names steps (member, client, gRPC, JSON, CLI, replay, transfer, deletion).
 --json also writes the results to bench/results/.`;

@@ -3,12 +3,12 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RANGE } from "@holdfast/server/internal";
+import { GrpcClient, RANGE } from "@holdfast/server/internal";
 import { freeAddresses, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { anonymousBytes, residentBytes, usedUs } from "../harness/process-usage.ts";
-import { median } from "../harness/statistics.ts";
-import { GrowthWrites, keyOf, type Size } from "./growth-writes.ts";
+import { scaled } from "../harness/scale.ts";
+import { GrowthWrites, keyAfter, keyOf, type Size } from "./growth-writes.ts";
 import { LoadClient } from "./load-client.ts";
 
 export interface Costs {
@@ -21,12 +21,15 @@ export interface Costs {
   /** CPU time. */
   readonly restartS: number;
   readonly newMemberS: number;
+  readonly rangeS: number;
 }
 
 /** With the largest store, the file of etcd grows beyond 8 GiB. */
 export const QUOTA: string = `--quota-backend-bytes=${16 * 2 ** 30}`;
-const RESTARTS = 3;
+export const RANGE_KEYS = 60_000;
 const SAMPLE_MS = 100;
+const IDLE_US_PER_S = 20_000;
+const IDLE_WAIT_S_MAX = 60;
 
 /** `command` is a program that takes the flags of etcd, with its first arguments. */
 export async function measureCosts(
@@ -48,19 +51,21 @@ export async function measureCosts(
     await untilRead(group, first, 0);
     const { revision, ...written } = await write(first, group.get(first.name).pid, size);
 
-    const restartsS: number[] = [];
-    while (restartsS.length < RESTARTS) {
-      await group.stop(first.name, "SIGKILL");
-      group.restart(first.name);
-      await untilRead(group, first, revision);
-      restartsS.push(usedS());
-    }
+    // Only the first restart counts, because a server may leave less work for the next one.
+    await group.stop(first.name, "SIGKILL");
+    group.restart(first.name);
+    await untilRead(group, first, revision);
+    const restartS = usedS();
 
     await addLearner(first, second);
     const beforeS = usedS();
     start([first, second], second, "existing");
     await untilRead(group, second, revision, { serializable: true });
-    return { ...written, restartS: median(restartsS), newMemberS: usedS() - beforeS };
+    const newMemberS = usedS() - beforeS;
+
+    await group.stop(second.name, "SIGKILL");
+    const rangeS = await measureRange(first, group.get(first.name).pid, size);
+    return { ...written, restartS, newMemberS, rangeS };
   } finally {
     await group.killAll();
   }
@@ -78,9 +83,10 @@ async function write({ dir, clientUrl }: Place, pid: number, size: Size) {
     peaks.memoryMb = Math.max(peaks.memoryMb, anonymousBytes(pid) / 1e6);
   }, SAMPLE_MS);
   const client = new LoadClient(new URL(clientUrl).host);
+  const filler = new GrpcClient(clientUrl);
   try {
     const writes = new GrowthWrites(client, size);
-    await writes.fill();
+    await writes.fill(filler);
     // Not counted: a store that has no garbage yet writes less than it will later.
     await writes.overwrite();
     const before = deviceWrittenBytes(dir);
@@ -95,6 +101,32 @@ async function write({ dir, clientUrl }: Place, pid: number, size: Size) {
   } finally {
     clearInterval(sampling);
     client.close();
+    filler.close();
+  }
+}
+
+/** The CPU time of the server for one range of the first keys, in seconds. */
+async function measureRange({ clientUrl }: Place, pid: number, size: Size): Promise<number> {
+  await untilIdle(pid);
+  const client = new GrpcClient(clientUrl);
+  try {
+    const count = scaled(Math.min(RANGE_KEYS, size.keys));
+    const range = { kind: "range", key: keyOf(0), rangeEnd: keyAfter(count, size) } as const;
+    const beforeUs = usedUs(pid);
+    const { kvs } = await client.call(RANGE, range);
+    if (kvs.length < 0.9 * count) throw new Error(`A range has ${kvs.length} of ${count} keys`);
+    return (usedUs(pid) - beforeUs) / 1e6;
+  } finally {
+    client.close();
+  }
+}
+
+/** After a start a server has work in the background, such as comparing its state with others. */
+async function untilIdle(pid: number): Promise<void> {
+  for (let seconds = 0; seconds < IDLE_WAIT_S_MAX; seconds++) {
+    const beforeUs = usedUs(pid);
+    await sleep(1000);
+    if (usedUs(pid) - beforeUs <= IDLE_US_PER_S) return;
   }
 }
 

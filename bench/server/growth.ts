@@ -7,14 +7,16 @@ import { SERVERS, serverCommand } from "../harness/packed.ts";
 import { grouped, handOver, printComparison, type Row } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
-import { type Costs, measureCosts } from "./growth-costs.ts";
+import { type Costs, measureCosts, RANGE_KEYS } from "./growth-costs.ts";
 import type { Size } from "./growth-writes.ts";
 
 const SIZES: Readonly<Record<string, Size>> = {
   history: { keys: 100_000, valueBytes: 256, overwrites: 400_000, isUncompacted: true },
   "50mb": { keys: 25_000, valueBytes: 2000 },
+  "50mb-small": { keys: 200_000, valueBytes: 256, overwrites: 130_000 },
   "500mb": { keys: 250_000, valueBytes: 2000 },
   "500mb-130k": { keys: 250_000, valueBytes: 2000, overwrites: 130_000 },
+  "500mb-mixed": { keys: 250_000, valueBytes: 2000, overwrites: 2000, isMixed: true },
   "2gb": { keys: 1_000_000, valueBytes: 2000 },
   "100k": { keys: 100_000, valueBytes: 100 },
   "1m": { keys: 1_000_000, valueBytes: 100 },
@@ -23,6 +25,7 @@ const LINES: readonly (readonly [title: string, field: keyof Costs])[] = [
   ["bytes written per byte put", "writtenPerByte"],
   ["restart until the first read, CPU s", "restartS"],
   ["a new member, CPU s of both sides", "newMemberS"],
+  [`a range of up to ${grouped(RANGE_KEYS)} keys, CPU s`, "rangeS"],
   ["peak on disk, MB", "diskMb"],
   ["peak of anonymous memory, MB", "memoryMb"],
   ["resident memory at the end, MB", "residentMb"],

@@ -35,6 +35,24 @@ diskSuite("DirectoryDisk whose file system reads and writes short", async () => 
   return { disk, release: () => disk.close() };
 });
 
+test("a batch of reads joins spans of several files, and ends before one that is cut short", async () => {
+  const disk = await openDirectoryDisk(freshDir());
+  const [one, other] = [await disk.create("one"), await disk.create("other")];
+  one.write(0, bytes("abcdef"));
+  other.write(0, bytes("012345"));
+  const pair = [
+    { file: one, at: 1, end: 3 },
+    { file: other, at: 5, end: 6 },
+  ];
+  assert.equal(await disk.readMany?.(pair), undefined, "a few reads start no thread");
+  const many = Array.from({ length: 200 }, () => pair).flat();
+  const read = await disk.readMany?.([...many, { file: one, at: 5, end: 7 }, ...pair]);
+  // On a busy machine, the batch may end earlier.
+  assert.ok(read !== undefined && read.length > 0);
+  assert.equal(text(read), "bc5".repeat(200).slice(0, read.length));
+  await Promise.all([one.close(), other.close(), disk.close()]);
+});
+
 test("openDirectoryDisk: creates the directory with its parents, and opens an existing one", async () => {
   const dir = freshDir();
   const disk = await openDirectoryDisk(dir);

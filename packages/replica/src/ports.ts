@@ -35,6 +35,14 @@ export interface Disk {
   readonly idleFilesMax?: number;
   /** @internal The space that is left for files, or Infinity if that is unknown. Never throws. */
   freeBytes?(): number;
+  /**
+   * @internal A shortcut for many small reads. Resolves with the bytes of the first spans, joined,
+   * or with undefined. It never rejects, so read the others one by one to learn of errors. The
+   * files must stay open meanwhile.
+   */
+  readMany?(
+    spans: readonly { readonly file: DiskFile; readonly at: number; readonly end: number }[],
+  ): Promise<Uint8Array | undefined>;
 }
 
 export interface DiskFile {

@@ -63,6 +63,7 @@ function sceneOn(store: Store) {
 /** A store that accepts everything and logs it. */
 function loggingStore(log: string[]): Store {
   return {
+    chunkBytes: 1,
     chunk: async () => undefined,
     receive: async ({ offset }) => {
       log.push(`keep ${offset}`);

@@ -23,6 +23,7 @@ async function transfer(
   cluster: Cluster,
   bytesPerSecond: number,
   isLost = (_nth: number) => false,
+  roundTripMs = ROUND_TRIP_MS,
 ) {
   await cluster.startAll();
   const laggard = await cluster.follower();
@@ -32,9 +33,9 @@ async function transfer(
     await leader.propose(bytes("x".repeat((CHUNKS * CHUNK_BYTES) / 10)));
   }
   await snapshotAll(cluster);
-  cluster.network.weather = { delayMs: ROUND_TRIP_MS / 2, jitterMs: 0, lost: 0, repeated: 0 };
+  cluster.network.weather = { delayMs: roundTripMs / 2, jitterMs: 0, lost: 0, repeated: 0 };
   cluster.network.slow(allLinks([1, 2, 3]), bytesPerSecond);
-  const aloneMs = ROUND_TRIP_MS / 2 + (1000 * CHUNK_BYTES) / bytesPerSecond;
+  const aloneMs = roundTripMs / 2 + (1000 * CHUNK_BYTES) / bytesPerSecond;
   const sentAt = new Map<number, number>();
   const seen = { sent: 0, queuedMsMax: 0 };
   tap(cluster, (packet) => {
@@ -68,6 +69,14 @@ for (const chunksPerRoundTrip of [2, 10]) {
     });
   });
 }
+
+test("on a short and fast link, chunks share packets, also after a loss", async () => {
+  await inCluster(FAR, async (cluster) => {
+    const { sent } = await transfer(cluster, 10_000_000, (nth) => nth === 80, 2);
+
+    assert.ok(sent < CHUNKS / 2, `${sent} packets`);
+  });
+});
 
 test("E17 after a lost chunk, the chunks in flight are sent again once", async () => {
   await inCluster(FAR, async (cluster) => {

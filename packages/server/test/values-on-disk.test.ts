@@ -34,7 +34,7 @@ function damage(dir: string, mark: string) {
   }
 }
 
-async function filled(t: TestContext) {
+async function filled(t: TestContext, stride = 1) {
   const dir = newDir(t);
   const member = await openMember(optionsFor(dir));
   t.after(() => member.close());
@@ -43,8 +43,8 @@ async function filled(t: TestContext) {
   t.after(() => grpc.close());
   const post = (path: string, body: object) =>
     fetch(`${url}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
-  const puts = VALUES.map(
-    (value, nth) => ({ kind: "put", key: keyAt(nth), value: bytes(value) }) as const,
+  const puts = VALUES.map((_, nth) => (nth * stride) % COUNT).map(
+    (nth) => ({ kind: "put", key: keyAt(nth), value: bytes(valueAt(nth)) }) as const,
   );
   await eventually("it leads", () => member.status().trouble === undefined);
   for (let at = 0; at < COUNT; at += 20)
@@ -157,4 +157,15 @@ test("a start whose log needs a damaged value begins again by itself, with the o
   await using member = await openMember(options);
 
   assert.equal((await member.kv.get("key"))?.value, "swapped");
+});
+
+test("cache-3 scattered values are read in batches, and a damaged one is never sent", async (t) => {
+  const { dir, grpc } = await filled(t, 113);
+  // Only repeated ranges have enough reads to start the thread.
+  for (let round = 0; round < 20; round++) {
+    const { kvs } = await grpc.call(RANGE, { kind: "range", ...KEYS, limit: 100 });
+    assert.deepEqual(kvs.map(textOf), VALUES.slice(0, 100));
+  }
+  damage(dir, "<1050>");
+  await assert.rejects(grpc.call(RANGE, { kind: "range", ...KEYS, limit: 100 }));
 });

@@ -8,10 +8,11 @@
  */
 
 import type { PackFile } from "../packs/pack-files.ts";
-import { neededIn, type PackLayout, type PackRows } from "../packs/pack-layout.ts";
+import type { PackLayout, PackRows } from "../packs/pack-layout.ts";
+import { NO_BYTES } from "../protobuf/proto-reader.ts";
 import { HistoryCursor } from "../storage/history-cursor.ts";
 import type { KeySpace } from "../storage/key-space.ts";
-import { NONE } from "../storage/versions.ts";
+import { NONE, type Versions } from "../storage/versions.ts";
 import { LateValues } from "./late-values.ts";
 
 /** The history that stays in memory, for watches that lag a little and their previous values. */
@@ -52,25 +53,46 @@ export function* evict(keys: KeySpace, saved: Saved): Generator<undefined, void>
 export async function loadCurrent(keys: KeySpace, bytesMax: number): Promise<void> {
   const { versions } = keys;
   const fits = keys.movableBytes <= bytesMax;
-  let [late, batch]: [LateValues, number[]] = [new LateValues(keys), []];
-  const load = async (): Promise<void> => {
-    const missing = new Set(await late.tryToLoad("local"));
-    for (const [nth, value] of late.wanted.entries()) {
-      if (!missing.has(value)) keys.moveToMemory(batch[nth] as number, value.bytes);
+  for (const pack of keys.layout?.packs ?? []) {
+    const wanted = wantedIn(keys, pack, fits);
+    for (let next = 0; next < wanted.length; ) {
+      const late = new LateValues(keys);
+      late.isShortLived = true;
+      const batch = takeBatch(late, versions, wanted, next);
+      const missing = new Set(await late.tryToLoad("local"));
+      late.wanted.forEach((value, nth) => {
+        if (!missing.has(value)) keys.moveToMemory(batch[nth] as number, value.bytes);
+      });
+      late.release();
+      next += batch.length;
     }
-    late.release();
-    [late, batch] = [new LateValues(keys), []];
-  };
-  for (const version of neededIn(keys.layout?.packs ?? [])) {
-    if (!versions.isOnDisk(version)) continue;
-    if (keys.movableBytesOf(version) > 0 && !(fits && keys.isNewest(version))) continue;
-    late.take(version);
-    batch.push(version);
-    if (late.bytes >= LOADED_BYTES) await load();
+    pack.isEvicted = false;
   }
-  await load();
-  for (const pack of keys.layout?.packs ?? []) pack.isEvicted = false;
   while (versions.freeSlab());
+}
+
+/** The versions of a pack whose values are on disk, and belong in memory. */
+function wantedIn(keys: KeySpace, pack: PackRows, fits: boolean): readonly number[] {
+  const wanted: number[] = [];
+  for (let row = 0; row < pack.versions.length; row++) {
+    const version = pack.versions.get(row);
+    if (version === NONE || !keys.versions.isOnDisk(version)) continue;
+    if ((fits && keys.isNewest(version)) || keys.movableBytesOf(version) === 0)
+      wanted.push(version);
+  }
+  return wanted;
+}
+
+function takeBatch(
+  late: LateValues,
+  versions: Versions,
+  all: readonly number[],
+  from: number,
+): readonly number[] {
+  let to = from;
+  while (to < all.length && late.bytes < LOADED_BYTES)
+    late.deliverTo({ value: NO_BYTES }, versions, all[to++] as number);
+  return all.slice(from, to);
 }
 
 /** Evicts what the revisions up to `saved.revision` have overwritten or deleted. */

@@ -26,6 +26,8 @@ let blank = zeros;
 /** An object whose `value` is a blank until the real one arrives. */
 interface Holder {
   value: Uint8Array;
+  /** A copy of the key, if it has one. */
+  readonly key?: Uint8Array;
 }
 
 export class LateValues {
@@ -38,6 +40,8 @@ export class LateValues {
   responseBytes = 0;
   /** Set in place of an arrival, if the response is given up. */
   isLost = false;
+  /** Set this first if all values are dropped together. They may then share their buffers. */
+  isShortLived = false;
   readonly #keys: KeySpace;
   /** By the id of a pack: what lets it go. */
   readonly #releases = new Map<number, () => void>();
@@ -56,7 +60,7 @@ export class LateValues {
 
   /** Like `take` for a value on disk, but it allocates nothing now. `holder` must not be copied. */
   deliverTo(holder: Holder, versions: Versions, version: number): WantedValue {
-    const value = new PendingValue(holder, versions, version);
+    const value = new PendingValue(holder, versions, version, this.isShortLived);
     const { file, length } = value;
     holder.value = blankOf(length);
     if (!this.#releases.has(file.id)) this.#releases.set(file.id, versions.addresses.keep(file));
@@ -99,17 +103,24 @@ class PendingValue implements WantedValue {
   readonly length: number;
   readonly crc: number;
   readonly #holder: Holder;
+  readonly #mayShare: boolean;
   #bytes: Uint8Array | undefined;
 
-  constructor(holder: Holder, versions: Versions, version: number) {
+  constructor(holder: Holder, versions: Versions, version: number, mayShare: boolean) {
     const address = versions.address(version);
-    this.key = versions.key(version).slice();
+    this.key = (mayShare && holder.key) || versions.key(version).slice();
     this.revision = versions.modRevision(version);
     this.file = address.file;
     this.at = address.at;
     this.length = address.length;
     this.crc = address.crc;
     this.#holder = holder;
+    this.#mayShare = mayShare;
+  }
+
+  fill(found: Uint8Array, mayKeep: boolean): void {
+    if (mayKeep && this.#mayShare) this.#bytes ??= found;
+    if (this.bytes !== found) this.bytes.set(found);
   }
 
   /** The first use allocates the buffer, and gives it to the holder. */

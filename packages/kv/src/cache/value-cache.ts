@@ -20,6 +20,8 @@ export interface ValueName {
 /** A value that is to be read into `bytes`. */
 export interface WantedValue extends ValueName, Address {
   readonly bytes: Uint8Array;
+  /** Takes the verified bytes. With `mayKeep`, it need not copy them. */
+  fill(found: Uint8Array, mayKeep: boolean): void;
 }
 
 /** Whoever waits for a read, such as the signal of a call. Once it has aborted, the read stops. */
@@ -72,6 +74,12 @@ const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
 const GAP_BYTES_MAX = 8 << 10;
 const SPAN_BYTES_MAX = 256 << 10;
+/** A start reads from old packs, in which few values are current. */
+const LOCAL_GAP_BYTES_MAX = 128 << 10;
+/** A call with this many spans reads them in batches, which end beyond these sizes. */
+const BATCH_SPANS_MIN = 4;
+const BATCH_SPANS_MAX = 512;
+const BATCH_BYTES = 1 << 20;
 /** The values that were last read ahead stay in memory, up to this size. */
 export const AHEAD_BYTES_MAX: number = 4 << 20;
 /** The values that are kept for the status. */
@@ -82,6 +90,8 @@ interface Span {
   readonly file: PackFile;
   readonly at: number;
   end: number;
+  /** The size of its values. */
+  bytes: number;
   readonly values: WantedValue[];
 }
 
@@ -167,26 +177,49 @@ export class ValueCache {
     waiter?: Waiter,
   ): Promise<readonly WantedValue[]> {
     const missing: WantedValue[] = [];
-    for (const [nth, span] of spansOf(values).entries()) {
+    const spans = spansOf(values, purpose === "local" ? LOCAL_GAP_BYTES_MAX : GAP_BYTES_MAX);
+    /** If a batch fails, its spans are read one by one, which finds the reason. */
+    let singleTo = purpose === "call" && this.source?.readMany ? 0 : spans.length;
+    for (let next = 0; next < spans.length; ) {
       // A read that has begun holds memory, so it goes before those that haven't (cache-11).
-      const rank = purpose === "call" && nth > 0 ? "upkeep" : purpose;
-      const bytes = await this.#readSpan(span, rank, waiter);
+      const rank = purpose === "call" && next > 0 ? "upkeep" : purpose;
+      const batch = spans.slice(next, next < singleTo ? next + 1 : batchEnd(spans, next));
+      const bytes = await this.#readSpans(batch, rank, waiter);
       if (waiter?.aborted === true) throw new UnreadableValue("The call has ended during its read");
-      const unread = span.values.filter((value) => {
-        const from = value.at - span.at;
-        return !this.#fill(value, bytes?.subarray(from, from + value.length));
-      });
-      this.counts.read += span.values.length - unread.length;
-      if (unread.length === 0) continue;
-      if (bytes !== undefined) this.source?.reportDamage(span.file, "a value's checksum is wrong");
-      missing.push(...(purpose === "local" ? unread : await this.#fetch(unread)));
+      const read = spansIn(batch, bytes);
+      if (read.length === 0) singleTo = next + batch.length;
+      next += read.length;
+      for (const unread of this.#fillFrom(read, bytes)) {
+        missing.push(...(await this.#fetch(unread, purpose)));
+      }
     }
     return missing;
   }
 
+  /** Returns the values that `bytes` lacks, by span. */
+  #fillFrom(spans: readonly Span[], bytes: Uint8Array | undefined): readonly WantedValue[][] {
+    if (bytes === undefined) return spans.map(({ values }) => values);
+    // A view keeps the gaps between the values in memory, too.
+    const mayKeep = bytes.buffer.byteLength <= 2 * spans.reduce((sum, one) => sum + one.bytes, 0);
+    const failed: WantedValue[][] = [];
+    let offset = 0;
+    for (const { file, at, end, values } of spans) {
+      const unread = values.filter((value) => {
+        const from = offset + value.at - at;
+        return !this.#fill(value, bytes.subarray(from, from + value.length), mayKeep);
+      });
+      offset += end - at;
+      this.counts.read += values.length - unread.length;
+      if (unread.length === 0) continue;
+      this.source?.reportDamage(file, "a value's checksum is wrong");
+      failed.push(unread);
+    }
+    return failed;
+  }
+
   /** Undefined if the read has failed. The source knows whether that means damage. */
-  async #readSpan(
-    { file, at, end }: Span,
+  async #readSpans(
+    spans: readonly Span[],
     purpose: Purpose,
     waiter: Waiter | undefined,
   ): Promise<Uint8Array | undefined> {
@@ -198,14 +231,17 @@ export class ValueCache {
       });
     }
     const source = waiter?.aborted === true ? undefined : this.source;
-    const bytes = await source?.read(file, at, end - at).catch(() => undefined);
+    const { file, at, end } = spans[0] as Span;
+    const read = spans.length > 1 ? source?.readMany?.(spans) : source?.read(file, at, end - at);
+    const bytes = await read?.catch(() => undefined);
     if (takesTurn && this.#reads-- > READS_MAX)
       (this.#urgent.shift() ?? this.#calls.shift()?.begin)?.();
     return bytes;
   }
 
   /** Returns the values that are still missing. */
-  async #fetch(values: readonly WantedValue[]): Promise<readonly WantedValue[]> {
+  async #fetch(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]> {
+    if (purpose === "local") return values;
     const names = values.map(({ key, revision, length }) => ({ key, revision, length }));
     const missing = new Set(values);
     for await (const answer of this.options.askOthers(names)) {
@@ -223,27 +259,48 @@ export class ValueCache {
     return [...missing];
   }
 
-  #fill(value: WantedValue, found: unknown): boolean {
+  #fill(value: WantedValue, found: unknown, mayKeep = false): boolean {
     if (!(found instanceof Uint8Array && this.matches(found, value))) return false;
-    value.bytes.set(found);
+    value.fill(found, mayKeep);
     if (this.lost.size > 0) this.lost.delete(idOf(value));
     return true;
   }
 }
 
-function spansOf(values: readonly WantedValue[]): readonly Span[] {
+function spansOf(values: readonly WantedValue[], gapBytes: number): readonly Span[] {
   const spans: Span[] = [];
   for (const value of values.toSorted((a, b) => a.file.id - b.file.id || a.at - b.at)) {
     const { file, at } = value;
     const end = at + value.length;
     const last = spans.at(-1);
-    const isNear = last?.file.id === file.id && at - last.end < GAP_BYTES_MAX;
+    const isNear = last?.file.id === file.id && at - last.end < gapBytes;
     if (isNear && end - last.at <= SPAN_BYTES_MAX) {
       last.values.push(value);
       last.end = end;
-    } else spans.push({ file, at, end, values: [value] });
+      last.bytes += value.length;
+    } else spans.push({ file, at, end, bytes: value.length, values: [value] });
   }
   return spans;
+}
+
+function batchEnd(spans: readonly Span[], from: number): number {
+  const last = Math.min(spans.length, from + BATCH_SPANS_MAX);
+  let to = from;
+  for (let bytes = 0; to < last && bytes < BATCH_BYTES; to++) {
+    const { at, end } = spans[to] as Span;
+    bytes += end - at;
+  }
+  return to - from < BATCH_SPANS_MIN ? from + 1 : to;
+}
+
+/** The spans that a read has settled. A batch may end early, but a single read is final. */
+function spansIn(batch: readonly Span[], bytes: Uint8Array | undefined): readonly Span[] {
+  if (batch.length === 1) return batch;
+  let left = bytes?.length ?? 0;
+  return batch.filter(({ at, end }) => {
+    left -= end - at;
+    return left >= 0;
+  });
 }
 
 function idOf({ key, revision }: ValueName): string {

@@ -7,11 +7,12 @@
 import { repeated, single, writeNumber } from "../protobuf/field.ts";
 import { KEY_VALUE } from "../protobuf/key-value.ts";
 import { Message } from "../protobuf/message.ts";
-import { NO_BYTES, type ProtoReader, VARINT } from "../protobuf/proto-reader.ts";
+import { NO_BYTES } from "../protobuf/proto-reader.ts";
 import type { ProtoWriter } from "../protobuf/proto-writer.ts";
-import { INT64, LEASE_ID } from "../protobuf/scalar.ts";
+import { INT64 } from "../protobuf/scalar.ts";
 import type { KeyValue } from "../response.ts";
 import type { Crc32 } from "./pack-files.ts";
+import { type PackedVersion, RowReader, type ValuePlace } from "./row-reader.ts";
 
 /** A longer value follows the rows. */
 export const INLINE_BYTES_MAX = 128;
@@ -24,22 +25,8 @@ export interface Row extends KeyValue {
   readonly valueCrc: number;
 }
 
-/** A start reads a row for each version, so rows bypass the generic table of fields. */
+/** A checkpoint writes a row for each version, so rows bypass the generic table of fields. */
 class RowMessage extends Message<Row> {
-  override readFields(reader: ProtoReader): Row {
-    const row: Row = {
-      key: reader.spanIfNext(1),
-      createRevision: numberIfNext(reader, 2),
-      modRevision: numberIfNext(reader, 3),
-      version: numberIfNext(reader, 4),
-      value: reader.spanIfNext(5),
-      lease: reader.tagIfNext(6, VARINT) ? LEASE_ID.read(reader) : 0n,
-      valueBytes: numberIfNext(reader, 7),
-      valueCrc: numberIfNext(reader, 8),
-    };
-    return reader.hasMore ? super.readFields(reader, row) : row;
-  }
-
   override writeFields(writer: ProtoWriter, row: Row): void {
     writeNumber(writer, 8, row.valueCrc);
     writeNumber(writer, 7, row.valueBytes);
@@ -60,14 +47,6 @@ const ROW: Message<Row> = new RowMessage(
 export const ROWS: Message<{ readonly rows: readonly Row[] }> = new Message("PackRows", {
   rows: repeated(1, "rows", ROW),
 });
-
-export interface ValuePlace {
-  /** The position of the value in its pack; 0 if the row has it. */
-  readonly valueAt: number;
-  readonly valueCrc: number;
-}
-
-export type PackedVersion = KeyValue & ValuePlace;
 
 /** The id of the pack seeds the checksum, so that a block of another pack doesn't pass. */
 export interface BlockKey {
@@ -120,27 +99,21 @@ export function readBlock(
   standIn?: (length: number) => Uint8Array,
 ): readonly (PackedVersion | undefined)[] {
   const bytes = soundRowsOf(block, key);
-  const rows = ROWS.decode(bytes)?.rows;
-  if (rows === undefined) throw damaged();
-  let end = HEAD_BYTES + bytes.length;
-  return rows.map((row, nth) => {
+  const versions: (PackedVersion | undefined)[] = [];
+  const row = new RowReader(bytes);
+  for (let at = HEAD_BYTES + bytes.length; row.hasMore; at += row.valueBytes) {
+    if (!row.next()) throw damaged();
     const { valueBytes } = row;
-    end += valueBytes;
-    if (!isNeeded(nth)) return undefined;
-    if (valueBytes === 0) return versionOf(row, row.value, 0);
-    const value = standIn?.(valueBytes) ?? block.subarray(end - valueBytes, end);
-    if (standIn === undefined && key.crc32(value) !== row.valueCrc) throw damaged();
-    return versionOf(row, value, key.at + end - valueBytes);
-  });
-}
-
-function numberIfNext(reader: ProtoReader, number: number): number {
-  return reader.tagIfNext(number, VARINT) ? INT64.read(reader) : 0;
-}
-
-function versionOf(row: Row, value: Uint8Array, valueAt: number): PackedVersion {
-  const { key, createRevision, modRevision, version, lease, valueCrc } = row;
-  return { key, createRevision, modRevision, version, value, lease, valueAt, valueCrc };
+    if (!isNeeded(versions.length)) versions.push(undefined);
+    else if (valueBytes === 0) versions.push(row.version(undefined, 0));
+    else {
+      const value = standIn?.(valueBytes) ?? block.subarray(at, at + valueBytes);
+      const version = row.version(value, key.at + at);
+      if (standIn === undefined && (key.crc32(value) | 0) !== version.valueCrc) throw damaged();
+      versions.push(version);
+    }
+  }
+  return versions;
 }
 
 function rowOf(kv: KeyValue, crc32: Crc32, inlineBytesMax: number): Row {

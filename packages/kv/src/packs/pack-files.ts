@@ -21,15 +21,18 @@ export interface PackFiles {
   atEnd(work: (isDurable: boolean) => Promise<void>): void;
 }
 
-/** Reads a part of one pack. Returns fewer bytes only at its end. */
-export type ReadPack = (position: number, length: number) => Promise<Uint8Array>;
+/** Reads a part of one pack. Returns fewer bytes only at its end, perhaps as a view of `into`. */
+export type ReadPack = (position: number, length: number, into?: Uint8Array) => Promise<Uint8Array>;
 
 /** The packs of a replica, from its start to its end. See `PackSource` there. */
 export interface PackSource {
   readonly areSkipped: boolean;
   has(file: PackFile): boolean;
   keep(file: PackFile): () => void;
-  read(file: PackFile, position: number, length: number): Promise<Uint8Array>;
+  read(file: PackFile, position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+  readMany?(
+    spans: readonly { readonly file: PackFile; readonly at: number; readonly end: number }[],
+  ): Promise<Uint8Array | undefined>;
   reportDamage(file: PackFile, why: string): void;
   adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
   verifyAtNextStart(): Promise<void>;

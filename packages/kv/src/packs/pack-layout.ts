@@ -8,8 +8,8 @@
 import type { Address } from "../storage/addresses.ts";
 import { Int32List } from "../storage/int32-list.ts";
 import { NONE, type Versions } from "../storage/versions.ts";
-import type { ValuePlace } from "./pack-block.ts";
 import type { PackFile } from "./pack-files.ts";
+import type { ValuePlace } from "./row-reader.ts";
 
 /** What a row takes in a pack besides its key and value, roughly. */
 const ROW_BYTES = 32;
@@ -54,10 +54,11 @@ export class PackRows {
       : undefined;
   }
 
-  add(version: number, versions: Versions): void {
+  /** `bytes` is the size of its key and value. */
+  add(version: number, bytes: number, revision: number): void {
     this.versions.push(version);
-    this.neededBytes += rowBytes(version, versions);
-    this.lastRevision = Math.max(this.lastRevision, versions.modRevision(version));
+    this.neededBytes += bytes + ROW_BYTES;
+    this.lastRevision = Math.max(this.lastRevision, revision);
   }
 }
 
@@ -84,9 +85,13 @@ export class PackLayout {
     return this.packs.reduce((sum, { file }) => sum + (file?.length ?? 0), 0);
   }
 
-  add(version: number): void {
+  add(
+    version: number,
+    bytes: number = pairBytes(version, this.#versions),
+    revision: number = this.#versions.modRevision(version),
+  ): void {
     this.#place(version, this.#openNumber, this.#open.versions.length);
-    this.#open.add(version, this.#versions);
+    this.#open.add(version, bytes, revision);
   }
 
   /** Adds a row that isn't needed. */
@@ -125,7 +130,7 @@ export class PackLayout {
     const pack = this.#packOf(version);
     if (pack === undefined) return;
     pack.versions.set(this.#rowOf(version), NONE);
-    pack.neededBytes -= rowBytes(version, this.#versions);
+    pack.neededBytes -= pairBytes(version, this.#versions) + ROW_BYTES;
     this.#places.set(2 * version, NONE);
   }
 
@@ -185,7 +190,8 @@ export function* neededIn(packs: readonly PackRows[]): Generator<number, void> {
   }
 }
 
-function rowBytes(version: number, versions: Versions): number {
+/** The size of the key and the value. */
+export function pairBytes(version: number, versions: Versions): number {
   const { keyLength, valueLength } = versions.place(version);
-  return keyLength + valueLength + ROW_BYTES;
+  return keyLength + valueLength;
 }

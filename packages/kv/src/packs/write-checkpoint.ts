@@ -16,7 +16,7 @@ import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import { type BlockKey, writeBlock } from "./pack-block.ts";
 import type { PackFile, PackFiles, PackReading, PackSizes } from "./pack-files.ts";
-import { neededIn, PackLayout, PackRows } from "./pack-layout.ts";
+import { neededIn, PackLayout, PackRows, pairBytes } from "./pack-layout.ts";
 import { neededBytesOf, planPacks } from "./pack-plan.ts";
 
 /**
@@ -236,11 +236,12 @@ class PackWriter {
 
   /** Adds versions to `pack` until it has `bytes`, or they fill a block. */
   #takeRows(pack: PackRows, needed: Iterator<number, void>, bytes: number): readonly number[] {
+    const { versions } = this.#keys;
     const rows: number[] = [];
     while (pack.neededBytes < bytes && rows.length < BLOCK_ROWS) {
       const next = needed.next();
       assert(next.done !== true, "packs: fewer rows than counted");
-      pack.add(next.value, this.#keys.versions);
+      pack.add(next.value, pairBytes(next.value, versions), versions.modRevision(next.value));
       rows.push(next.value);
     }
     return rows;

@@ -75,6 +75,13 @@ export class Message<T extends object> implements ProtoType<T> {
     return output.take();
   }
 
+  /** Like `encode`, but it allocates the expected `bytes` at once. */
+  encodeLong(value: T, bytes: number): Uint8Array {
+    output.reset();
+    output.reserve(bytes);
+    return this.encode(value);
+  }
+
   /**
    * Undefined if the bytes from offset `from` on are invalid. The byte strings of the message are
    * views of `bytes`, so they keep all of it in memory.

@@ -104,7 +104,8 @@ export class ProtoWriter {
     this.bytes[last] = restLow;
   }
 
-  private reserve(length: number): void {
+  /** Makes space for `length` more bytes. */
+  reserve(length: number): void {
     if (length <= this.at) return;
     assert(length > this.at, "ProtoWriter: the data isn't bytes");
     this.move(length);

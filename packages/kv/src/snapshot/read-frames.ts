@@ -1,9 +1,10 @@
 /** Finds the frames of a snapshot in chunks of any size, and the versions in its packs. */
 
 import { blankOf } from "../cache/late-values.ts";
-import { damaged, type PackedVersion, readBlock } from "../packs/pack-block.ts";
+import { damaged, readBlock } from "../packs/pack-block.ts";
 import type { Crc32, PackFile, PackSource } from "../packs/pack-files.ts";
 import { blockStartsOf } from "../packs/pack-rows.ts";
+import type { PackedVersion } from "../packs/row-reader.ts";
 import { decodeFrame, type Frame, LENGTH_BYTES } from "./snapshot-frame.ts";
 
 /** A frame, or a block of the pack that follows it. */

@@ -2,7 +2,7 @@
 
 import { Auth } from "../auth/auth.ts";
 import { evict, loadCurrent } from "../cache/eviction.ts";
-import { damaged, type PackedVersion } from "../packs/pack-block.ts";
+import { damaged } from "../packs/pack-block.ts";
 import type { PackFile, PackReading, PackSource } from "../packs/pack-files.ts";
 import { PackLayout } from "../packs/pack-layout.ts";
 import { finish } from "../packs/write-checkpoint.ts";
@@ -104,29 +104,41 @@ async function adoptPack(
 async function* addRows(
   file: PackFile,
   frames: AsyncIterator<ReadFrame>,
-  { keys, leases }: Target,
+  target: Target,
 ): AsyncGenerator<Uint8Array, void> {
+  const { keys } = target;
   keys.isOrdered = false;
   // A store that knows the packs of its versions need not write them again.
   keys.layout ??= new PackLayout(keys.versions);
   const { layout } = keys;
-  const add = (kv: PackedVersion, isChange: boolean, isSkipped: boolean): void => {
-    const { valueAt: at, valueCrc: crc } = kv;
-    const address = isSkipped && at > 0 ? { file, at, length: kv.value.length, crc } : undefined;
-    leases.attach(kv.lease, keys.restore(kv, isChange, address));
-    layout.noteValue(kv);
-  };
   for (let isAtEnd = false; !isAtEnd; ) {
     const next = await frames.next();
     if (next.done === true) throw new Error("The snapshot of the store ends too early");
     const { rows, block, endedPack, compactedRevision } = next.value;
     if (rows === undefined) throw damaged();
-    for (const kv of rows) {
-      if (kv === undefined) layout.skip();
-      else add(kv, kv.modRevision >= compactedRevision, block === undefined);
-    }
+    addBlock(rows, compactedRevision, block === undefined ? file : undefined, target);
     isAtEnd = endedPack !== undefined;
     if (block !== undefined) yield* [lengthBytesOf(block.length), block];
   }
   layout.seal(file);
+}
+
+/** With `file`, the large values stay in that pack. */
+function addBlock(
+  rows: NonNullable<ReadFrame["rows"]>,
+  compactedRevision: number,
+  file: PackFile | undefined,
+  { keys, leases }: Target,
+): void {
+  for (const kv of rows) {
+    if (kv === undefined) {
+      keys.layout?.skip();
+      continue;
+    }
+    const { valueAt: at, valueCrc: crc } = kv;
+    const address = file && at > 0 ? { file, at, length: kv.value.length, crc } : undefined;
+    const isChange = kv.modRevision >= compactedRevision;
+    leases.attach(kv.lease, keys.restore(kv, isChange, address));
+    keys.layout?.noteValue(kv);
+  }
 }

@@ -452,7 +452,7 @@ export class KeySpace {
     if (fields.lease !== 0n) this.lockBytes += this.lockBytesOf(version, key);
     this.#newest.set(keyNumber, version);
     this.log.push(version);
-    this.layout?.add(version);
+    this.layout?.add(version, key.length + value.length, fields.modRevision);
   }
 
   #recount(replaced: number, version: number): void {

@@ -21,6 +21,14 @@ import { accepted, StoreRefused } from "./store-refused.ts";
 /** A part ends with the key that exceeds this. */
 const PART_BYTES = 64 * 1024;
 
+/**
+ * Reading from the disk takes less CPU time in larger parts. Only a few responses of a store get
+ * those at a time, so that their memory doesn't grow with the number of callers (cache-11).
+ */
+const LARGE_PART_BYTES = 1 << 20;
+const LARGE_PARTS_MAX = 2;
+const largePartHolders = new WeakMap<Store, readonly Waiter[]>();
+
 /** Maximum JSON around the key and value of a pair. */
 const OVERHEAD_BYTES = 160;
 
@@ -39,6 +47,8 @@ export interface StreamedRange {
   readonly bytes: number;
   /** About the memory that they take while they are sent. */
   readonly heldBytes: number;
+  /** It is one of the few responses that may be sent in larger parts. */
+  readonly isLarge?: boolean | undefined;
   /** The limit has left out keys. */
   readonly more: boolean;
   /** Keys in the range, whatever the limit and the filters are. */
@@ -50,6 +60,8 @@ export interface SizeLimit {
   readonly bytesMax: number;
   /** Default: about its size in JSON. */
   readonly sizeOf?: (kv: KeyValue) => number;
+  /** Only for a caller whose waiter aborts when the response has been sent, and not earlier. */
+  readonly allowsLargeParts?: boolean;
 }
 
 /** A range that has been read up to `next`, or completely. */
@@ -160,7 +172,7 @@ function tooLarge(bytesMax: number): StoreRefused {
 export async function streamRange(
   store: Store,
   { revision, count, first: begun, request }: BegunRange,
-  { bytesMax, sizeOf = jsonBytes }: SizeLimit,
+  { bytesMax, sizeOf = jsonBytes, allowsLargeParts = false }: SizeLimit,
   turns: Turns,
   waiter?: Waiter,
 ): Promise<StreamedRange> {
@@ -185,9 +197,22 @@ export async function streamRange(
     next = await turns.run(() => measure(from));
   }
   if (bytes > bytesMax) throw tooLarge(bytesMax);
-  const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
+  const hasLongRest = largest > 0 && bytes > 2 * PART_BYTES;
+  const isLarge = allowsLargeParts && hasLongRest && claimLargeParts(store, waiter);
+  const kvs =
+    first.next === undefined
+      ? first.kvs
+      : allOf(store, request, first, isLarge ? waiter : undefined);
   // The first part stays. Of the others, one is being encoded while the next is read.
-  return { revision, count, more, kvs, bytes, heldBytes: memoryOfPairs(first.kvs) + 2 * largest };
+  return {
+    revision,
+    count,
+    more,
+    kvs,
+    bytes,
+    isLarge,
+    heldBytes: memoryOfPairs(first.kvs) + 2 * largest,
+  };
 }
 
 /**
@@ -280,7 +305,14 @@ function pin(request: KeysRequest, newest: number): PinnedRequest {
   return { ...request, revision: revision > 0 ? revision : newest };
 }
 
-function* allOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyValue> {
+/** With `holder`, which has claimed them, the parts are large. */
+function* allOf(
+  store: Store,
+  request: PinnedRequest,
+  first: Part,
+  holder?: Waiter,
+): Paced<KeyValue> {
+  const partBytes = holder === undefined ? PART_BYTES : LARGE_PART_BYTES;
   let part = first;
   let left = limitOf(request);
   for (;;) {
@@ -288,13 +320,29 @@ function* allOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyVal
     left -= part.kvs.length;
     if (part.next === undefined) return;
     const late = store.reads.newLateValues();
-    part = readPart(store, { ...request, key: part.next }, left, late);
-    yield* waitFor(late.arrive());
+    late.isShortLived = true;
+    part = readPart(store, { ...request, key: part.next }, left, late, partBytes);
+    yield* waitFor(late.arrive(holder));
   }
 }
 
+/** The claim lasts until `waiter` aborts. */
+function claimLargeParts(store: Store, waiter: Waiter | undefined): boolean {
+  if (waiter === undefined || store.onDiskBytes === 0) return false;
+  const others = largePartHolders.get(store)?.filter(({ aborted }) => !aborted) ?? [];
+  if (others.length >= LARGE_PARTS_MAX) return false;
+  largePartHolders.set(store, [...others, waiter]);
+  return true;
+}
+
 /** Reads at most `left` keys. If there is another one, `more` is true. */
-function readPart(store: Store, request: PinnedRequest, left: number, late: LateValues): Part {
+function readPart(
+  store: Store,
+  request: PinnedRequest,
+  left: number,
+  late: LateValues,
+  partBytes = PART_BYTES,
+): Part {
   const kvs: KeyValue[] = [];
   let bytes = 0;
   let more = false;
@@ -304,7 +352,7 @@ function readPart(store: Store, request: PinnedRequest, left: number, late: Late
     if (more) return false;
     kvs.push(copy());
     bytes += jsonBytes(kv);
-    return bytes < PART_BYTES;
+    return bytes < partBytes;
   };
   const { next } = accepted(store.reads.part(request, visit, late));
   return { kvs, more, next: more ? undefined : next };

@@ -11,7 +11,7 @@ export class RealFile implements DiskFile {
   readonly name: string;
   private readonly fs: FileSystem;
   private readonly path: string;
-  private readonly fd: number;
+  readonly fd: number;
   /** Undefined for a directory. */
   private readonly syncs: DataSyncs | undefined;
   private length: number;

@@ -19,6 +19,7 @@ import { asDiskError, attempt } from "./disk-error.ts";
 import { RealFile } from "./disk-file.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { namingOwner } from "./permissions.ts";
+import { readMany } from "./reading-thread.ts";
 import { freeBytesAt } from "./volume.ts";
 import { forWindows } from "./windows-file-system.ts";
 
@@ -49,7 +50,13 @@ export async function openDirectoryDisk(
     onRead?.(bytes.length);
     return nodeFileSystem.read(fd, bytes, position);
   };
-  return await openDiskOn({ ...nodeFileSystem, read }, dir, onSync).catch((error: unknown) => {
+  const readCounted: typeof readMany = async (places) => {
+    const bytes = await readMany(places);
+    onRead?.(bytes?.length ?? 0);
+    return bytes;
+  };
+  const fileSystem = { ...nodeFileSystem, read, readMany: readCounted };
+  return await openDiskOn(fileSystem, dir, onSync).catch((error: unknown) => {
     throw namingOwner(error, dir);
   });
 }
@@ -128,6 +135,17 @@ class RealDisk implements DirectoryDisk {
 
   async create(name: string): Promise<DiskFile> {
     return RealFile.open(this.fs, this.pathOf(name), "w+", this.syncs);
+  }
+
+  async readMany(
+    spans: readonly { readonly file: DiskFile; readonly at: number; readonly end: number }[],
+  ): Promise<Uint8Array | undefined> {
+    const places: number[] = [];
+    for (const { file, at, end } of spans) {
+      if (!(file instanceof RealFile)) return undefined;
+      places.push(file.fd, at, end - at);
+    }
+    return await this.fs.readMany?.(places);
   }
 
   async rename(from: string, to: string): Promise<void> {

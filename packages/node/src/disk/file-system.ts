@@ -17,6 +17,8 @@ export interface FileSystem {
   sizeOf(fd: number): number;
   /** Reads up to `bytes.length` bytes and returns how many; 0 at the end of the file. */
   read(fd: number, bytes: Uint8Array, position: number): Promise<number>;
+  /** See `Disk.readMany`. Each read has three numbers: descriptor, position and length. */
+  readMany?(places: readonly number[]): Promise<Uint8Array | undefined>;
   /** Writes some or all of `bytes` and returns how many. */
   write(fd: number, bytes: Uint8Array, position: number): number;
   truncate(fd: number, size: number): void;

@@ -8,13 +8,31 @@
 import type { Worker } from "node:worker_threads";
 import { startThread } from "../system/text-thread.ts";
 
+/** On a slow disk, a batch of reads ends after this time, so that other reads get their turn. */
+const BATCH_MS = 20;
+
 const PROGRAM = `
 const fs = require("node:fs");
 const { parentPort } = require("node:worker_threads");
+function readMany(places) {
+  const endsAt = Date.now() + ${BATCH_MS};
+  let total = 0;
+  for (let at = 2; at < places.length; at += 3) total += places[at];
+  const bytes = new Uint8Array(total);
+  let done = 0;
+  for (let at = 0; at < places.length; at += 3) {
+    const length = places[at + 2];
+    if (fs.readSync(places[at], bytes, done, length, places[at + 1]) < length) break;
+    done += length;
+    if (Date.now() > endsAt) break;
+  }
+  return bytes.subarray(0, done);
+}
 parentPort.on("message", ([name, args]) => {
   const answer = { bytes: args.find((one) => one instanceof Uint8Array) };
   try {
-    answer.result = fs[name](...args);
+    if (name === "readMany") answer.bytes = readMany(...args);
+    else answer.result = fs[name](...args);
   } catch (error) {
     answer.error = { ...error, message: error.message };
   }
@@ -81,6 +99,11 @@ export class SpareThread {
     const { result, bytes = empty } = await this.#ask("readSync", args, [empty.buffer]);
     into.set(bytes.subarray(0, Number(result)));
     return Number(result);
+  }
+
+  /** See `FileSystem.readMany`, but it rejects if a read fails. */
+  async readMany(places: readonly number[]): Promise<Uint8Array | undefined> {
+    return (await this.#ask("readMany", [places], [])).bytes;
   }
 
   /** Resolves with the number of bytes that were written. */

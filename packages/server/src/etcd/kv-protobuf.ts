@@ -29,7 +29,11 @@ interface Chunk {
 }
 
 /** Clients accept 2 GiB, and the other fields need a little. */
-export const RANGE_LIMIT: SizeLimit = { bytesMax: 2 ** 31 - 1024, sizeOf: pairBytes };
+export const RANGE_LIMIT: SizeLimit = {
+  bytesMax: 2 ** 31 - 1024,
+  sizeOf: pairBytes,
+  allowsLargeParts: true,
+};
 
 /** `bytes` must have been measured with `RANGE_LIMIT`. */
 export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
@@ -40,9 +44,13 @@ export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
   const rest = RANGE_RESPONSE.encode({ kind, header, kvs: [], more, count });
   function* parts(): Paced<Uint8Array> {
     yield rest;
-    for (const group of groupsOf(kvs, pairBytes, PART_BYTES)) {
+    for (const group of groupsOf(kvs, pairBytes, (reply.isLarge ? 8 : 1) * PART_BYTES)) {
       if (group instanceof Promise) yield group;
-      else yield RANGE_RESPONSE.encode({ kind, kvs: group, more: false, count: 0 });
+      else
+        yield RANGE_RESPONSE.encodeLong(
+          { kind, kvs: group, more: false, count: 0 },
+          sizeOfPairs(group),
+        );
     }
   }
   // A sorted range was read as a whole. Otherwise, the first part and the current one are kept.

@@ -136,9 +136,18 @@ export class KvService {
     this.#check({ kind: "range", key, sortOrder, sortTarget });
     try {
       const answer = await this.store.stream(request, this.#contextOf(call), limit, call.signal);
-      const { revision, kvs, bytes, heldBytes, more, count } = answer;
+      const { revision, kvs, bytes, heldBytes, isLarge, more, count } = answer;
       this.hold(call, heldBytes);
-      return { header: this.headerAt(revision), revision, kvs, bytes, heldBytes, more, count };
+      return {
+        header: this.headerAt(revision),
+        revision,
+        kvs,
+        bytes,
+        heldBytes,
+        isLarge,
+        more,
+        count,
+      };
     } catch (error) {
       return request.serializable === true ? rejectLocal(error) : reject(error);
     }

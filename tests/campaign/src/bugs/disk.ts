@@ -235,6 +235,11 @@ export const DISK_BUGS: readonly PlantedBug[] = [
       },
       {
         file: "replica/store/wal/frame.js",
+        find: "countMask(second)), start, key)",
+        put: "countMask(second)), 0, key)",
+      },
+      {
+        file: "replica/store/wal/frame.js",
         find: "crc32Of(view ?? viewOf(bytes), key ^ start, start, frame.bodyEnd)",
         put: "crc32Of(view ?? viewOf(bytes), key, start, frame.bodyEnd)",
       },

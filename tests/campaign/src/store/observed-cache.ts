@@ -168,7 +168,7 @@ export class ObservedCache implements CacheOptions {
 
   #observed(source: PackSource): PackSource {
     const { mark } = this.#world;
-    return {
+    const observed: PackSource = {
       get areSkipped() {
         if (source.areSkipped) mark("cache: a start reads no values");
         return source.areSkipped;
@@ -194,7 +194,17 @@ export class ObservedCache implements CacheOptions {
         mark("cache: a value is read from a pack");
         return this.#spoiled(await source.read(pack, position, length));
       },
+      // A real disk may decline a batch, or end it after any span.
+      readMany: async (spans) => {
+        const first = spans.slice(0, this.#dice.between(0, spans.length));
+        const reads = first.map(({ file, at, end }) => observed.read(file, at, end - at));
+        await Promise.allSettled(reads);
+        const parts = await Promise.all(reads).catch(() => undefined);
+        const isWhole = first.every(({ at, end }, nth) => parts?.[nth]?.length === end - at);
+        return isWhole && parts ? new Uint8Array(Buffer.concat(parts)) : undefined;
+      },
     };
+    return observed;
   }
 
   #keep(name: string, release: () => void): () => void {

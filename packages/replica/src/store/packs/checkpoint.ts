@@ -18,6 +18,9 @@ import { type Pack, packName } from "./pack.ts";
 import { type PackTable, readTable } from "./pack-table.ts";
 import { type Patch, type Patched, readPatched } from "./patches.ts";
 
+/** Nothing reads the zeros in place of a pack, so they cost time only by the chunk. */
+const ZEROS_BYTES = 4 << 20;
+
 type Image = ReadableFile & Pick<DiskFile, "close">;
 
 /** What reading an image needs of a disk. */
@@ -102,7 +105,7 @@ async function* interleaved(
   packs: PackTable["packs"],
   payloadBytes: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const zeros = new Uint8Array(SLICE_BYTES);
+  const zeros = new Uint8Array(Math.min(ZEROS_BYTES, payloadBytes));
   // The own bytes end with the table, which the image doesn't have.
   const ownBytes = packs.reduce((left, { length }) => left - length, payloadBytes);
   let [start, next] = [0, 0];

@@ -3,7 +3,7 @@
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
 import type { ImageDisk } from "./checkpoint.ts";
-import { type Pack, type PackSource, packIdOf, packName } from "./pack.ts";
+import { type Pack, type PackSource, type PackSpan, packIdOf, packName } from "./pack.ts";
 import type { PackStore } from "./pack-store.ts";
 
 /** While this empty file exists, a start reads every byte of all packs. */
@@ -58,11 +58,11 @@ export class PackReader implements PackSource {
     return this.#packs.adopt(pack, chunks, () => this.#isClosed);
   }
 
-  async read(pack: Pack, position: number, length: number): Promise<Uint8Array> {
+  async read(pack: Pack, position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     if (this.#isClosed) throw new DiskError("closed", "The packs are closed");
     const open = this.#use(pack.id);
     try {
-      return await (await open.file).read(position, length);
+      return await (await open.file).read(position, length, into);
     } catch (error) {
       if (this.#open.get(pack.id) === open) void this.#drop(pack.id);
       // Other errors, such as too many open files, say nothing about this file.
@@ -70,9 +70,30 @@ export class PackReader implements PackSource {
       if (code === "io" || code === "not-found") this.#report(pack, error as Error);
       throw error;
     } finally {
-      open.reads--;
-      void closeIfDropped(open);
-      this.#closeOldest();
+      this.#release(open);
+    }
+  }
+
+  async readMany(spans: readonly PackSpan[]): Promise<Uint8Array | undefined> {
+    if (this.#disk.readMany === undefined) return undefined;
+    const openMax = this.#disk.idleFilesMax ?? OPEN_MAX;
+    const used: OpenPack[] = [];
+    const files = new Map<number, DiskFile>();
+    try {
+      for (const id of new Set(spans.map(({ file }) => file.id))) {
+        if (this.#isClosed || used.length >= openMax) break;
+        const open = this.#use(id);
+        used.push(open);
+        const file = await open.file.catch(() => void this.#drop(id));
+        if (file === undefined) break;
+        files.set(id, file);
+      }
+      const opened = spans.filter(({ file }) => files.has(file.id));
+      return await this.#disk.readMany(
+        opened.map(({ file, at, end }) => ({ file: files.get(file.id) as DiskFile, at, end })),
+      );
+    } finally {
+      for (const open of used) this.#release(open);
     }
   }
 
@@ -82,7 +103,7 @@ export class PackReader implements PackSource {
       const id = packIdOf(name);
       const pack = packs.find((one) => one.id === id);
       if (pack === undefined) return await this.#disk.open(name);
-      const read = (at: number, length: number): Promise<Uint8Array> => this.read(pack, at, length);
+      const read: DiskFile["read"] = (at, length, into) => this.read(pack, at, length, into);
       return { name, size: pack.length, read, close: async () => {} };
     };
     return { open };
@@ -136,7 +157,9 @@ export class PackReader implements PackSource {
     return open;
   }
 
-  #closeOldest(): void {
+  #release(open: OpenPack): void {
+    open.reads--;
+    void closeIfDropped(open);
     const openMax = this.#disk.idleFilesMax ?? OPEN_MAX;
     while (this.#open.size > openMax) void this.#drop(this.#open.keys().next().value as number);
   }

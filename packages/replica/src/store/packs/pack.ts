@@ -12,6 +12,12 @@ export interface Pack {
   readonly crc: number;
 }
 
+export interface PackSpan {
+  readonly file: Pack;
+  readonly at: number;
+  readonly end: number;
+}
+
 export type Piece = Uint8Array | Pack;
 export type Pieces = Iterable<Piece> | AsyncIterable<Piece>;
 
@@ -39,8 +45,10 @@ export interface PackSource {
   has(pack: Pack): boolean;
   /** The file stays until the returned function is called, whichever snapshots list it. */
   keep(pack: Pack): () => void;
-  /** Returns fewer bytes only at the end of the pack. Rejects with a `DiskError`. */
-  read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+  /** Like `DiskFile.read`. Rejects with a `DiskError`. */
+  read(pack: Pack, position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+  /** See `Disk.readMany`. The spans of a pack must follow each other. */
+  readMany?(spans: readonly PackSpan[]): Promise<Uint8Array | undefined>;
   /** The next checkpoint must not list this pack. */
   reportDamage(pack: Pack, why: string): void;
   /**
@@ -63,7 +71,7 @@ export interface PackUser {
   /** Rejects if anything is damaged that such a start reads, and like `read`. */
   verifyRows(
     pack: Pack,
-    read: (position: number, length: number) => Promise<Uint8Array>,
+    read: (position: number, length: number, into?: Uint8Array) => Promise<Uint8Array>,
   ): Promise<void>;
 }
 

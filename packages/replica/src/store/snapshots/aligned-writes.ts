@@ -27,17 +27,23 @@ export class AlignedWrites {
     for (let at = 0; at < chunk.length; ) {
       const room = this.#blockBytes - (this.#offset % this.#blockBytes) - this.#pending.length;
       const part = chunk.subarray(at, at + room);
-      this.#pending.raw(part);
       at += part.length;
+      if (part.length === this.#blockBytes) {
+        this.#write(part);
+        continue;
+      }
+      this.#pending.raw(part);
       if (part.length === room) this.flush();
     }
   }
 
   flush(): void {
-    const { length } = this.#pending;
-    if (length === 0) return;
-    this.#file.write(this.#offset, this.#pending.view());
-    this.#offset += length;
+    if (this.#pending.length > 0) this.#write(this.#pending.view());
     this.#pending.reset();
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#file.write(this.#offset, bytes);
+    this.#offset += bytes.length;
   }
 }

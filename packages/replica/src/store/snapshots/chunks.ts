@@ -26,7 +26,10 @@ const UNANSWERED_MAX = 3;
 
 export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "now" | "step" | "send" | "diskFailed">;
-  readonly store: Pick<SnapshotStore, "chunk" | "receive" | "check" | "discard" | "dropIncoming">;
+  readonly store: Pick<
+    SnapshotStore,
+    "chunk" | "chunkBytes" | "receive" | "check" | "discard" | "dropIncoming"
+  >;
   readonly clock: Pick<Clock, "setTimer">;
   /** Whether this peer can store a checkpoint as it arrives. Default: none can. */
   readonly takesPacks?: (peer: NodeId) => boolean;
@@ -127,11 +130,11 @@ export class SnapshotChunks {
     if (outgoing?.advance(wanted) !== true) {
       outgoing?.end();
       const announcesPacks = this.#announces.get(wanted.to);
-      const chunk: typeof store.chunk = (index, offset) =>
+      const chunk = (index: Index, offset: number, into?: Uint8Array) =>
         maybe?.("snapshots: a chunk for a peer can't be read")
           ? Promise.resolve(undefined)
-          : store.chunk(index, offset, announcesPacks);
-      outgoing = new OutgoingSnapshot(core, { chunk }, wanted);
+          : store.chunk(index, offset, announcesPacks, into);
+      outgoing = new OutgoingSnapshot(core, { chunk, chunkBytes: store.chunkBytes }, wanted);
       this.#outgoing.set(wanted.to, outgoing);
     }
     void this.#track(outgoing.fill());

@@ -189,7 +189,7 @@ async function examinePack(
 async function verifyRows(file: DiskFile, pack: Pack, user: PackUser): Promise<void> {
   if (file.size !== pack.length) throw new SnapshotDamagedError(file.name, "length does not match");
   await user
-    .verifyRows(pack, (at, length) => file.read(at, length))
+    .verifyRows(pack, (at, length, into) => file.read(at, length, into))
     .catch((error: unknown) => {
       throw error instanceof DiskError
         ? error

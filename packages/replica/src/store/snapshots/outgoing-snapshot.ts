@@ -3,10 +3,9 @@
  * next. Those after it are sent ahead, so that a long round trip doesn't leave the link idle.
  */
 
-import { type ChunkRequest, sometimes } from "@holdfast/raft/internal";
+import { type ChunkRequest, EMPTY, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../../driver/core.ts";
 import type { Chunk } from "./read-chunk.ts";
-import type { SnapshotStore } from "./snapshot-store.ts";
 
 /** Chunks in flight to one peer. At the default size, enough for 1 Gbit/s at a 60 ms round trip. */
 export const WINDOW_CHUNKS_MAX = 32;
@@ -14,16 +13,26 @@ export const WINDOW_CHUNKS_MAX = 32;
 /** Chunks may queue on the link for this part of a heartbeat: heartbeats share the queue. */
 const QUEUEING_MAX = 1 / 4;
 
+/** Each packet costs both sides CPU time, so on a fast link up to this many chunks share one. */
+const JOINED_CHUNKS_MAX = 4;
+
+interface ChunkSource {
+  readonly chunkBytes: number;
+  /** Reads one chunk from `offset` on, or as much as `into` takes. */
+  chunk(index: number, offset: number, into?: Uint8Array): Promise<Chunk | undefined>;
+}
+
 type Sender = Pick<Core, "raft" | "now" | "step" | "send">;
 
 interface InFlight {
   readonly end: number;
+  readonly chunks: number;
   readonly sentAt: number;
 }
 
 export class OutgoingSnapshot {
   readonly #core: Sender;
-  readonly #store: Pick<SnapshotStore, "chunk">;
+  readonly #store: ChunkSource;
   /** The latest request. Chunks carry its `seq`. */
   #wanted: ChunkRequest;
   /** Offset of the first chunk that wasn't sent. */
@@ -36,8 +45,10 @@ export class OutgoingSnapshot {
   #state: "idle" | "reading" | "sent" | "ended" = "idle";
   /** The only chunk in flight, if reading it was slow, and its offset. It is sent once more. */
   #slow: { readonly chunk: Chunk; readonly offset: number } | undefined;
+  /** Sending copies a chunk, so the next read can use the same memory. */
+  #space: Uint8Array = EMPTY;
 
-  constructor(core: Sender, store: Pick<SnapshotStore, "chunk">, wanted: ChunkRequest) {
+  constructor(core: Sender, store: ChunkSource, wanted: ChunkRequest) {
     this.#core = core;
     this.#store = store;
     this.#wanted = wanted;
@@ -63,13 +74,13 @@ export class OutgoingSnapshot {
       // The core restarts a transfer only on the answer to its latest request. If each read ended
       // just before the next request, the core would ignore a restarted peer forever.
       [this.#wanted, this.#next, this.#inFlight] = [wanted, wanted.offset, []];
-      this.#send(slow.chunk);
+      this.#send(slow.chunk, 1);
       return true;
     }
     const arrived = this.#inFlight.filter(({ end }) => end <= wanted.offset);
     const last = arrived.at(-1);
     if (!isSame || last?.end !== wanted.offset) return false;
-    this.#resize(arrived.length, this.#core.now() - last.sentAt);
+    this.#resize(chunksIn(arrived), this.#core.now() - last.sentAt);
     this.#wanted = wanted;
     this.#inFlight = this.#inFlight.slice(arrived.length);
     return this.#state !== "ended";
@@ -78,16 +89,21 @@ export class OutgoingSnapshot {
   /** Sends chunks until the window is full. Resolves when none is being read. Never rejects. */
   async fill(): Promise<void> {
     const { to, snapshot } = this.#wanted;
-    while (this.#state === "idle" && this.#inFlight.length + 1 <= this.#window) {
+    while (this.#state === "idle") {
+      const count = this.#chunksPerPacket();
+      if (chunksIn(this.#inFlight) + count > this.#window) return;
       this.#state = "reading";
       this.#slow = undefined;
       const began = this.#core.now();
-      const chunk = await this.#store.chunk(snapshot.index, this.#next).catch(() => undefined);
+      const into = count > 1 ? this.#spaceFor(count * this.#store.chunkBytes) : undefined;
+      const chunk = await this.#store
+        .chunk(snapshot.index, this.#next, into)
+        .catch(() => undefined);
       if (this.#state !== "reading") return;
       if (chunk !== undefined) {
         const isSlow = this.#core.now() - began > this.#core.raft.config.retransmitMs / 2;
         if (isSlow && this.#inFlight.length === 0) this.#slow = { chunk, offset: this.#next };
-        this.#send(chunk);
+        this.#send(chunk, count);
         continue;
       }
       sometimes("snapshots: a chunk for a peer is gone");
@@ -99,6 +115,20 @@ export class OutgoingSnapshot {
   /** Nothing more is sent. */
   end(): void {
     this.#state = "ended";
+    this.#space = EMPTY;
+  }
+
+  #spaceFor(bytes: number): Uint8Array {
+    if (this.#space.length < bytes) this.#space = new Uint8Array(bytes);
+    return this.#space.subarray(0, bytes);
+  }
+
+  /** On a long link, large packets would leave a part of the window unused. */
+  #chunksPerPacket(): number {
+    const { heartbeatMs, messageBytesMax } = this.#core.raft.config;
+    if (this.#roundTripMinMs > QUEUEING_MAX * heartbeatMs) return 1;
+    const fitting = messageBytesMax / this.#store.chunkBytes;
+    return Math.floor(Math.min(this.#window / 2, fitting, JOINED_CHUNKS_MAX)) || 1;
   }
 
   #resize(arrived: number, roundTripMs: number): void {
@@ -111,12 +141,13 @@ export class OutgoingSnapshot {
     this.#window = Math.max(1, Math.min(this.#window + change, WINDOW_CHUNKS_MAX));
   }
 
-  #send({ data, done }: Chunk): void {
+  #send({ data, done }: Chunk, chunks: number): void {
     const { to, term, seq, snapshot } = this.#wanted;
     const offset = this.#next;
     this.#next += data.length;
-    this.#inFlight = [...this.#inFlight, { end: this.#next, sentAt: this.#core.now() }];
+    this.#inFlight = [...this.#inFlight, { end: this.#next, chunks, sentAt: this.#core.now() }];
     this.#state = done ? "sent" : "idle";
+    if (done) this.#space = EMPTY;
     this.#core.send({
       kind: "snapshot-request",
       from: this.#core.raft.config.id,
@@ -132,4 +163,8 @@ export class OutgoingSnapshot {
       done,
     });
   }
+}
+
+function chunksIn(packets: readonly InFlight[]): number {
+  return packets.reduce((sum, { chunks }) => sum + chunks, 0);
 }

@@ -17,6 +17,8 @@ export interface Chunk {
 interface ChunkOptions {
   readonly offset: number;
   readonly chunkBytes: number;
+  /** See `DiskFile.read`. */
+  readonly into: Uint8Array | undefined;
   /** A checkpoint then begins with the table of its packs in place of its header (packs-7). */
   readonly announcesPacks: boolean;
 }
@@ -28,7 +30,7 @@ const PREAMBLES = new WeakMap<PackTable, Uint8Array>();
 export async function readChunk(
   reader: PackReader,
   stored: Stored,
-  { offset, chunkBytes, announcesPacks }: ChunkOptions,
+  { offset, chunkBytes, announcesPacks, into }: ChunkOptions,
 ): Promise<Chunk | undefined> {
   const table = announcesPacks ? stored.table : undefined;
   const preamble = table === undefined ? EMPTY : preambleOf(table);
@@ -40,7 +42,7 @@ export async function readChunk(
   try {
     const file = await openImage(reader.imageDisk(stored.table?.packs ?? []), stored);
     try {
-      const data = await file.read(at, chunkBytes);
+      const data = await file.read(at, chunkBytes, into);
       const done = at + data.length >= stored.bytes;
       return data.length > 0 || done ? { data, done } : undefined;
     } finally {

@@ -208,6 +208,11 @@ export class SnapshotStore {
     }
   }
 
+  /** @internal */
+  get chunkBytes(): number {
+    return this.#options.chunkBytes;
+  }
+
   /** Yields the file in chunks. Throws `SnapshotMissingError` if it is gone or can't be read. */
   async *file(index: Index): AsyncGenerator<Uint8Array, void, undefined> {
     for (let offset = 0, isDone = false; !isDone; ) {
@@ -242,13 +247,18 @@ export class SnapshotStore {
    * Reads a chunk of the file for a peer. `undefined` if the snapshot is gone or can't be read.
    * For `announcesPacks`, see `readChunk`.
    */
-  async chunk(index: Index, offset: number, announcesPacks = false): Promise<Chunk | undefined> {
+  async chunk(
+    index: Index,
+    offset: number,
+    announcesPacks = false,
+    into?: Uint8Array,
+  ): Promise<Chunk | undefined> {
     const stored = this.#find(index);
     if (stored === undefined || !this.packs.areSoundIn(stored)) return undefined;
     const chunkBytes = maybe?.("snapshots: send a piece of one byte")
       ? 1
-      : this.#options.chunkBytes;
-    return await readChunk(this.reader, stored, { offset, chunkBytes, announcesPacks });
+      : (into?.length ?? this.#options.chunkBytes);
+    return await readChunk(this.reader, stored, { offset, chunkBytes, announcesPacks, into });
   }
 
   /**

@@ -156,14 +156,50 @@ export function laterBatch(
   key: number,
   part: { readonly start: number; readonly end: number },
 ): Frame | undefined {
-  for (let { start } = part; start < part.end && start + CHECK_BYTES < bytes.length; start += 1) {
-    if (bytes[start + CHECK_BYTES] === 0) continue;
+  const view = viewOf(bytes);
+  for (let { start } = part; ; start += 1) {
+    start = nextCandidate(view, start, part.end, key);
+    if (start >= part.end) return undefined;
     const candidate = uncheckedFrameAt(bytes, start, key);
     if (candidate === undefined || candidate.batchStart <= from) continue;
     const frame = frameAt(bytes, start, key);
     if (frame !== undefined) return frame;
   }
-  return undefined;
+}
+
+/**
+ * Skips the offsets whose short check is certainly wrong. A start tries each byte of the megabytes
+ * of old records in a recycled segment, which takes about a second with a `ByteReader`.
+ */
+function nextCandidate(view: DataView, from: number, end: number, key: number): number {
+  // In a segment below this size, each of the two counts of a frame fits into a word.
+  if (view.byteLength >= 2 ** 28) return from;
+  const last = Math.min(end, view.byteLength - CHECK_BYTES - 8);
+  let start = from;
+  for (; start < last; start += 1) {
+    const first = view.getInt32(start + CHECK_BYTES, true);
+    const mask = countMask(first);
+    const second = view.getInt32(start + CHECK_BYTES + 4 - (Math.clz32(mask) >>> 3), true);
+    const expected = checkOf(
+      countIn(first & mask),
+      countIn(second & countMask(second)),
+      start,
+      key,
+    );
+    if (view.getUint16(start, true) === expected) break;
+  }
+  return start;
+}
+
+/** The bits of the count that a word begins with: up to the first byte without its high bit. */
+function countMask(word: number): number {
+  const ends = ~word & 0x80808080;
+  return ends ^ (ends - 1);
+}
+
+function countIn(word: number): number {
+  const low = (word & 0x7f) | ((word >>> 1) & 0x3f80);
+  return low | ((word >>> 2) & 0x1fc000) | ((word >>> 3) & 0xfe00000);
 }
 
 /** Where the zeros at the end begin, but not before `from`. Preallocation leaves megabytes. */
