@@ -66,9 +66,9 @@ const SHORT_NAMES: Plugin = {
   },
 };
 
-/** Only the simulator reads the names of the marks that `sometimes` counts. */
+/** Only the simulator counts the marks of `sometimes`, and takes the rare paths of `maybe`. */
 function withoutMarks(path: string): string {
-  return readFileSync(path, "utf8").replaceAll(/\bsometimes\("[^"]*"\)/g, "void 0");
+  return readFileSync(path, "utf8").replaceAll(/\b(sometimes|maybe\?\.)\("[^"]*"\)/g, "void 0");
 }
 
 export async function buildWorkers(): Promise<Workers> {
