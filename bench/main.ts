@@ -15,6 +15,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   cost: ["cost"],
   library: [
     "clients",
+    "warm",
     "differences",
     "start",
     "memory",
@@ -60,11 +61,13 @@ Runs the given benchmarks, or all except those that
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
   build a release to compare with (--from VERSION, default 0.5): release
---from VERSION also adds that release to growth and puts.
+--from VERSION also adds that release to clients, grpc, growth and puts.
+--redis FILE adds redis-server to clients, and --postgres DIR the Postgres with initdb in DIR.
 --scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
   For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.
+  For clients it names the callers (follower, client, leader).
   For overload it names loads (commands, locks, jobs, schedules, watches).
   For reads it names steps (member, client, gRPC, JSON, CLI, replay, transfer, deletion).
 --json also writes the results to bench/results/.`;
@@ -112,6 +115,8 @@ async function main(): Promise<void> {
     options: {
       json: { type: "boolean", default: false },
       etcd: { type: "string", default: "etcd" },
+      redis: { type: "string", default: "" },
+      postgres: { type: "string", default: "" },
       from: { type: "string", default: "" },
       scale: { type: "string", default: "1" },
       "go-client": { type: "string", default: "" },
@@ -127,6 +132,8 @@ async function main(): Promise<void> {
     return;
   }
   process.env["ETCD"] = values.etcd;
+  process.env["REDIS_SERVER"] = values.redis;
+  process.env["POSTGRES_BIN"] = values.postgres && resolve(values.postgres);
   process.env["RELEASE"] = values.from;
   process.env["ONLY"] = values.only;
   process.env["SCALE"] = values.scale;

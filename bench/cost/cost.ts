@@ -1,4 +1,4 @@
-/** Prints what a put and a range cost. `PROFILE=1` adds how often each function runs. */
+/** Prints what each kind of call costs. `PROFILE=1` adds how often each function runs. */
 
 import { handOver, printTable } from "../harness/report.ts";
 import { COUNTED, countCalls } from "./count-calls.ts";

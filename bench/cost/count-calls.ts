@@ -1,4 +1,4 @@
-/** Counts what a put and a range cost, in units that the machine and its load don't change. */
+/** Counts what calls cost, in units that the machine and its load don't change. */
 
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -15,6 +15,7 @@ export const COUNTED = [
   "timers",
   "systemCalls",
   "poolJobs",
+  "entries",
 ] as const;
 
 export type Counts = Readonly<Record<(typeof COUNTED)[number], number>>;

@@ -6,7 +6,7 @@ import { median } from "../harness/statistics.ts";
 import type { Cost, Counts } from "./count-calls.ts";
 import { asked } from "./virtual-system.ts";
 
-type Totals = Omit<Counts, "functionCalls">;
+type Totals = Omit<Counts, "functionCalls" | "entries">;
 
 /** The median leaves out a round in which a large buffer or table is allocated. */
 const ROUNDS = 3;
@@ -26,9 +26,14 @@ export async function startMeter(): Promise<void> {
 }
 
 /** The cost of a call, given a function that makes `calls` of them. */
-export async function measure(round: () => Promise<unknown>, calls: number): Promise<Cost> {
+export async function measure(
+  round: () => Promise<unknown>,
+  calls: number,
+  commitIndex: () => number,
+): Promise<Cost> {
   // The first round compiles the code and fills V8's caches.
   await round();
+  const committed = commitIndex();
   await takeFunctionCalls();
   const rounds: { readonly before: Totals; readonly after: Totals }[] = [];
   while (rounds.length < ROUNDS) {
@@ -49,8 +54,23 @@ export async function measure(round: () => Promise<unknown>, calls: number): Pro
     timers: perCall("timers"),
     systemCalls: perCall("systemCalls"),
     poolJobs: perCall("poolJobs"),
+    entries: (commitIndex() - committed) / ROUNDS / calls,
   };
   return { counts, functions };
+}
+
+/** What `cost` has more than `idle`. */
+export function subtract(cost: Cost, idle: Cost): Cost {
+  const less = <T extends Cost["functions"]>(all: T, part: T): T => {
+    const names = Object.keys({ ...all, ...part });
+    return Object.fromEntries(
+      names.map((name) => [name, (all[name] ?? 0) - (part[name] ?? 0)]),
+    ) as T;
+  };
+  return {
+    counts: less(cost.counts, idle.counts),
+    functions: less(cost.functions, idle.functions),
+  };
 }
 
 function totals(): Totals {

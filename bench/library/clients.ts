@@ -1,92 +1,120 @@
-/** Measures `do` and `ask` from the members of a cluster, and from a client of it. */
+/**
+ * Measures what an application waits for: one call at a time, in processes that have just started.
+ * Nothing warms up, and each caller has servers of its own. The callers take short turns, so that a
+ * disturbance of the machine affects all of them.
+ */
 
 import { join } from "node:path";
-import { freeAddresses } from "@holdfast/testkit";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { buildRelease, stage } from "@holdfast/compatibility";
+import { freeAddresses, ProgramGroup } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
-import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
+import { POSTGRES, REDIS, startPostgres, startRedis } from "../harness/databases.ts";
+import { installClient } from "../harness/npm-client.ts";
+import { handOver, printTable, type Row } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
-import type { LoadAnswer } from "../replicas/cluster-talk.ts";
-import type { CallLoad } from "./cluster-user.ts";
+import { CALLS } from "./everyday-calls.ts";
+import type { Turn } from "./everyday-user.ts";
 
-const TURN_MS = scaled(250);
-const TURNS = 8;
-const WARM_UP_TURNS = 8;
-/** Many callers first: one makes too few calls to get the code compiled during the warm-up. */
-const CALLERS = [64, 1];
+const RELEASE = process.env["RELEASE"] ?? "";
+/** Where Holdfast is called from. The release is called from the first of these. */
+const ROLES = (process.env["ONLY"] || "follower,client").split(",");
+const [FIRST_ROLE = ""] = ROLES;
+const TURNS = scaled(6);
+const PACES = [
+  { pace: "30 ms apart", count: 10, pauseMs: 30 },
+  { pace: "in a row", count: 50, pauseMs: 0 },
+];
+/** After a turn, followers and compilers still have work, which would slow the next caller. */
+const REST_MS = 20;
 
-type User = Child<CallLoad | "cpu", LoadAnswer | string | number>;
+type User = Child<Turn | "role", number[] | string>;
 
-/** The processor time that all of them have used, in µs. */
-async function cpuUs(users: readonly User[]): Promise<number> {
-  let sum = 0;
-  for (const user of users) sum += Number(await user.ask("cpu"));
-  return sum;
+interface Caller {
+  readonly user: User;
+  readonly role: string;
 }
 
-type Callers = readonly (readonly [from: string, user: User])[];
+const users: User[] = [];
+const databases = new ProgramGroup();
 
-async function turnOf(user: User, users: readonly User[], load: Omit<CallLoad, "durationMs">) {
-  const before = await cpuUs(users);
-  const answer = await user.ask({ ...load, durationMs: TURN_MS });
-  if (typeof answer !== "object" || answer.failures > 0) throw new Error("A call has failed");
-  return { ...answer, usedUs: (await cpuUs(users)) - before };
+async function start(args: readonly string[], folder = import.meta.url): Promise<Caller> {
+  const user: User = new Child("./everyday-user.js", args, folder);
+  users.push(user);
+  return { user, role: String(await user.next()) };
 }
 
-/** In turns, also the warm-up: otherwise the first caller would meet members that are cold. */
-async function measure(
-  callers: Callers,
-  users: readonly User[],
-  load: Omit<CallLoad, "durationMs">,
-): Promise<readonly Row[]> {
-  const turns = callers.map((): Awaited<ReturnType<typeof turnOf>>[] => []);
-  for (let turn = -WARM_UP_TURNS; turn < TURNS; turn++) {
-    for (const [at, [, user]] of callers.entries()) {
-      const measured = await turnOf(user, users, load);
-      if (turn >= 0) turns[at]?.push(measured);
+async function startCluster(role: string, dir: string, folder?: string): Promise<Caller> {
+  const addresses = await freeAddresses(3);
+  const startOne = (id: string) => start([id, join(dir, id), ...addresses], folder);
+  const members = await Promise.all(["1", "2", "3"].map(startOne));
+  const caller = role === "client" ? startOne(role) : members.find((one) => one.role === role);
+  if (caller === undefined) throw new Error(`--only takes follower, leader or client, got ${role}`);
+  return caller;
+}
+
+async function startCallers(dir: string): Promise<ReadonlyMap<string, Caller>> {
+  const callers = new Map<string, Caller>();
+  const { role: port } = await start(["floor-peer", join(dir, "floor-peer")]);
+  callers.set("floor", await start(["floor", join(dir, "floor"), port]));
+  if (REDIS !== "") {
+    const url = await startRedis(databases, dir);
+    callers.set("Redis", await start(["Redis", installClient("ioredis@5.9.2"), url]));
+  }
+  if (POSTGRES !== "") {
+    const url = await startPostgres(databases, dir);
+    callers.set("Postgres", await start(["Postgres", installClient("pg@8.23.1"), url]));
+  }
+  if (RELEASE !== "") {
+    const home = join(dir, "released");
+    stage(new URL(".", import.meta.url), await buildRelease(RELEASE), home);
+    callers.set(RELEASE, await startCluster(FIRST_ROLE, home, pathToFileURL(`${home}/`).href));
+  }
+  for (const role of ROLES) callers.set(role, await startCluster(role, join(dir, role)));
+  return callers;
+}
+
+/** The median time of each caller, in ms. */
+async function inTurns(callers: ReadonlyMap<string, Caller>, turn: Turn): Promise<Row> {
+  const all = [...callers].map(([name, { user }]) => ({ name, user, timesMs: [] as number[] }));
+  for (let round = 0; round < TURNS; round++) {
+    for (const { user, timesMs } of round % 2 === 0 ? all : all.toReversed()) {
+      timesMs.push(...((await user.ask(turn)) as number[]));
+      if (turn.pauseMs === 0) await sleep(REST_MS);
     }
   }
-  return callers.map(([from], at) => {
-    const all = turns[at] ?? [];
-    const latenciesMs = all.flatMap((turn) => turn.latenciesMs);
-    const total = (of: "tookMs" | "usedUs"): number => all.reduce((sum, one) => sum + one[of], 0);
-    const rate = perSecond(latenciesMs.length, total("tookMs"));
-    const perCall = { p50Ms: median(latenciesMs), cpuUs: total("usedUs") / latenciesMs.length };
-    return { from, call: load.call, callers: load.clients, perSecond: rate, ...perCall };
-  });
+  const row = Object.fromEntries(all.map(({ name, timesMs }) => [name, median(timesMs)]));
+  if (RELEASE !== "")
+    row[`${FIRST_ROLE} / ${RELEASE}`] = Number(row[FIRST_ROLE]) / Number(row[RELEASE]);
+  return row;
 }
 
+const rows: Row[] = [];
 await inScratchDirectory(async (dir) => {
-  const addresses = await freeAddresses(3);
-  const start = (id: string): User =>
-    new Child("./cluster-user.js", [id, join(dir, id), ...addresses], import.meta.url);
-  const members = ["1", "2", "3"].map(start);
-  const roles = await Promise.all(members.map((member) => member.next()));
-  const client = start("client");
-  await client.next();
-  const users = [client, ...members];
-  const rows: Row[] = [];
-  const callers: Callers = [
-    ["leader", members[roles.indexOf("leader")] as User],
-    ["follower", members[roles.indexOf("follower")] as User],
-    ["client", client],
-  ];
-  for (const call of ["do", "ask"] as const) {
-    for (const clients of CALLERS) rows.push(...(await measure(callers, users, { call, clients })));
+  try {
+    const callers = await startCallers(dir);
+    for (const call of CALLS) {
+      for (const { pace, ...turn } of PACES) {
+        rows.push({ call, pace, ...(await inTurns(callers, { call, ...turn })) });
+      }
+    }
+    for (const [name, { user, role }] of callers) {
+      if ((await user.ask("role")) !== role) throw new Error(`The caller ${name} has a new role`);
+    }
+  } finally {
+    await Promise.all(users.map((user) => user.stop()));
+    // After SIGKILL, Postgres would leave its shared memory allocated.
+    for (const name of databases.names) await databases.get(name).kill("SIGINT");
   }
-  await Promise.all(users.map((user) => user.stop()));
-  console.log("clients: calls of a counter on three members");
-  printTable(
-    ["from", "call", "callers", "per second", "p50, ms", "processor, µs"],
-    rows.map(({ from, call, callers, perSecond: rate, p50Ms, cpuUs: usedUs }) => [
-      String(from),
-      String(call),
-      String(callers),
-      grouped(Number(rate)),
-      Number(p50Ms).toFixed(2),
-      grouped(Number(usedUs)),
-    ]),
-  );
-  handOver(rows);
 });
+console.log("clients: the median time of one call in a young process, ms");
+printTable(
+  Object.keys(rows[0] ?? {}),
+  PACES.flatMap(({ pace }) => rows.filter((row) => row["pace"] === pace)).map((row) =>
+    Object.values(row).map((cell) => (typeof cell === "number" ? cell.toFixed(2) : cell)),
+  ),
+);
+handOver(rows);

@@ -3,22 +3,17 @@
  * this machine that sync to disk, measured in turns.
  */
 
-import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { join } from "node:path";
 import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
 import { etcdVersion, startServers } from "../harness/etcd-servers.ts";
+import { installClient } from "../harness/npm-client.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { RivalLoad } from "./rival-user.ts";
 
-const runFile = promisify(execFile);
 const ETCD3 = "etcd3@1.1.2";
 const IDS = ["1", "2", "3"];
 const ROUNDS = 3;
@@ -37,17 +32,6 @@ interface Side {
 
 interface Measured extends LoadAnswer {
   readonly cpuUs: number;
-}
-
-/** Installs the client once, and returns its module. */
-async function installClient(): Promise<string> {
-  const home = resolve(fileURLToPath(import.meta.url), "../../../../data/etcd3");
-  const module = join(home, "node_modules/etcd3/lib/index.js");
-  if (existsSync(module)) return module;
-  await mkdir(home, { recursive: true });
-  await writeFile(join(home, "package.json"), '{ "private": true }\n');
-  await runFile("npm", ["install", "--no-audit", "--no-fund", ETCD3], { cwd: home });
-  return module;
 }
 
 async function sumUs(users: readonly User[]): Promise<number> {
@@ -112,7 +96,7 @@ function lineOf(row: Row, rows: readonly Row[]): readonly string[] {
 
 /** Starts the servers of both, and measures. */
 async function run(dir: string): Promise<readonly Row[]> {
-  const module = await installClient();
+  const module = installClient(ETCD3);
   const etcd = await startServers(dir);
   const addresses = await freeAddresses(IDS.length);
   const start = (kind: string, place: string, at: readonly string[]): User =>

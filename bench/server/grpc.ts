@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
-import { installPacked } from "../harness/packed.ts";
+import { installPacked, SERVERS, serverCommand } from "../harness/packed.ts";
 import { processorMs } from "../harness/processor-time.ts";
 import { PROFILE_FLAGS, profile, removeMaps } from "../harness/profile.ts";
 import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
@@ -28,7 +28,7 @@ const FLAGS = process.env["FLAGS"]?.split(" ") ?? [];
 const IS_PROFILED = process.env["PROFILE"] === "1";
 
 interface Side {
-  readonly from: keyof typeof WARM_UP_MS;
+  readonly from: string;
   readonly servers: EtcdServers;
   readonly clients: readonly LoadClient[];
 }
@@ -87,7 +87,15 @@ function figuresOf({ from }: Side, call: string, callers: number, rounds: readon
 
 async function warmUp(sides: readonly Side[], call: string): Promise<void> {
   for (const callers of [256, 64, 3]) {
-    for (const side of sides) await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+    for (const side of sides) {
+      await runRound(
+        side,
+        call,
+        callers,
+        0,
+        WARM_UP_MS[side.from === "etcd" ? "etcd" : "holdfast"],
+      );
+    }
   }
 }
 
@@ -106,9 +114,12 @@ async function run(dir: string): Promise<Figures[]> {
   // A profile sorts functions by their files, which the packed package joins.
   const command = IS_PROFILED ? [process.execPath, CLI] : installPacked(join(dir, "installed"));
   const [node = "", ...holdfast] = command;
+  const [, , release = ""] = SERVERS;
+  const released = release === "" ? undefined : await serverCommand(release, dir);
   const sides = await Promise.all([
     start(dir, "etcd"),
     start(dir, "holdfast", [node, ...flags, ...holdfast, "serve", ...FLAGS]),
+    ...(released === undefined ? [] : [start(dir, release, released)]),
   ]);
   const pids = sides[1].servers.pids();
   const rows: Figures[] = [];

@@ -1,4 +1,4 @@
-/** Fails if a put or a range costs more than it did. `npm run bench -- cost` shows the counts. */
+/** Fails if a call costs more than it did. `npm run bench -- cost` shows the counts. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -25,13 +25,14 @@ const MARGINS: Counts = {
   timers: 0.01,
   systemCalls: 0.01,
   poolJobs: 0.01,
+  entries: 0,
 };
 /** A count that falls by this share needs a new figure, or the benchmark has missed something. */
 const FALL_MAX = 0.2;
 /** A round may have one batch more or less for the follower that the quorum doesn't need. */
 const ROUNDING = 0.02;
 
-test("a put and a range cost no more than they did", async () => {
+test("calls cost no more than they did", async () => {
   const costs = await countCalls();
   assert.deepEqual(Object.keys(costs), Object.keys(EXPECTED));
   const changes = Object.entries(costs).flatMap(([call, { counts }]) =>
