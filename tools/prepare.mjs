@@ -9,7 +9,8 @@ import { existsSync } from "node:fs";
 import { run } from "./bootstrap.mjs";
 
 if (import.meta.url.includes("/_cacache/tmp/")) {
-  await run("pack", ["--enter"]);
+  // CI has checked the types of the commit, so an install only needs the output.
+  await run("pack", ["--enter"], ["--noCheck"]);
 } else if (/^(yarn|bun)\//.test(process.env.npm_config_user_agent ?? "") && !existsSync(".git")) {
   process.stderr.write(
     "Only npm can build Holdfast from Git. Run npm pack in its repository, and install that tarball instead\n",

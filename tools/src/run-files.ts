@@ -8,6 +8,7 @@ import process from "node:process";
 import { Readable } from "node:stream";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
+import { withSourcePlaces } from "./source-places.ts";
 import { RUNNER_PID } from "./test-progress.ts";
 import reportCounts from "./test-reporter.ts";
 
@@ -30,5 +31,8 @@ const runs = (JSON.parse(queues) as readonly Queue[]).map((queue) =>
   }),
 );
 const events = Readable.from(inTurn(runs));
-events.compose(new spec()).pipe(process.stdout);
+events
+  .compose<Readable>(new spec())
+  .map((text) => withSourcePlaces(String(text)))
+  .pipe(process.stdout);
 events.compose(reportCounts).pipe(createWriteStream(counts));

@@ -33,7 +33,7 @@ const COMPUTING: readonly Group[] = [
 const SHARING: readonly Group[] = [
   ...COMPUTING,
   [/^packages\/server\//],
-  [/campaign\/test\/(campaign|etcd|guarded-machine|sim-options|summary)\./],
+  [/campaign\/test\/(campaign|etcd|exemptions|guarded-machine|promises|sim-options|summary)\./],
   [/web\/test\/(browser|one-cluster|real-cluster)\./],
   [/cli\/test\/(cluster-data|cut-off|options|output|status|supervisor|tls)\./],
   [
@@ -41,6 +41,13 @@ const SHARING: readonly Group[] = [
     /node\/test\/(network-(?!faults|restart)|open-node|tls-rotation|trace-file)/,
   ],
   [/node\/test\/(data-syncs|full-disk|handshake|members|metrics|node-log|sentences|traps)\./],
+  [
+    /node\/test\/(backups|conditions|discover-settings|disk-error|json-chunks|plain-text)\./,
+    /node\/test\/(progress-log|revoked-serials|roster|schedule-page|windows-disk|write-frames)\./,
+    /cli\/test\/(backup-flags|etcd-settings|legacy-kv|server-process|stop-signal)\./,
+  ],
+  [/web\/test\/(bytes|cluster|data-tables|judge|log-runs|machine-and-jobs|page-files)\./],
+  [/^tools\/test\/(api-report|bug-catalogue|errors-doc|manual|pack|paper-map|site|tidy)\./],
 ];
 /** They measure the memory or the files of their process. */
 const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;

@@ -1,7 +1,7 @@
 /** Runs test files in a process of their own, and reports how that went. */
 
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import process from "node:process";
@@ -31,7 +31,10 @@ export interface TestRunOptions {
 }
 
 const RUNNER = fileURLToPath(new URL("./run-files.js", import.meta.url));
-const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
+const PRELOADED = [
+  new URL("./quick-imports.js", import.meta.url),
+  new URL("./without-promise-hooks.js", import.meta.url),
+];
 const HANG_MS = 10 * 60_000;
 /**
  * Test processes that run at once on each core. Those that compute have a queue of their own, so
@@ -56,6 +59,7 @@ const NOTHING: TestCounts = {
   emptyFiles: [],
   testedFiles: [],
   slowest: [],
+  slowestFiles: [],
 };
 
 export async function runTestFiles(
@@ -87,9 +91,9 @@ function untested(
   { testedFiles }: TestCounts,
 ): readonly string[] {
   const shared = processes.filter((files) => files.length > 1).flat();
-  const isTested = ({ source, built }: TestFile): boolean =>
-    testedFiles.some((file) => file === built || file.replaceAll("\\", "/").endsWith(`/${source}`));
-  return shared.filter((file) => !isTested(file)).map(({ source }) => source);
+  return shared
+    .filter(({ built }) => !testedFiles.includes(realpathSync(built)))
+    .map(({ source }) => source);
 }
 
 function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string): readonly Queue[] {
@@ -104,7 +108,7 @@ function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string):
 
 function nodeArguments(queues: readonly Queue[], report: string): readonly string[] {
   // Node passes its own options on to the processes of the test files.
-  const options = [...V8_FLAGS, "--enable-source-maps", "--import", PRELOADED];
+  const options = [...V8_FLAGS, ...PRELOADED.flatMap(({ href }) => ["--import", href])];
   return [...options, RUNNER, report, JSON.stringify(queues)];
 }
 

@@ -4,16 +4,19 @@
  * `npm run test:site` is apart from both, because it installs the generator of the site.
  */
 
+import { cpus } from "node:os";
 import path from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { floorFault, readFloors } from "./floors.ts";
 import { findTestFiles, selectTestFiles, type Tier, tiersOf } from "./test-files.ts";
 import { installForTests } from "./test-install.ts";
+import type { FileTime } from "./test-reporter.ts";
 import { runTestFiles, type TestRun } from "./test-run.ts";
 import { describeSkips, skipFault } from "./test-skips.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
+const IDLE_BEFORE_MS = idleMs();
 
 async function main(tier: Tier, words: readonly string[]): Promise<number> {
   const flag = words.find((word) => word.startsWith("-"));
@@ -48,18 +51,30 @@ async function testSite(): Promise<number> {
 }
 
 function report(files: number, run: TestRun, faults: readonly (string | undefined)[]): number {
-  for (const { file, ms } of run.slowest) {
-    const name = file.startsWith(ROOT) ? path.relative(ROOT, file) : path.basename(file);
-    if (ms >= 1000) console.log(`slow: ${seconds(ms)}  ${name}`);
-  }
+  printTimes("slow process", run.slowest);
+  printTimes("slow file", run.slowestFiles);
   if (run.skips.length > 0) console.log(`Skipped: ${describeSkips(run.skips)}`);
   const found = faults.filter((fault) => fault !== undefined);
   for (const fault of found) console.error(`Tests failed: ${fault}`);
-  console.log(`${files} test files in ${seconds(run.ms)}`);
+  console.log(
+    `${files} test files in ${seconds(run.ms)}, cores idle for ${seconds(idleMs() - IDLE_BEFORE_MS)}`,
+  );
   const failed = run.failed + found.length;
   const skipped = run.skips.length > 0 ? `, ${run.skips.length} skipped` : "";
   console.log(`${run.passed} passed, ${failed} failed${skipped}`);
   return failed === 0 ? 0 : 1;
+}
+
+function printTimes(label: string, times: readonly FileTime[]): void {
+  for (const { file, ms } of times) {
+    const name = file.startsWith(ROOT) ? path.relative(ROOT, file) : path.basename(file);
+    if (ms >= 1000) console.log(`${label}: ${seconds(ms).padStart(8)}  ${name}`);
+  }
+}
+
+/** For how long the average core has been idle since the machine started. */
+function idleMs(): number {
+  return cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0);
 }
 
 function seconds(ms: number): string {

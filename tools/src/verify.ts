@@ -75,7 +75,8 @@ const makeApiReports = (): readonly Document[] => apiReports(ROOT);
 const CHECK: readonly Step[] = [types, biome, tidyStep(ROOT, floors.tidyFiles), knip];
 const VERIFY: readonly Step[] = [
   ...CHECK,
-  golden(false),
+  // Both tiers of tests together have compared all golden files.
+  ...(process.argv.includes("--after-tests") ? [] : [golden(false)]),
   compareStep("paper-map", ROOT, makePaperMap),
   compareStep("errors", ROOT, makeErrorsDoc),
   compareStep("api", ROOT, makeApiReports),

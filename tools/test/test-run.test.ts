@@ -7,6 +7,7 @@ import path from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { floorFault, readFloors } from "../src/floors.ts";
+import { withSourcePlaces } from "../src/source-places.ts";
 import { findTestFiles, selectTestFiles, type TestFile, tiersOf } from "../src/test-files.ts";
 import { testProcesses } from "../src/test-processes.ts";
 import { watchProgress } from "../src/test-progress.ts";
@@ -157,6 +158,7 @@ describe("runTestFiles", () => {
     const run = await runTestFiles(files, { live: false });
     assert.deepEqual(countsOf(run), { passed: 4, failed: 0, skipped: 0 });
     assert.equal(run.fault, "no test in two.test.ts");
+    assert.deepEqual([run.slowest.length, run.slowestFiles.length], [1, 2]);
   });
 
   test("runTestFiles runs a file that computes beside all that wait, at a lower priority", async () => {
@@ -211,6 +213,12 @@ describe("runTestFiles", () => {
       assert.ok(hangMs < 30_000, fault);
     }
   });
+});
+
+test("a stack trace is shown with the places in the sources", () => {
+  const { stack = "" } = new Error("on this line");
+  const [, file = "", line] = /\((.*\.ts):(\d+):\d+\)/.exec(withSourcePlaces(stack)) ?? [];
+  assert.match(readFileSync(file, "utf8").split("\n")[Number(line) - 1] ?? "", /on this line/);
 });
 
 test("the time limit is for each test, not for all", (t) => {

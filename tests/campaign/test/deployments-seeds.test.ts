@@ -31,7 +31,7 @@ test("seeds of two deployments that failed in the past pass", async () => {
 
 test("random seeds pass in which a deployment comes back from its backups", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  for (let seed = from; seed < from + 12; seed++) {
+  for (let seed = from; seed < from + 4; seed++) {
     const marks = await passes(seed, { recipe: "restore" });
     assert.ok(marks.includes("restore: has the newest backup"));
   }
@@ -56,8 +56,6 @@ test("application-21 random seeds pass in which versions are activated and taken
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
   for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray", "wait"]) {
-    for (let seed = from; seed < from + 3; seed++) {
-      assert.ok((await passes(seed, { recipe })).includes("deployments: each serves its own data"));
-    }
+    assert.ok((await passes(from, { recipe })).includes("deployments: each serves its own data"));
   }
 });

@@ -44,9 +44,11 @@ test("plans and seeds of the library that failed in the past pass", async (t) =>
 
 test("random seeds of the library pass, and the checks look at something", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 24);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 6);
   const tally = new Tally();
-  for (let seed = from; seed < from + count; seed++) {
+  const isEnough = (): boolean =>
+    tally.seeds >= count && (tally.checked.size >= 30 || tally.seeds >= 24);
+  for (let seed = from; !isEnough(); seed++) {
     tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
   }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);

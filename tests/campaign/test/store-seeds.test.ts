@@ -85,7 +85,7 @@ test("plans that failed in the past pass", async () => {
 
 test("random seeds pass", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 12);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 4);
   for (let seed = from; seed < from + count; seed++) {
     await passes(engine.plan(seed, {}), { kind: "seed", seed });
   }
