@@ -50,6 +50,8 @@ const COMMANDS = {
   explore: { file: "tests/campaign/dist/src/main.js", before: ["explore"] },
   netns: { file: "tests/campaign/dist/src/main.js", before: ["netns"] },
   etcd: { file: "tests/campaign/dist/src/main.js", before: ["etcd"] },
+  soak: { file: "tests/campaign/dist/src/main.js", before: ["soak"] },
+  release: { file: "tests/compatibility/dist/src/main.js", before: ["release"] },
   pin: { file: "tests/compatibility/dist/src/main.js", before: ["pin"] },
   upgrade: { file: "tests/compatibility/dist/src/main.js", before: ["upgrade"] },
   consumers: { file: "tests/compatibility/dist/src/main.js", before: ["consumers"] },
@@ -65,7 +67,7 @@ const COMMANDS = {
 };
 
 /** Installs and builds what is missing, then runs the command in this process. */
-export async function run(name, args) {
+export async function run(name, args, compilerFlags = []) {
   refuseOldNode();
   const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (command === undefined) {
@@ -77,7 +79,7 @@ export async function run(name, args) {
   process.chdir(root);
   await installIfStale(".");
   if (command.alsoInstall !== undefined) await installIfStale(command.alsoInstall);
-  await build(command.projects ?? []);
+  await build([...(command.projects ?? []), ...compilerFlags]);
   const file = path.join(root, command.file);
   if (!existsSync(file)) fail(`Cannot run ${name}: the build made no ${command.file}`, 1);
   forwardSignalsOnce();
@@ -142,10 +144,10 @@ function npmCommand(args) {
   return { file: "npm", args, shell: process.platform === "win32" };
 }
 
-async function build(projects) {
+async function build(given) {
   const compiler = path.join(root, "node_modules", "typescript", "bin", "tsc");
   const pretty = process.stderr.isTTY ? "true" : "false";
-  const args = [compiler, "-b", ...projects, "--pretty", pretty];
+  const args = [compiler, "-b", ...given, "--pretty", pretty];
   await stage("build", { file: process.execPath, args, shell: false });
 }
 

@@ -1,12 +1,13 @@
 /** A run for a worker thread, and its result. */
 
 import type { Failure, Plan } from "@holdfast/sim";
-import type { Outcome } from "@holdfast/sim/internal";
+import type { Outcome, Profile } from "@holdfast/sim/internal";
 import type { ReachedLines } from "./coverage/code-lines.ts";
 import type { Usage } from "./run-usage.ts";
 
 export interface Job {
-  readonly source: { readonly seed: number } | { readonly plan: Plan };
+  /** A seed without a profile gets the profile of the thread. */
+  readonly source: { readonly seed: number; readonly profile?: Profile } | { readonly plan: Plan };
   /** Runs it twice and compares the results. */
   readonly twice: boolean;
   /** Passed to the guard: also finds resources that are created without calling a stub. */

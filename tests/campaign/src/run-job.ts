@@ -16,7 +16,10 @@ useNativeCrc32(crc32);
 export async function runJob(engine: Engine, profile: Profile, job: Job): Promise<RunResult> {
   let plan: Plan;
   try {
-    plan = "plan" in job.source ? job.source.plan : engine.plan(job.source.seed, profile);
+    plan =
+      "plan" in job.source
+        ? job.source.plan
+        : engine.plan(job.source.seed, job.source.profile ?? profile);
   } catch (error) {
     return rejected("campaign: no plan", error, 0);
   }

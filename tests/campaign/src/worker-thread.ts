@@ -55,6 +55,8 @@ export class WorkerThread {
       workerData,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MAX_MB },
     });
+    // Only the timer of a job keeps the process alive.
+    worker.unref();
     // Ignore errors of a thread that is being killed.
     return worker.on("error", () => {});
   }

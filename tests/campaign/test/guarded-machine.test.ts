@@ -63,7 +63,7 @@ test("a state machine that uses the platform fails its run", (t) =>
         const { failure } = await run(at);
         assert.equal(failure?.check, check, failure?.message);
         assert.match(failure.message, /^Simulated code used /);
-        assert.match(failure.stack, /machine\.js/);
+        assert.match(failure.stack, /Machine\.apply /);
       });
     }
     await t.test("the same state machine without that passes", async () => {

@@ -10,6 +10,7 @@ import { missingOnWindows } from "@holdfast/testkit";
 import { PlantError, type PlantedBug, planted } from "../src/bugs/bug.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
+import { BUG_SEEDS_FILE, keptSeeds } from "../src/bugs/kept-seeds.ts";
 import { pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
@@ -69,9 +70,11 @@ test("each test that covers a bug exists", () => {
   }
 });
 
-test("each frequent bug is in the catalogue", () => {
+test("each bug that is frequent or has a kept seed is in the catalogue", () => {
   assert.deepEqual(
-    [...FREQUENT_BUGS].filter((name) => plantedBug(name) === undefined),
+    [...FREQUENT_BUGS, ...keptSeeds(BUG_SEEDS_FILE).keys()].filter(
+      (name) => plantedBug(name) === undefined,
+    ),
     [],
   );
 });
@@ -122,22 +125,30 @@ test("a text that is missing or occurs twice is an error that names bug, file an
 test("a planted build differs from the original only by its bug, and is deleted afterwards", async () => {
   const bug = plantedBug("no-up-to-date-check");
   assert(bug !== undefined);
-  const different: string[] = [];
   let place = "";
-  await withPlantedBuild(bug, async (campaign) => {
+  const linesOf = async (campaign: URL): Promise<Set<string>> => {
     place = fileURLToPath(campaign);
-    for (const name of ["campaign", "linearizability", "raft", "replica", "sim"]) {
-      const folder = new URL(`../../../${name}/dist/src/`, campaign);
-      const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
-      const files = names.filter((file) => file.endsWith(".js"));
-      assert.equal(files.length > 1, true, name);
-      for (const file of files) {
-        const text = readFileSync(new URL(file, folder), "utf8");
-        if (text !== compiled(`${name}/${file}`)) different.push(`${name}/${file}`);
-      }
-    }
-  });
-  assert.deepEqual(different, ["raft/election.js"]);
+    const texts = readdirSync(campaign).map((file) =>
+      readFileSync(new URL(file, campaign), "utf8"),
+    );
+    // The names of chunks have a hash of their contents.
+    return new Set(
+      texts
+        .join("")
+        .replaceAll(/-\w{8}\.js/g, "")
+        .split("\n"),
+    );
+  };
+  const original = await withPlantedBuild(undefined, linesOf);
+  const changes = [
+    { file: "raft/trace.js", find: "pre-candidate in term", put: "planted in term" },
+  ];
+  const lines = await withPlantedBuild({ ...bug, changes }, linesOf);
+  assert.equal(lines.size, original.size);
+  assert.match(
+    [...lines].filter((line) => !original.has(line)).join("\n"),
+    /^.*planted in term.*$/,
+  );
   assert.equal(existsSync(place), false);
 });
 

@@ -7,9 +7,8 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { pathToFileURL } from "node:url";
 import type { Failure } from "@holdfast/sim";
-import { INSTALLED, tmpDir } from "@holdfast/testkit";
+import { tmpDir } from "@holdfast/testkit";
 import type { PlantedBug } from "../src/bugs/bug.ts";
 import {
   type BugsOptions,
@@ -20,12 +19,11 @@ import {
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
 import { type Hunt, runBug, type Verdict } from "../src/bugs/hunt.ts";
+import { BUG_SEEDS_FILE, keptSeeds } from "../src/bugs/kept-seeds.ts";
 import { currentCommit, pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ONE = { from: 1, workers: 1 };
-/** The build without a bug. A thread loads the installed packages faster than the checkout. */
-const ORIGINAL = pathToFileURL(join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/"));
 
 function bugCalled(name: string): PlantedBug {
   const bug = plantedBug(name);
@@ -35,7 +33,7 @@ function bugCalled(name: string): PlantedBug {
 
 for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-reset"]) {
   test(`the campaign finds ${name} within a few seeds`, async () => {
-    const hunt = await runBug(bugCalled(name), { ...ONE, seedsMax: 10, original: ORIGINAL });
+    const hunt = await runBug(bugCalled(name), { ...ONE, seedsMax: 10 });
     assert.equal(hunt.verdict, "found", huntLine(hunt));
     assert.equal(hunt.seeds <= 10, true);
   });
@@ -57,7 +55,8 @@ test("the ten bugs that this commit picks are found, unless they are rare", asyn
     const isRare = bug.coveredBy === undefined && !FREQUENT_BUGS.has(bug.name);
     const seedsMax = isRare ? RARE_SEEDS : FREQUENT_SEEDS;
     const limit = bug.coveredBy === undefined ? { seedsMax } : {};
-    const hunt = await runBug(bug, { ...ONE, ...limit, original: ORIGINAL });
+    const kept = keptSeeds(BUG_SEEDS_FILE).get(bug.name);
+    const hunt = await runBug(bug, { ...ONE, ...limit, kept });
     t.diagnostic(huntLine(hunt));
     // Which check notices a bug first depends on the seeds, too.
     const allowed = ["found", "unexpected", ...(isRare ? ["survived"] : [])];
@@ -138,6 +137,29 @@ for (const verdict of ["survived", "unexpected", "unrelated"] as const) {
     assert.match(text, /1 of 2 bugs found\nnot found: votes-twice: /);
   });
 }
+
+test("a kept seed is tried first, and a search replaces it once it has stopped finding its bug", async (t) => {
+  const seedsFile = join(tmpDir(t), "seeds.txt");
+  const find = "drawPlan(seed, profile)";
+  const put = `seed === 2 || seed === 50 ? undefined : ${find}`;
+  const planted = {
+    changes: [{ file: "campaign/sim-engine.js", find, put }],
+    expect: ["campaign:"],
+  };
+  const profile = { nodes: 1, safetyMs: 1000, faults: "none" } as const;
+  for (const [before, after] of [
+    [50, 50],
+    [49, 2],
+  ]) {
+    writeFileSync(seedsFile, `another-bug 7\nvotes-twice ${before}\n`);
+    const { code } = await command({
+      ...{ names: ["votes-twice"], seedsFile, remembersIn: seedsFile, profile },
+      hunt: ({ recipe: _, ...bug }, options) => runBug({ ...bug, ...planted }, options),
+    });
+    assert.equal(code, 0);
+    assert.equal(readFileSync(seedsFile, "utf8"), `another-bug 7\nvotes-twice ${after}\n`);
+  }
+});
 
 test("the command rejects an unknown name", async () => {
   await assert.rejects(command({ names: ["no-such-bug"] }), (error) => {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { parseFlags } from "@holdfast/cli/internal";
 import { INSTALLED } from "@holdfast/testkit";
+import { BUG_SEEDS_FILE } from "../src/bugs/kept-seeds.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "../src/program/sim-options.ts";
 
 function request(...argv: string[]): SimRequest {
@@ -90,15 +91,14 @@ test("--bug selects planted bugs by name, --bugs all of them", () => {
     from: 1,
     seedsMax: 9,
   });
-  assert.deepEqual(request("--bugs"), {
-    kind: "bugs",
-    profile: {},
-    workers: 4,
-    names: [],
-    from: 1,
+  const all = { kind: "bugs", profile: {}, workers: 4, names: [], from: 1 };
+  assert.deepEqual(request("--bugs"), { ...all, seedsFile: BUG_SEEDS_FILE });
+  assert.deepEqual(request("--bugs", "--from=1", "--remember"), {
+    ...all,
+    remembersIn: BUG_SEEDS_FILE,
   });
   assert.deepEqual(request("--bugs", "--write"), {
-    ...request("--bugs"),
+    ...all,
     ranges: 3,
     writesTo: "docs/internals/planted-bugs.md",
   });

@@ -27,7 +27,7 @@ export const FIXTURES: string = join(WORKING_TREE, "tests/compatibility/testdata
 export const FIRST_RELEASE = "fc882c7f";
 
 /** The commits of the releases, by version. */
-const RELEASES = new Map([
+export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.1", FIRST_RELEASE],
   ["0.2", "17fdeedd"],
   ["0.3", "75df9679"],

@@ -1,5 +1,8 @@
 /** A planted bug: a realistic mistake, made by replacing text in a copy of the compiled code. */
 
+/** The engine of a bug that names none. */
+export const DEFAULT_ENGINE = "sim-engine.js";
+
 /** Replaces one text in a compiled file. */
 export interface Change {
   /** The package's folder and the path in its `dist/src`, such as `raft/log.js`. */

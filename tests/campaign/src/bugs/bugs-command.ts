@@ -4,6 +4,7 @@ import { writeRow } from "../legacy/hunt-table.ts";
 import type { PlantedBug } from "./bug.ts";
 import { PLANTED_BUGS, plantedBug } from "./catalogue.ts";
 import { type Hunt, type HuntOptions, runBug } from "./hunt.ts";
+import { keepSeed, keptSeeds } from "./kept-seeds.ts";
 
 export interface BugsOptions extends HuntOptions {
   /** Names of the bugs; empty for all. */
@@ -14,6 +15,10 @@ export interface BugsOptions extends HuntOptions {
   readonly ranges?: number;
   /** A document that gets a table of the results. */
   readonly writesTo?: string;
+  /** A file with the seed to try first for each bug. */
+  readonly seedsFile?: string;
+  /** A file that gets the seeds which have found their bugs. */
+  readonly remembersIn?: string;
   /** Hunts for one bug. Default `runBug`. */
   readonly hunt?: typeof runBug;
 }
@@ -45,13 +50,7 @@ export async function bugsCommand(
   const missed: PlantedBug[] = [];
   write(`${"bug".padEnd(NAME_WIDTH)}  ${"verdict".padEnd(10)}  seeds  check\n`);
   for (const bug of bugs) {
-    const hunts: Hunt[] = [];
-    for (let range = 0; range < (options.ranges ?? 1); range++) {
-      const from = options.from + range * RANGE_SEEDS;
-      const hunt = await (options.hunt ?? runBug)(bug, { ...options, from });
-      write(`${huntLine(hunt)}\n`);
-      hunts.push(hunt);
-    }
+    const hunts = await huntRanges(bug, options, write);
     if (hunts.some(({ verdict }) => verdict !== "found")) missed.push(bug);
     // After each bug, so that an interrupted command keeps its results.
     if (options.writesTo !== undefined) await writeRow(options.writesTo, bug, hunts);
@@ -59,6 +58,25 @@ export async function bugsCommand(
   write(`${bugs.length - missed.length} of ${bugs.length} bugs found\n`);
   for (const bug of missed) write(`not found: ${bug.name}: ${bug.title}\n`);
   return missed.length === 0 && bugs.length > 0 ? 0 : 1;
+}
+
+async function huntRanges(
+  bug: PlantedBug,
+  options: BugsOptions,
+  write: (text: string) => void,
+): Promise<readonly Hunt[]> {
+  const { ranges = 1, seedsFile, remembersIn } = options;
+  const kept = seedsFile === undefined ? undefined : keptSeeds(seedsFile).get(bug.name);
+  const hunts: Hunt[] = [];
+  for (let range = 0; range < ranges; range++) {
+    const from = options.from + range * RANGE_SEEDS;
+    const hunt = await (options.hunt ?? runBug)(bug, { ...options, from, kept });
+    write(`${huntLine(hunt)}\n`);
+    hunts.push(hunt);
+    const seed = hunt.verdict === "found" ? hunt.catch?.seed : undefined;
+    if (remembersIn !== undefined && seed !== undefined) keepSeed(remembersIn, bug.name, seed);
+  }
+  return hunts;
 }
 
 /** Formats a hunt as a line for the terminal. */

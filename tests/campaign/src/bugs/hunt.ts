@@ -3,20 +3,23 @@
 import type { Failure } from "@holdfast/sim";
 import type { Profile } from "@holdfast/sim/internal";
 import type { runCampaign } from "../campaign.ts";
-import type { CoveringTest, PlantedBug } from "./bug.ts";
+import { type CoveringTest, DEFAULT_ENGINE, type PlantedBug } from "./bug.ts";
 import { testFails } from "./covering-test.ts";
 import { withPlantedBuild } from "./planted-build.ts";
+import { LIMIT_MS, passesWithoutBug } from "./without-bug.ts";
 
 export interface HuntOptions {
   /** First seed. */
   readonly from: number;
+  /** A seed that has found the bug before. The others run only if it doesn't find the bug again. */
+  readonly kept?: number | undefined;
   /** Maximum number of seeds. Default: `seedsMax` of the bug, or none if a test covers it. */
   readonly seedsMax?: number;
   /** Number of threads. */
   readonly workers: number;
   /** Limits the plans. Default: all plans, or those of the bug's recipe. */
   readonly profile?: Profile;
-  /** Compiled sources without the bug. Default: those of this package. */
+  /** A build without the bug. Default: a new one. */
   readonly original?: URL;
 }
 
@@ -37,25 +40,28 @@ export interface Hunt {
   readonly catch?: { readonly seed: number; readonly failure: Failure };
 }
 
-/** Time limit of a run, which fails after that. */
-const LIMIT_MS = 120_000;
-const ENGINE = "sim-engine.js";
-
 /** Rejects with `PlantError` if the bug no longer fits the compiled code. */
 export async function runBug(bug: PlantedBug, given: HuntOptions): Promise<Hunt> {
-  const { recipe, engine = ENGINE, coveredBy } = bug;
+  const { recipe, engine = DEFAULT_ENGINE, coveredBy } = bug;
   if (coveredBy !== undefined && given.seedsMax === undefined) return await runTest(bug, coveredBy);
   const profile = { ...(recipe === undefined ? {} : { recipe }), ...given.profile };
   const options = { ...given, profile, engine };
-  const { from } = options;
+  const { from, kept } = options;
   const to = from + (options.seedsMax ?? bug.seedsMax) - 1;
-  const caught = await withPlantedBuild(bug, (campaign) => firstFailure(campaign, to, options));
-  if (caught === undefined) return { bug, verdict: "survived", seeds: to - from + 1 };
-  const seeds = caught.seed - from + 1;
-  const original = options.original ?? new URL("../", import.meta.url);
-  const again = { ...options, from: caught.seed, workers: 1 };
-  const passesWithoutBug = (await firstFailure(original, caught.seed, again)) === undefined;
-  return { bug, verdict: verdictOn(bug, caught, passesWithoutBug), seeds, catch: caught };
+  const judge = async (caught: Catch, seeds: number): Promise<Hunt> => {
+    const passes = await passesWithoutBug(engine, { seed: caught.seed, profile }, given.original);
+    return { bug, verdict: verdictOn(bug, caught, passes), seeds, catch: caught };
+  };
+  return await withPlantedBuild(bug, async (campaign) => {
+    if (kept !== undefined) {
+      const again = await firstFailure(campaign, kept, { ...options, from: kept, workers: 1 });
+      const hunt = again && (await judge(again, 1));
+      if (hunt !== undefined && hunt.verdict !== "unexpected") return hunt;
+    }
+    const caught = await firstFailure(campaign, to, options);
+    if (caught === undefined) return { bug, verdict: "survived", seeds: to - from + 1 };
+    return await judge(caught, caught.seed - from + 1);
+  });
 }
 
 async function runTest(bug: PlantedBug, test: CoveringTest): Promise<Hunt> {
@@ -63,8 +69,8 @@ async function runTest(bug: PlantedBug, test: CoveringTest): Promise<Hunt> {
   return { bug, verdict: (await testFails(test)) ? "unrelated" : "found", seeds: 0 };
 }
 
-function verdictOn({ expect }: PlantedBug, { failure }: Catch, passesWithoutBug: boolean): Verdict {
-  if (!passesWithoutBug) return "unrelated";
+function verdictOn({ expect }: PlantedBug, { failure }: Catch, passesOtherwise: boolean): Verdict {
+  if (!passesOtherwise) return "unrelated";
   return expect.some((start) => failure.check.startsWith(start)) ? "found" : "unexpected";
 }
 

@@ -4,9 +4,11 @@ import { type Flag, type Settings, UsageError, wholeNumber } from "@holdfast/cli
 import type { FaultKind } from "@holdfast/sim";
 import type { Profile } from "@holdfast/sim/internal";
 import type { BugsOptions } from "../bugs/bugs-command.ts";
+import { BUG_SEEDS_FILE } from "../bugs/kept-seeds.ts";
 import type { CampaignRequest } from "../campaign-command.ts";
 import type { ReplayRequest } from "../replay-command.ts";
 import type { ShrinkRequest } from "../shrink-command.ts";
+import { MARKS_FROM } from "../worlds.ts";
 
 export type SimRequest =
   | ({ readonly kind: "campaign" } & CampaignRequest)
@@ -23,7 +25,6 @@ export interface SimDefaults {
 
 const SEEDS = 200;
 const FAILURES = 5;
-const MARKS_FROM = 2000;
 const LIMIT_S = 60;
 const SHRINK_RUNS = 1000;
 /** Number of seed ranges for the table of planted bugs. */
@@ -60,7 +61,10 @@ export const SIM_FLAGS: readonly Flag[] = [
     value: "N|off",
     help: `Number of seeds from which all marks must be reached (default ${MARKS_FROM})`,
   },
-  { name: "remember", help: "Add failing seeds to the list in tests/campaign" },
+  {
+    name: "remember",
+    help: "Keep the seeds that fail, or that find planted bugs, in tests/campaign",
+  },
   { name: "nodes", value: "N", help: "Nodes per cluster (default: random)" },
   { name: "faults", value: "KIND,...|all|none", help: "Only these faults (default: random)" },
   { name: "recipe", value: "NAME", help: "Use this pattern of faults in all runs" },
@@ -106,6 +110,7 @@ export const SIM_FLAGS: readonly Flag[] = [
 /** Flags that only work with a campaign, a replay or a shrinking. */
 const OF_CAMPAIGN = ["seeds", "from", "to", "time", "keep-going", "json", "marks", "remember"];
 const OF_ALL = ["all", "workers", "limit", ...OF_CAMPAIGN.filter((name) => name !== "json")];
+const OF_PROFILE = ["nodes", "faults", "recipe", "seconds", "plain"];
 const OF_RUN = ["brief", "twice", "trace"];
 const OF_SHRINKING = ["runs", "out"];
 /** The workloads with pods, whose plans have episodes. */
@@ -176,10 +181,15 @@ function readBugs(settings: Settings): Omit<BugsOptions, "profile" | "workers"> 
     "limit",
     "store",
   ];
-  const elsewhere = others.filter((name) => name !== "from" && name !== "seeds");
+  const elsewhere = others.filter((name) => !["from", "seeds", "remember"].includes(name));
   refuse(settings, elsewhere, "can't be used with planted bugs");
   if (settings.has("bugs")) refuse(settings, ["bug"], "can't be used with --bugs");
+  // A kept seed means something only with the plans of the bug's own recipe.
+  if (settings.has("remember")) refuse(settings, OF_PROFILE, "can't be used with --remember");
+  const isSearch = ["from", "seeds", "write", ...OF_PROFILE].some((name) => settings.has(name));
   return {
+    ...(!isSearch && { seedsFile: BUG_SEEDS_FILE }),
+    ...(settings.has("remember") && { remembersIn: BUG_SEEDS_FILE }),
     names: settings.get("bug")?.split(",") ?? [],
     ...(settings.has("library") && { engine: "library-engine.js" }),
     ...(settings.has("deployments") && { engine: "deployments-engine.js" }),

@@ -7,58 +7,10 @@ import { allCommand, type WorldContext } from "../all-command.ts";
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
-import {
-  DEPLOYMENTS_ENGINE,
-  DISCOVERY_ENGINE,
-  LIBRARY_ENGINE,
-  SIM_ENGINE,
-  STORE_ENGINE,
-} from "../engine.ts";
-import { heapCommand } from "../library/heap.ts";
 import { replay } from "../replay-command.ts";
-import {
-  DEPLOYMENTS_SEEDS_FILE,
-  DISCOVERY_SEEDS_FILE,
-  LIBRARY_SEEDS_FILE,
-  SEEDS_FILE,
-  STORE_SEEDS_FILE,
-} from "../seeds-file.ts";
 import { shrinkCommand } from "../shrink-command.ts";
+import { REPLICAS, WORLDS, type World } from "../worlds.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "./sim-options.ts";
-
-interface World extends Pick<WorldContext, "engine" | "seedsFile" | "recipes"> {
-  /** The flag that selects it. */
-  readonly flag?: string;
-}
-
-const REPLICAS: World = { engine: SIM_ENGINE, seedsFile: SEEDS_FILE };
-const WORLDS: readonly World[] = [
-  REPLICAS,
-  { flag: "store", engine: STORE_ENGINE, seedsFile: STORE_SEEDS_FILE },
-  {
-    flag: "library",
-    engine: LIBRARY_ENGINE,
-    seedsFile: LIBRARY_SEEDS_FILE,
-    recipes: [
-      "api",
-      "deploys",
-      "malformed",
-      "mishaps",
-      "operators",
-      "requests",
-      "runs",
-      "versions",
-      "waits",
-    ],
-  },
-  {
-    flag: "deployments",
-    engine: DEPLOYMENTS_ENGINE,
-    seedsFile: DEPLOYMENTS_SEEDS_FILE,
-    recipes: ["activation"],
-  },
-  { flag: "discovery", engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE },
-];
 
 export const sim: Command = {
   call: "npm run sim --",
@@ -106,7 +58,7 @@ async function carryOut(request: SimRequest, around: CommandContext): Promise<nu
     case "shrink":
       return await shrinkCommand(request, around);
     case "heap":
-      return await heapCommand(request.calls, around.write);
+      return await (await import("../library/heap.ts")).heapCommand(request.calls, around.write);
     default:
       return await bugsCommand(request, around.write);
   }

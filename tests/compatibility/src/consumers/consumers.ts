@@ -32,7 +32,7 @@ interface Suite {
   readonly run: (scene: Scene) => Promise<void>;
 }
 
-const SUITES: Readonly<Record<string, Suite>> = {
+export const SUITES: Readonly<Record<string, Suite>> = {
   etcdctl: { needs: ["etcd-client"], run: runEtcdctl },
   npm: { needs: [], run: runNpmClient },
   python: { needs: ["python3-etcd3", "python3-etcd3gw"], run: runPython },

@@ -29,7 +29,7 @@ export async function moveToDiscovery(site: Site): Promise<readonly string[]> {
 /** The release founds a cluster under the name. Resolves with what is wrong. */
 export async function upgradeReplicas(site: Site): Promise<readonly string[]> {
   if (isBefore("0.5", site)) {
-    printLine("  left out: this release has no discovery");
+    printLine("  skipped: this release has no discovery");
     return [];
   }
   const [port = 0] = await freePorts(1);

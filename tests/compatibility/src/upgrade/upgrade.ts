@@ -24,7 +24,7 @@ type Run = (site: Site) => Promise<readonly string[]>;
 
 const FAULTS_SHOWN = 10;
 
-const RUNS = new Map<string, Run>([
+export const RUNS: ReadonlyMap<string, Run> = new Map<string, Run>([
   // Every restart replays the whole log.
   ["log", (site) => upgradeApplication(site, { everyEntries: 0, everyBytes: 0 })],
   // Every member that was down needs a snapshot from the leader.

@@ -1,0 +1,70 @@
+/** The program of the soak: the guide's production example, with routes for the other features. */
+
+import assert from "node:assert/strict";
+import { stepsOf } from "@holdfast/testkit";
+
+/** The answer of `/usage`. Sizes are in bytes, after a full garbage collection. */
+export interface Usage {
+  /** The heap without compiled code, which grows for as long as V8 finds more to optimize. */
+  readonly heap: number;
+  readonly code: number;
+  readonly buffers: number;
+  readonly descriptors: number;
+}
+
+/** The answer of `/seen`: what the watches of a member have reported last, and its backups. */
+export interface Seen {
+  readonly total: number;
+  readonly round: number;
+  readonly sweptAt: number;
+  readonly backup: { readonly ageMs?: number; readonly everyMs: number; readonly failures: number };
+}
+
+/**
+ * Each round uses new names for its lock and its key, so that whatever is kept for a name shows as
+ * growth.
+ */
+const ADDITIONS = `
+import { readdirSync } from "node:fs";
+import { getHeapCodeStatistics } from "node:v8";
+
+const seen = { total: 0, round: 0 };
+const jobs = await cluster.map("jobs");
+cluster.schedule("sweep", { everyMs: Number(process.env.SWEEP_EVERY_MS) }, () => jobs.set("sweptAt", Date.now()));
+
+async function follow(watch, note) {
+  try {
+    for await (const value of watch) note(value);
+  } catch (error) {
+    if (app.server.listening) throw error;
+  }
+}
+follow(cluster.watch.total(), (total) => (seen.total = total));
+follow(cluster.kv.watch({ prefix: "carts/" }), ({ item }) => (seen.round = Number(item?.value ?? seen.round)));
+
+app.post("/carts", async ({ body: { round, bytes } }) => {
+  const cart = String(round).padEnd(bytes);
+  await cluster.lock("cart " + round, () => cluster.kv.put("carts/" + round, cart, { ttlMs: 5000 }));
+  for await (const total of cluster.watch.total()) return { total };
+});
+app.post("/lead", ({ body: { id } }) => cluster.members.lead(id).then(() => ({})));
+app.get("/seen", () => ({ ...seen, sweptAt: jobs.get("sweptAt"), backup: cluster.status().backup }));
+app.get("/usage", () => {
+  gc();
+  const compiled = getHeapCodeStatistics();
+  const { heapUsed, arrayBuffers: buffers } = process.memoryUsage();
+  const code = compiled.code_and_metadata_size + compiled.bytecode_and_metadata_size;
+  return { heap: heapUsed - code, code, buffers, descriptors: readdirSync("/dev/fd").length };
+});
+`;
+
+/** The files that a reader of the guide has saved, by their names. The program is `server.mjs`. */
+export function applicationFiles(): ReadonlyMap<string, string> {
+  const steps = [...stepsOf("start.md"), ...stepsOf("production.md")];
+  const files = new Map(steps.flatMap((one) => (one.kind === "file" ? [[one.name, one.code]] : [])));
+  const server = files.get("server.mjs") ?? "";
+  const listen = /^await app\.listen\(/m;
+  assert.match(server, listen);
+  const extended = server.replace(listen, `${ADDITIONS}\n$&`);
+  return files.set("server.mjs", extended.replace('"0.0.0.0"', '"127.0.0.1"'));
+}

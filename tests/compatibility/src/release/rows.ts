@@ -1,0 +1,170 @@
+/** What a release must pass: the other commands of this repository, cut into steps of a few minutes. */
+
+import assert from "node:assert/strict";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { DEFAULT_ENGINE } from "@holdfast/campaign/bugs/bug";
+import { PLANTED_BUGS } from "@holdfast/campaign/bugs/catalogue";
+import { MARKS_FROM, WORLDS, type World } from "@holdfast/campaign/worlds";
+import { FIRST_RELEASE, RELEASES, WORKING_TREE } from "../checkout.ts";
+import { SUITES } from "../consumers/consumers.ts";
+import { RUNS } from "../upgrade/upgrade.ts";
+import type { Counts } from "./journal.ts";
+import type { Row, Step } from "./steps.ts";
+
+export interface Seeds {
+  readonly from: number;
+  /** In all worlds together. The recipes that no seed draws by itself come on top. */
+  readonly count: number;
+  /** Gets the results of campaigns until they are counted. */
+  readonly dir: string;
+}
+
+const PROGRAMS = {
+  sim: ["tests/campaign/dist/src/main.js", "sim"],
+  soak: ["tests/campaign/dist/src/main.js", "soak"],
+  upgrade: ["tests/compatibility/dist/src/main.js", "upgrade"],
+  consumers: ["tests/compatibility/dist/src/main.js", "consumers"],
+  lab: ["tests/lab/dist/src/main.js"],
+  bench: ["bench/dist/main.js"],
+} as const;
+
+/** No core is free for parallel garbage collection. */
+const SIM_V8_FLAGS = ["--single-threaded-gc", "--min-semi-space-size=16"];
+
+/** Each world's share of the seeds, and the seeds in a step. Both follow what a seed costs. */
+const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]>> = {
+  replicas: [50, 1000],
+  store: [15, 500],
+  library: [15, 250],
+  deployments: [10, 500],
+  discovery: [10, 125],
+};
+const RECIPE_SHARE = 1 / 500;
+const BUGS_PER_STEP = 12;
+const COURSE_SEEDS = 20;
+
+export function releaseRows(seeds: Seeds): readonly Row[] {
+  const course = stepOf("lab", `--seed ${seeds.from} --repeat ${COURSE_SEEDS} --jobs 1`);
+  const consumers = Object.keys(SUITES).map((name) => stepOf("consumers", name));
+  const kills = { ...stepOf("bench", "kills"), count: counter(/was lost in (\d+) kills/) };
+  const soak = { ...stepOf("soak", ""), count: counter(/([\d,]+) requests.*none failed/) };
+  return [
+    ...WORLDS.map((world) => seedRow(world, seeds)),
+    recipeRow(seeds),
+    {
+      name: "course",
+      unit: "runs",
+      lane: "simulated",
+      steps: [{ ...course, count: counter(/^(\d+) of (\d+) runs passed/m) }],
+    },
+    ...WORLDS.map(bugRow),
+    { name: "consumers", unit: "suites", lane: "real", steps: consumers },
+    ...[...RELEASES].flatMap(([version, commit]) =>
+      commit === FIRST_RELEASE ? [] : upgradeRow(version),
+    ),
+    { name: "kills", unit: "kills", lane: "real", steps: [kills] },
+    { name: "soak", unit: "requests", lane: "soak", steps: [soak] },
+  ];
+}
+
+function stepOf(command: keyof typeof PROGRAMS, flags: string): Step {
+  const [file, ...before] = PROGRAMS[command];
+  const words = flags.split(" ").filter((word) => word !== "");
+  const name = ["npm run", command, "--", ...words].join(" ");
+  return {
+    name,
+    args: [
+      ...(command === "sim" ? SIM_V8_FLAGS : []),
+      join(WORKING_TREE, file),
+      ...before,
+      ...words,
+    ],
+  };
+}
+
+/** The pattern captures how many have passed, and optionally of how many. */
+function counter(pattern: RegExp): (output: string) => Counts {
+  return (output) => {
+    const [, ...found] = pattern.exec(output) ?? assert.fail(`The output lacks ${pattern}`);
+    const [passed = 0, all = passed] = found.map((text) => Number(text.replaceAll(",", "")));
+    return { passed, failed: all - passed };
+  };
+}
+
+function nameOf({ flag }: World): string {
+  return flag ?? "replicas";
+}
+
+function seedRow(world: World, seeds: Seeds): Row {
+  const [percent, perStep] = SIZES[nameOf(world)] ?? assert.fail("A world has no share of seeds");
+  const all = Math.ceil((seeds.count * percent) / 100);
+  const steps = Array.from({ length: Math.ceil(all / perStep) }, (_, at) => {
+    const [from, count] = [seeds.from + at * perStep, Math.min(perStep, all - at * perStep)];
+    return campaignStep(world, { ...seeds, from, count });
+  });
+  return {
+    name: `seeds/${nameOf(world)}`,
+    unit: "seeds",
+    lane: "simulated",
+    steps,
+    demandsMarks: all >= MARKS_FROM,
+  };
+}
+
+function recipeRow(seeds: Seeds): Row {
+  const share = { ...seeds, count: Math.ceil(seeds.count * RECIPE_SHARE) };
+  const steps = WORLDS.flatMap((world) =>
+    (world.recipes ?? []).map((recipe) => campaignStep(world, share, recipe)),
+  );
+  return { name: "seeds/recipes", unit: "seeds", lane: "simulated", steps };
+}
+
+function campaignStep(world: World, { from, count, dir }: Seeds, recipe?: string): Step {
+  const choice = `${world.flag ? `--${world.flag}` : ""} ${recipe ? `--recipe ${recipe}` : ""}`;
+  const { name, args } = stepOf("sim", `${choice} --from ${from} --seeds ${count}`);
+  const json = join(dir, `${recipe ?? nameOf(world)}-${from}.ndjson`);
+  return {
+    name,
+    // The limit is long, because real servers may leave a simulation little CPU time.
+    args: [...args, "--workers=1", "--limit=900", `--json=${json}`],
+    async count() {
+      const lines = readFileSync(json, "utf8").trim().split("\n");
+      rmSync(json);
+      const runs = lines.map((line) => JSON.parse(line) as { failure?: object; marks?: string[] });
+      const reached = new Set(runs.flatMap((run) => run.marks ?? []));
+      const marks: readonly string[] = (await import(world.engine)).engine.marks;
+      const failed = runs.filter(({ failure }) => failure !== undefined).length;
+      return {
+        passed: runs.length - failed,
+        failed,
+        missed: marks.filter((one) => !reached.has(one)),
+      };
+    },
+  };
+}
+
+function bugRow(world: World): Row {
+  const names = PLANTED_BUGS.filter(({ engine = DEFAULT_ENGINE }) =>
+    world.engine.endsWith(`/${engine}`),
+  ).map(({ name }) => name);
+  const steps = Array.from({ length: Math.ceil(names.length / BUGS_PER_STEP) }, (_, at) => {
+    const some = names.slice(at * BUGS_PER_STEP, (at + 1) * BUGS_PER_STEP);
+    const step = stepOf("sim", `--bug ${some.join(",")} --remember --workers 1`);
+    return { ...step, count: counter(/^(\d+) of (\d+) bugs found/m) };
+  });
+  return { name: `bugs/${nameOf(world)}`, unit: "bugs found", lane: "simulated", steps };
+}
+
+function upgradeRow(version: string): Row {
+  // A run is skipped if it is about something that the old release lacks.
+  const count = (output: string): Counts => ({
+    passed: Number(output.includes("has kept all promises") && !/^ {2}skipped: /m.test(output)),
+    failed: 0,
+  });
+  const steps = [...RUNS.keys()].map((run) => ({
+    ...stepOf("upgrade", `--from ${version} --only ${run}`),
+    count,
+  }));
+  return { name: `upgrades/${version}`, unit: "runs", lane: "real", steps };
+}
