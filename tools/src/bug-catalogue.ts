@@ -57,6 +57,8 @@ function isPackageTest(file: ProjectFile): boolean {
 }
 
 function namedTestsIn(file: ProjectFile): readonly NamedTest[] {
+  // Few files have an id, and parsing all the others would take seconds.
+  if (!/["'`][A-J]\d+[,: ]/.test(file.text)) return [];
   const found: NamedTest[] = [];
   walk(syntaxOf(file).program, (node) => {
     const title = testTitleOf(node) ?? "";

@@ -35,7 +35,12 @@ test("the production example answers every request of a short soak with a rollin
   await Promise.all(instances.map((instance) => instance.start()));
   const soak = new Soak(instances, 1000, 200);
   const samples: Sample[] = [];
-  await soak.run((sample) => samples.push(sample));
+  await soak
+    .run((sample) => samples.push(sample))
+    .catch(async (error) => {
+      await Promise.all(instances.map((instance) => instance.kill()));
+      assert.fail([error, ...instances.map(({ lastWords }) => lastWords)].join("\n"));
+    });
   assert.equal(soak.restarts, 3);
   assert.ok(samples.some(({ heap, descriptors, disk }) => heap > 0 && descriptors > 0 && disk > 0));
 });

@@ -1,4 +1,6 @@
-/** Reads and writes `bug-seeds.txt`. A line has a planted bug, and the seed that has found it last. */
+/**
+ * Reads and writes `bug-seeds.txt`. A line has a planted bug, and the seed that has found it last.
+ */
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -12,7 +14,9 @@ export function keptSeeds(file: string): Map<string, number> {
   return new Map(Array.from(lines, ([, name = "", seed]) => [name, Number(seed)]));
 }
 
-/** If two processes write at the same instant, one seed is lost, which only costs another search. */
+/**
+ * If two processes write at the same instant, one seed is lost, which only costs another search.
+ */
 export function keepSeed(file: string, bug: string, seed: number): void {
   const lines = [...keptSeeds(file).set(bug, seed)].map((pair) => `${pair.join(" ")}\n`);
   const partial = `${file}.${process.pid}`;

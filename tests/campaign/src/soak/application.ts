@@ -61,7 +61,9 @@ app.get("/usage", () => {
 /** The files that a reader of the guide has saved, by their names. The program is `server.mjs`. */
 export function applicationFiles(): ReadonlyMap<string, string> {
   const steps = [...stepsOf("start.md"), ...stepsOf("production.md")];
-  const files = new Map(steps.flatMap((one) => (one.kind === "file" ? [[one.name, one.code]] : [])));
+  const files = new Map(
+    steps.flatMap((one) => (one.kind === "file" ? [[one.name, one.code]] : [])),
+  );
   const server = files.get("server.mjs") ?? "";
   const listen = /^await app\.listen\(/m;
   assert.match(server, listen);

@@ -1,6 +1,7 @@
 /**
- * Decides whether a member's use of resources is level in the second half of a soak. Memory and disk
- * rise and fall with each snapshot and compaction, so the means of the last two quarters are compared.
+ * Decides whether a member's use of resources is level in the second half of a soak. Memory and
+ * disk rise and fall with each snapshot and compaction, so the means of the last two quarters are
+ * compared.
  */
 
 import type { Usage } from "./application.ts";

@@ -52,6 +52,12 @@ export class Instance {
     assert.equal(ended?.code, 0, `Member ${this.id} has ended with the code ${ended?.code}`);
   }
 
+  /** How the process has ended, if it has, and the end of its log. */
+  get lastWords(): string {
+    const { exitCode, signalCode } = this.#program?.child ?? {};
+    return `Member ${this.id}, exit ${exitCode ?? signalCode}:\n${this.#program?.output.slice(-3000)}`;
+  }
+
   async kill(): Promise<void> {
     await this.#program?.kill();
   }
@@ -60,7 +66,9 @@ export class Instance {
   async call<T>(path: string, body?: object): Promise<T> {
     const call = httpCall(this.#url(path), body && JSON.stringify(body));
     this.#calls.add(call);
-    const { status, text } = await call.finally(() => this.#calls.delete(call));
+    const { status, text } = await call
+      .catch((error) => assert.fail(`${path} of member ${this.id} has failed: ${error}`))
+      .finally(() => this.#calls.delete(call));
     assert.equal(status, 200, `${path} of member ${this.id} has answered ${status}: ${text}`);
     return JSON.parse(text) as T;
   }

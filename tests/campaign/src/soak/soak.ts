@@ -1,6 +1,6 @@
 /**
- * Puts an everyday load on three instances, restarts them in turn, and samples what they use. Member
- * 1 is restarted only at the end, because a restart would hide a leak.
+ * Puts an everyday load on three instances, restarts them in turn, and samples what they use.
+ * Member 1 is restarted only at the end, because a restart would hide a leak.
  */
 
 import assert from "node:assert/strict";

@@ -1,4 +1,6 @@
-/** What a release must pass: the other commands of this repository, cut into steps of a few minutes. */
+/**
+ * What a release must pass: the other commands of this repository, cut into steps of a few minutes.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
@@ -34,10 +36,10 @@ const SIM_V8_FLAGS = ["--single-threaded-gc", "--min-semi-space-size=16"];
 
 /** Each world's share of the seeds, and the seeds in a step. Both follow what a seed costs. */
 const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]>> = {
-  replicas: [50, 1000],
-  store: [15, 500],
-  library: [15, 250],
-  deployments: [10, 500],
+  replicas: [60, 500],
+  store: [10, 250],
+  library: [10, 125],
+  deployments: [10, 250],
   discovery: [10, 125],
 };
 const RECIPE_SHARE = 1 / 500;
