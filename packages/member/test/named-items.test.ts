@@ -13,6 +13,7 @@ import { ByteReader, ByteWriter } from "@holdfast/replica/internal";
 import { foundedBy } from "@holdfast/testkit";
 import { keysIn, NamedItems } from "../src/consistency/named-items.ts";
 import { readSpans, SampledSpans } from "../src/consistency/sampled-spans.ts";
+import { digestSlice, digestSmall } from "../src/consistency/state-digest.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const accounts = (count = 200) =>
@@ -161,4 +162,11 @@ test("a span has the items as each command has left them, also if an upgrade fol
       { version: 1, first: 1, last: 2, hash: items.hash.value >>> 0 },
     ]);
   }
+});
+
+test("a small state has the marks of its only slice, and a large one has none", () => {
+  const state = { accounts: new Map(accounts()), "odd name": [1.5, "text", Uint8Array.of(1)] };
+  assert.deepEqual([...(digestSmall(state, new Map()) ?? [])], [...digestSlice(state, []).marks]);
+  assert.equal(digestSmall({ text: "x".repeat(2e6) }, new Map()), undefined);
+  assert.equal(digestSmall({ list: new Array(1e5).fill(0) }, new Map()), undefined);
 });
