@@ -40,7 +40,7 @@ const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]
   store: [10, 250],
   library: [10, 125],
   deployments: [10, 250],
-  discovery: [10, 125],
+  discovery: [10, 50],
 };
 const RECIPE_SHARE = 1 / 500;
 const BUGS_PER_STEP = 12;
