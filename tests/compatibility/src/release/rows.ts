@@ -44,22 +44,17 @@ const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]
 };
 const RECIPE_SHARE = 1 / 500;
 const BUGS_PER_STEP = 12;
-const COURSE_SEEDS = 20;
+const COURSE_SEEDS = 1000;
+const COURSE_SEEDS_PER_STEP = 100;
 
 export function releaseRows(seeds: Seeds): readonly Row[] {
-  const course = stepOf("lab", `--seed ${seeds.from} --repeat ${COURSE_SEEDS} --jobs 1`);
   const consumers = Object.keys(SUITES).map((name) => stepOf("consumers", name));
   const kills = { ...stepOf("bench", "kills"), count: counter(/was lost in (\d+) kills/) };
   const soak = { ...stepOf("soak", ""), count: counter(/([\d,]+) requests.*none failed/) };
   return [
     ...WORLDS.map((world) => seedRow(world, seeds)),
     recipeRow(seeds),
-    {
-      name: "course",
-      unit: "runs",
-      lane: "simulated",
-      steps: [{ ...course, count: counter(/^(\d+) of (\d+) runs passed/m) }],
-    },
+    courseRow(seeds),
     ...WORLDS.map(bugRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
     ...[...RELEASES].flatMap(([version, commit]) =>
@@ -112,6 +107,15 @@ function seedRow(world: World, seeds: Seeds): Row {
     steps,
     demandsMarks: all >= MARKS_FROM,
   };
+}
+
+function courseRow({ from }: Seeds): Row {
+  const steps = Array.from({ length: COURSE_SEEDS / COURSE_SEEDS_PER_STEP }, (_, at) => {
+    const seed = from + at * COURSE_SEEDS_PER_STEP;
+    const step = stepOf("lab", `--seed ${seed} --repeat ${COURSE_SEEDS_PER_STEP} --jobs 1`);
+    return { ...step, count: counter(/^(\d+) of (\d+) runs passed/m) };
+  });
+  return { name: "course", unit: "runs", lane: "simulated", steps };
 }
 
 function recipeRow(seeds: Seeds): Row {
