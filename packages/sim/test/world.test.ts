@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { onMark } from "@holdfast/raft/internal";
-import { maybe } from "@holdfast/replica/internal";
+import { maybe } from "@holdfast/replica";
 import type { Plan } from "@holdfast/sim";
 import { drawPlan, type Outcome, runPlan } from "@holdfast/sim/internal";
 import { hostPump } from "@holdfast/virtual";

@@ -1,5 +1,12 @@
 /** The rare paths of the replica that only a simulation takes, and why each is legal. */
 
+import { maybe as decide } from "../maybe.ts";
+
+/** Whether a simulation takes the rare path called `point`. Always false in production. */
+export function maybe(point: string): boolean {
+  return decide?.(point) ?? false;
+}
+
 import type { Mark } from "@holdfast/raft";
 
 export interface MaybePoint extends Mark {

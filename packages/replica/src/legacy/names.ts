@@ -11,8 +11,6 @@ export {
 export {
   /** @deprecated */
   decideMaybe,
-  /** @deprecated */
-  maybe,
 } from "../maybe.ts";
 export {
   /** @deprecated */
@@ -131,6 +129,8 @@ export {
   MAYBE_POINTS,
   /** @deprecated */
   type MaybePoint,
+  /** @deprecated */
+  maybe,
 } from "./maybe-points.ts";
 export {
   /** @deprecated */
