@@ -65,7 +65,7 @@ export type Command = Extract<Operation, {
     readonly kind: "put" | "delete-range";
 }> | ({
     readonly kind: "txn";
-} & TxnRequest & KeyTtls) | ({
+} & TxnRequest & TxnExtras) | ({
     readonly kind: "compact";
 } & CompactionRequest) | ({
     readonly kind: "lease-grant";
@@ -472,6 +472,7 @@ class LateValues {
     readonly isForResponse: boolean;
     responseBytes: number;
     isLost: boolean;
+    isShortLived: boolean;
     constructor(keys: KeySpace, isForResponse?: boolean);
     take(version: number): Uint8Array;
     deliverTo(holder: Holder, versions: Versions, version: number): WantedValue;
@@ -505,7 +506,7 @@ class Slabs {
     keyOf(position: number): Uint8Array;
     valueOf(position: number): Uint8Array;
     addressOf(position: number): StoredAddress;
-    placeOf(position: number, valueLength: number): Place;
+    placeOf(position: number, otherValueLength?: number): Place;
     valueLengthOf(position: number): number;
     lengthOnDiskOf(position: number): number;
     compareKey(position: number, key: Uint8Array): number;
@@ -545,7 +546,7 @@ class ValueCache {
     read(values: readonly WantedValue[], purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]>;
 }
 
-class Versions {
+class Versions implements OrderedKeys {
     #private;
     readonly addresses: Addresses;
     constructor(newest: Int32List, addresses: Addresses, slabBytes?: number);
@@ -572,8 +573,10 @@ class Versions {
     place(version: number): Place;
     valueLength(version: number): number;
     view(version: number, value?: Uint8Array): KeyValue;
-    compareKey(version: number, key: Uint8Array): number;
-    isKey(version: number, key: Uint8Array): boolean;
+    compareKey(keyNumber: number, key: Uint8Array): number;
+    isKey(keyNumber: number, key: Uint8Array): boolean;
+    keyText(keyNumber: number): string;
+    existsAt(keyNumber: number, revision: number): boolean;
     freeSlab(): boolean;
 }
 
@@ -617,16 +620,17 @@ interface ComingCommand {
 
 interface Holder {
     value: Uint8Array;
+    readonly key?: Uint8Array;
+}
+
+interface KeyReader {
+    isKey(keyNumber: number, key: Uint8Array): boolean;
 }
 
 interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
     readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
-}
-
-interface KeyTtls {
-    readonly ttlsMs?: readonly number[] | undefined;
 }
 
 interface LeaseRenewRequest {
@@ -643,6 +647,12 @@ interface LostValue extends ValueName {
 interface Moment {
     readonly index?: number;
     readonly time: number;
+}
+
+interface OrderedKeys extends KeyReader {
+    compareKey(keyNumber: number, key: Uint8Array): number;
+    keyText(keyNumber: number): string;
+    existsAt(keyNumber: number, revision: number): boolean;
 }
 
 interface PackFile {
@@ -673,7 +683,12 @@ interface PackSource {
     readonly areSkipped: boolean;
     has(file: PackFile): boolean;
     keep(file: PackFile): () => void;
-    read(file: PackFile, position: number, length: number): Promise<Uint8Array>;
+    read(file: PackFile, position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+    readMany?(spans: readonly {
+        readonly file: PackFile;
+        readonly at: number;
+        readonly end: number;
+    }[]): Promise<Uint8Array | undefined>;
     reportDamage(file: PackFile, why: string): void;
     adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
     verifyAtNextStart(): Promise<void>;
@@ -715,6 +730,12 @@ interface StoredAddress {
     readonly crc: number;
 }
 
+interface TxnExtras {
+    readonly ttlsMs?: readonly number[] | undefined;
+    readonly grant?: LeaseGrantRequest | undefined;
+    readonly revoke?: bigint | undefined;
+}
+
 interface User {
     readonly name: string;
     readonly hashedPassword: string;
@@ -741,6 +762,7 @@ interface Waiter {
 
 interface WantedValue extends ValueName, Address {
     readonly bytes: Uint8Array;
+    fill(found: Uint8Array, mayKeep: boolean): void;
 }
 
 interface WatchOptions {
@@ -758,6 +780,6 @@ type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array | PackFile>;
 
 type Purpose = "call" | "upkeep" | "local" | "command" | "ahead";
 
-type ReadPack = (position: number, length: number) => Promise<Uint8Array>;
+type ReadPack = (position: number, length: number, into?: Uint8Array) => Promise<Uint8Array>;
 
 type Steps<T> = Generator<LateValues | undefined, T>;

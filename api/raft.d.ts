@@ -88,6 +88,7 @@ export type Input =
  | {
     readonly kind: "read";
     readonly id: number;
+    readonly from?: NodeId | undefined;
 }
  | {
     readonly kind: "persisted";
@@ -529,6 +530,11 @@ class Log {
     startIndex: Index;
     startTerm: Term;
     startTime: number;
+    lastIndex: Index;
+    lastTerm: Term;
+    lastTime: number;
+    members: Members;
+    membersIndex: Index;
     unloadedTo: Index;
     unreadable: Index;
     outline: LogOutline | undefined;
@@ -541,11 +547,6 @@ class Log {
     constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded);
     get entries(): Entry[];
     get inMemoryAfter(): Index;
-    get lastIndex(): Index;
-    get lastTerm(): Term;
-    get lastTime(): number;
-    get members(): Members;
-    get membersIndex(): Index;
     membersAt(index: Index): Members;
     at(index: Index): Entry;
     termAt(index: Index): Term;

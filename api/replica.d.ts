@@ -28,6 +28,7 @@ export type ClientCommand = Exclude<ServiceCommand, {
 
 export class ClientCommands<R> implements SessionWatcher<R> {
     #private;
+    hasWork: boolean;
     constructor(core: Core, clock: Clock, known: Known<R>, countMax: number);
     get size(): number;
     get overload(): NotCommittedError | undefined;
@@ -61,6 +62,11 @@ export interface Disk {
     syncDirectory(): Promise<void>;
     readonly idleFilesMax?: number;
     freeBytes?(): number;
+    readMany?(spans: readonly {
+        readonly file: DiskFile;
+        readonly at: number;
+        readonly end: number;
+    }[]): Promise<Uint8Array | undefined>;
 }
 
 export class DiskError extends Error {
@@ -258,6 +264,10 @@ export class Replica<R> {
     get replaceAfterMs(): number;
     get logTimeMs(): number;
     get term(): number;
+    formatStatus(): {
+        readonly id: NodeId;
+        readonly format: number;
+    };
     get standing(): Standing;
     get isDeposed(): boolean;
     broken(error: Error): void;
@@ -659,9 +669,10 @@ export class SnapshotStore {
     save(meta: SnapshotMeta, chunks: Pieces): Promise<void>;
     stream(index: Index, areViews?: boolean): AsyncGenerator<Uint8Array, void, undefined>;
     streamToMachine(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void>;
+    get chunkBytes(): number;
     file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
     holdNewest(): HeldSnapshot;
-    chunk(index: Index, offset: number, announcesPacks?: boolean): Promise<Chunk | undefined>;
+    chunk(index: Index, offset: number, announcesPacks?: boolean, into?: Uint8Array): Promise<Chunk | undefined>;
     receive(chunk: SnapshotChunk): Promise<void>;
     check(meta: SnapshotMeta): Promise<boolean>;
     streamReceived(meta: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
@@ -781,7 +792,7 @@ export function joinProbes(...probes: readonly Probe[]): Required<Probe>;
 
 export function laneOf(packet: Packet): Lane;
 
-export function maybe(point: string): boolean;
+export let maybe: ((point: string) => boolean) | undefined;
 
 export { narrateTrace }; // from another package
 
@@ -851,7 +862,8 @@ class PackReader implements PackSource {
     has(pack: Pack): boolean;
     keep(pack: Pack): () => void;
     adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
-    read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+    read(pack: Pack, position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+    readMany(spans: readonly PackSpan[]): Promise<Uint8Array | undefined>;
     imageDisk(packs: readonly Pack[]): ImageDisk;
     reportDamage(pack: Pack, why: string): void;
     verifyAtNextStart(): Promise<void>;
@@ -1010,11 +1022,18 @@ interface PackSource {
     readonly areSkipped: boolean;
     has(pack: Pack): boolean;
     keep(pack: Pack): () => void;
-    read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+    read(pack: Pack, position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+    readMany?(spans: readonly PackSpan[]): Promise<Uint8Array | undefined>;
     reportDamage(pack: Pack, why: string): void;
     adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
     verifyAtNextStart(): Promise<void>;
     readonly willVerify?: boolean;
+}
+
+interface PackSpan {
+    readonly file: Pack;
+    readonly at: number;
+    readonly end: number;
 }
 
 interface PackTable {
@@ -1028,7 +1047,7 @@ interface PackTable {
 interface PackUser {
     readonly skipsValuesFrom: number;
     attach(source: PackSource): void;
-    verifyRows(pack: Pack, read: (position: number, length: number) => Promise<Uint8Array>): Promise<void>;
+    verifyRows(pack: Pack, read: (position: number, length: number, into?: Uint8Array) => Promise<Uint8Array>): Promise<void>;
 }
 
 interface Patch {

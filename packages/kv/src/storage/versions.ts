@@ -8,7 +8,6 @@ import { keyText } from "../key-text.ts";
 import type { KeyValue } from "../response.ts";
 import type { Address, Addresses } from "./addresses.ts";
 import { Int32List } from "./int32-list.ts";
-import type { OrderedKeys } from "./key-order.ts";
 import { type Place, Slabs } from "./slabs.ts";
 
 /** Stands for "no version" and "no key". */
@@ -45,7 +44,7 @@ export interface VersionFields {
 }
 
 /** Each version has a number, which is used again once the version is removed. */
-export class Versions implements OrderedKeys {
+export class Versions {
   /** Of the values that have left memory. */
   readonly addresses: Addresses;
   readonly #newest: Int32List;

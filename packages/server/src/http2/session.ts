@@ -36,8 +36,8 @@ const CLOSING = Buffer.from("shutdown");
 
 /**
  * Go's gRPC sends this ping after each response, to estimate the bandwidth-delay product. It
- * doesn't wait for the answer, and sends no further ping until then. Each ping wakes this process, so
- * the answer waits for the next tick, or until so much was sent that the client's window matters.
+ * doesn't wait for the answer, and sends no further ping until then. Each ping wakes this process,
+ * so the answer waits for the next tick, or until enough was sent that the client's window matters.
  */
 const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 const BANDWIDTH_BYTES = 16 << 10;

@@ -60,8 +60,8 @@ export class LogRetention {
   }
 
   /**
-   * Called in each upkeep of the driver, so it only compares a few numbers. `hasAllWrites` says that
-   * `append` has had every write of the core, so that a compaction can't overtake one.
+   * Called in each upkeep of the driver, so it only compares a few numbers. `hasAllWrites` says
+   * that `append` has had every write of the core, so that a compaction can't overtake one.
    */
   check(hasAllWrites: boolean): void {
     const { startIndex } = this;

@@ -1,4 +1,4 @@
-/** Tasks around the application's state: docs/reference/comparing.md, docs/reference/comparing.md. */
+/** Tasks around the application's state: docs/reference/comparing.md. */
 
 import type { Host } from "../world/world.ts";
 import { type Catalog, FLAWS } from "./catalog.ts";
