@@ -546,7 +546,7 @@ class ValueCache {
     read(values: readonly WantedValue[], purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]>;
 }
 
-class Versions implements OrderedKeys {
+class Versions {
     #private;
     readonly addresses: Addresses;
     constructor(newest: Int32List, addresses: Addresses, slabBytes?: number);
@@ -623,10 +623,6 @@ interface Holder {
     readonly key?: Uint8Array;
 }
 
-interface KeyReader {
-    isKey(keyNumber: number, key: Uint8Array): boolean;
-}
-
 interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
@@ -647,12 +643,6 @@ interface LostValue extends ValueName {
 interface Moment {
     readonly index?: number;
     readonly time: number;
-}
-
-interface OrderedKeys extends KeyReader {
-    compareKey(keyNumber: number, key: Uint8Array): number;
-    keyText(keyNumber: number): string;
-    existsAt(keyNumber: number, revision: number): boolean;
 }
 
 interface PackFile {

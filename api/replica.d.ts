@@ -792,7 +792,7 @@ export function joinProbes(...probes: readonly Probe[]): Required<Probe>;
 
 export function laneOf(packet: Packet): Lane;
 
-export let maybe: ((point: string) => boolean) | undefined;
+export function maybe(point: string): boolean;
 
 export { narrateTrace }; // from another package
 
