@@ -30,12 +30,15 @@ const RISES_MAX = [
 
 /** `samples` are those of one member. Without samples, nothing is level. */
 export function levelsOf(samples: readonly Sample[]): readonly Level[] {
-  return RISES_MAX.map(([name, riseMax]) => {
-    const meanFrom = (start: number): number => {
-      const quarter = samples.filter(({ at }) => at >= start && at < start + 0.25);
-      return quarter.reduce((sum, sample) => sum + sample[name], 0) / quarter.length;
-    };
-    const [third, fourth] = [meanFrom(0.5), meanFrom(0.75)];
+  const meanOf = (name: keyof Sample, start: number): number => {
+    const quarter = samples.filter(({ at }) => at >= start && at < start + 0.25);
+    return quarter.reduce((sum, sample) => sum + sample[name], 0) / quarter.length;
+  };
+  // V8 keeps about half as much again for new code, which its statistics don't count as code.
+  const besideCode = Math.max(0, meanOf("code", 0.75) - meanOf("code", 0.5)) / 2;
+  return RISES_MAX.map(([name, margin]) => {
+    const riseMax = name === "heap" ? margin + besideCode : margin;
+    const [third, fourth] = [meanOf(name, 0.5), meanOf(name, 0.75)];
     const change =
       name === "descriptors"
         ? `${third.toFixed(1)} to ${fourth.toFixed(1)}`
