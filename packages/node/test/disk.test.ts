@@ -45,11 +45,11 @@ test("a batch of reads joins spans of several files, and ends before one that is
     { file: other, at: 5, end: 6 },
   ];
   assert.equal(await disk.readMany?.(pair), undefined, "a few reads start no thread");
-  const many = Array.from({ length: 200 }, () => pair).flat();
+  const many = Array.from({ length: 600 }, () => pair).flat();
   const read = await disk.readMany?.([...many, { file: one, at: 5, end: 7 }, ...pair]);
   // On a busy machine, the batch may end earlier.
   assert.ok(read !== undefined && read.length > 0);
-  assert.equal(text(read), "bc5".repeat(200).slice(0, read.length));
+  assert.equal(text(read), "bc5".repeat(600).slice(0, read.length));
   await Promise.all([one.close(), other.close(), disk.close()]);
 });
 

@@ -72,7 +72,7 @@ const READS_MAX = 2;
 /** A read stays queued until its turn even if its call has ended, so this bounds the queue. */
 const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
-const GAP_BYTES_MAX = 8 << 10;
+const GAP_BYTES_MAX = 16 << 10;
 const SPAN_BYTES_MAX = 256 << 10;
 /** A start reads from old packs, in which few values are current. */
 const LOCAL_GAP_BYTES_MAX = 128 << 10;

@@ -8,8 +8,8 @@
 
 import { type SpareThread, startSpareThread } from "./spare-thread.ts";
 
-/** The thread starts when more reads than this have been asked for. */
-const READS_MIN = 256;
+/** The thread starts after this many reads, which cost the pool about as much as that start. */
+const READS_MIN = 1024;
 /** After this time without a request, the thread ends and the count begins again. */
 const IDLE_MS = 60_000;
 
