@@ -32,6 +32,15 @@ test("locks-16 a new job neither reads nor watches", (t) =>
     assert.deepEqual([scene.store.commands, port.ranges, watch.mock.callCount()], [2, 0, 0]);
   }));
 
+test("a new job that is aborted before its first answer fails as aborted", () =>
+  play(async (scene) => {
+    const { recipes } = scene.open();
+    const stop = new AbortController();
+    const job = recipes.once("job", () => assert.fail("It ran"), { signal: stop.signal });
+    stop.abort();
+    await assert.rejects(job, { reason: "aborted" });
+  }));
+
 test("locks-16 a full store still says that a job is done", () =>
   play(async (scene) => {
     await scene.open().recipes.once("job", () => {});

@@ -67,8 +67,8 @@ export class Jobs {
   }
 
   /** Whether the call should begin with a write. One that doesn't wait reads the queue anyway. */
-  #isNew({ name, deadline }: Claim): boolean {
-    if (this.#recent.has(name)) return false;
+  #isNew({ name, options, deadline }: Claim): boolean {
+    if (this.#recent.has(name) || options.signal?.aborted === true) return false;
     if (this.#recent.size === RECENT_MAX) this.#recent.clear();
     this.#recent.add(name);
     return deadline.canWait && !keySpaceOf(this.#platform).grants.areSeparate;
@@ -81,9 +81,13 @@ export class Jobs {
       return await this.#leases.acquireUnless({ conditions, ...claim }, undefined);
     } catch (error) {
       // A store that refuses writes can still say that the job is done.
-      const isFull = error instanceof NotDone && error.reason === "no-space";
-      if (isFull || error instanceof Refused) return undefined;
-      throw error;
+      const reason = error instanceof NotDone ? error.reason : undefined;
+      if (reason === "no-space" || error instanceof Refused) return undefined;
+      // The caller gets the same reason as if the call had begun with a read.
+      const isAborted = reason === "lease-ended" && claim.options.signal?.aborted === true;
+      throw isAborted && !claim.deadline.hasWaited
+        ? new NotDone("aborted", "Aborted before it was done", { cause: error })
+        : error;
     }
   }
 
