@@ -31,7 +31,7 @@ test("each honored setting is in the reference, and has a row that it passes", (
   const honored = [...ETCD_SETTINGS].flatMap(([name, { kind }]) =>
     kind === "honored" ? name : [],
   );
-  const [, table = ""] = /## Honored(.*?)\n## /s.exec(readFileSync(REFERENCE, "utf8")) ?? [];
+  const [, table = ""] = /## Honored(.*?)\n#/s.exec(readFileSync(REFERENCE, "utf8")) ?? [];
   const documented = table
     .match(/^\|[^|]*/gm)
     ?.flatMap((cell) => cell.match(/\w[\w-]*(?=`)/g) ?? []);
