@@ -21,7 +21,7 @@ const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]])[] = [
   [/virtual.dist.src.disk.damage\.js$/, []],
   [/replica.dist.src.legacy.(convert|format-1)\.js$/, []],
-  [/store.space.entry-loader\.js$/, []],
+  [/store.(space.entry-loader|wal.read-entries)\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
   [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
   [/store.packs.(keep-damaged|patches)\.js$/, []],
@@ -33,7 +33,7 @@ const WITHOUT_UNUSED: Plugin = {
   setup: ({ onLoad }) => {
     for (const [filter, questions] of LEFT_OUT) {
       onLoad({ filter }, ({ path }) => {
-        const exported = readFileSync(path, "utf8").matchAll(/^export (?:async )?\w+ (\w+)/gm);
+        const exported = readFileSync(path, "utf8").matchAll(/^export (?:async )?\S+ (\w+)/gm);
         const body = (name: string): string =>
           questions.includes(name) ? "return false" : `throw new Error("${name} is left out")`;
         const stubs = Array.from(
@@ -86,7 +86,7 @@ export async function bundleWorker(bug?: string): Promise<string> {
   return await withAliases(await bundle(entry, [...plants, WITHOUT_UNUSED, SHORT_NAMES]));
 }
 
-const LONG_NAME = /(?<![\w$#\\])[A-Za-z]\w{7,}(?![\w$])/g;
+const LONG_NAME = /(?<![\w$#\\])[A-Za-z]\w{4,}(?![\w$])/g;
 const aliases = new Map<string, string>();
 
 /**
