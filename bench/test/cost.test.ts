@@ -34,6 +34,8 @@ const MARGINS: Counts = {
 const FALL_MAX = 0.2;
 /** A round may have one batch more or less for the follower that the quorum doesn't need. */
 const ROUNDING = 0.02;
+/** Time passes between the calls of a follower, and their rounds vary by a few system calls. */
+const PAUSED_ROUNDING = 0.25;
 
 test("calls cost no more than they did", async () => {
   const costs = await countCalls();
@@ -41,8 +43,9 @@ test("calls cost no more than they did", async () => {
   const changes = Object.entries(costs).flatMap(([call, { counts }]) =>
     COUNTED.flatMap((name, column) => {
       const expected = EXPECTED[call]?.[column] ?? Number.NaN;
+      const varies = name === "systemCalls" && call.endsWith("follower");
       const isAsExpected =
-        counts[name] <= expected * (1 + MARGINS[name]) + ROUNDING &&
+        counts[name] <= expected * (1 + MARGINS[name]) + (varies ? PAUSED_ROUNDING : ROUNDING) &&
         counts[name] >= expected * (1 - FALL_MAX) - ROUNDING;
       return isAsExpected ? [] : `${call}: ${counts[name].toFixed(2)} ${name}, not ${expected}`;
     }),
