@@ -8,7 +8,8 @@ import type { AnyPlan } from "./any-engine.ts";
 const thread = new WorkerThread({
   engine: new URL("./any-engine.js", import.meta.url).href,
   profile: {},
-  limitMs: 120_000,
+  // Beside tests in real time, a simulation may get only a tenth of a core.
+  limitMs: 400_000,
   jobsPerThread: 1000,
 });
 after(() => thread.close());
