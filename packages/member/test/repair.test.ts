@@ -137,6 +137,23 @@ test("application-14 one member with a changed command halts the rollout, also b
   }
 });
 
+test("application-14 a changed command that first runs on the leader's snapshot halts the rollout", () =>
+  withMembers(async (stage) => {
+    const [leader, , first] = await banks(stage, 2000);
+    await first.replica.snapshot();
+    await stage.crash(idOf(first));
+    await deposit(stage, leader, 200);
+    await leader.replica.snapshot();
+    await deposit(stage, leader, 1);
+    const changed = await stage.start(idOf(first), bankAt(2));
+    await stage.clock.sleep(10_000);
+    assert.match(said(changed), /right after its restart, and doesn't serve/);
+    await stage.crash(idOf(first));
+    const restored = await stage.start(idOf(first), bankAt());
+    await stage.clock.sleep(5000);
+    assert.deepEqual([restored.state.euros, said(restored)], [211, ""]);
+  }));
+
 test("application-14 after a start, a member is ready only once all slices are compared", () =>
   withMembers(async (stage) => {
     const largeAt = (rate: number) =>

@@ -162,6 +162,8 @@ export class Agreement {
     digests.disputed.clear();
     digests.replaced();
     for (const part of PARTS) verdicts.replaced(part, index, false);
+    // The author of a snapshot from before the start may have been repaired since.
+    if (index > (this.start?.snapshotIndex ?? index)) verdicts.author = this.lineage.author;
   }
 
   #stateTaken(index: Index, isSaved: boolean): void {

@@ -30,6 +30,12 @@ export class Lineage {
     return [this.#self, PARTS.filter((part) => hasVote(this.#basis[part]))];
   }
 
+  /** The member that took the snapshot which was restored last, if its state had a vote then. */
+  get author(): NodeId | undefined {
+    const [author, own] = this.#restored ?? [];
+    return own?.includes("state") ? author : undefined;
+  }
+
   restored(saved: SavedLineage | undefined): void {
     this.#restored = saved;
   }

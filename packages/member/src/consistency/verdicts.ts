@@ -55,6 +55,8 @@ export class Verdicts {
   readonly sharedAt: Record<Part, Index> = { state: 0, store: 0 };
   /** Answers wait for the first comparison, because of commands from before the start. */
   isHeld = false;
+  /** Who has computed the state, if that comes from a snapshot that this process has received. */
+  author: NodeId | undefined;
   /** This process has caught up with commands that only other members may have answered. */
   #isBehind = false;
   /** Where the replay differs from the files of this member. Valid until it has caught up. */
@@ -168,6 +170,7 @@ export class Verdicts {
     if (isChosen) lineage.adopt(part, index > this.#caughtUpAt);
     else lineage.takeCopy(part);
     this.#replacedAt[part] = index;
+    if (part === "state") this.author = undefined;
     // The cause may last, so a member that was outvoted serves only after the next round.
     if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
     if (part === "state") differences.delete("results");
@@ -282,16 +285,20 @@ export class Verdicts {
   }
 
   /** Not every entry is followed by a check of the slice that it has changed. */
-  #isReplayToBlame({ reports, sent }: Check, { self }: View): boolean {
+  #isReplayToBlame({ reports, sent }: Check, { majority }: Tally, { self }: View): boolean {
     const earlier = sent.has("state") ? undefined : reports.get("state")?.get(self);
     // A process whose own replay was in doubt is no witness that the difference is an old one.
     const hadItBefore = earlier && earlier.basis !== "changed" && earlier.past?.isHeld !== true;
-    return this.isChecking && this.#options.lineage.basis.state === "replayed" && !hadItBefore;
+    // A snapshot from one of the majority was right, so the commands since made the difference.
+    const isSoundCopy = this.#isBehind && majority.some((id) => id === this.author);
+    const { state } = this.#options.lineage.basis;
+    const isOwnWork = state === "replayed" || (state === "copied" && isSoundCopy);
+    return this.isChecking && isOwnWork && !hadItBefore;
   }
 
   #outvoted(check: Check, part: Part, tally: Tally, view: View): void {
     const { index } = check;
-    if (part === "state" && this.#isReplayToBlame(check, view)) {
+    if (part === "state" && this.#isReplayToBlame(check, tally, view)) {
       const found = { subject: tally.subject, index, isNew: true, isOutvoted: true };
       this.#replayDiffers(found, view, tally.majority);
     } else {
