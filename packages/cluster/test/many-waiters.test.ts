@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeCommand, Versions } from "@holdfast/kv/internal";
 import { NotDone } from "../src/errors.ts";
-import type { Lease } from "../src/recipes/lease.ts";
+import { HeldLease, type Lease } from "../src/recipes/lease.ts";
 import { type Member, play, type Scene } from "./recipes-scene.ts";
 
 /** Between two renewals, with the default TTL. */
@@ -201,4 +201,24 @@ test("locks-9 leases are renewed one by one while members can't read a renewal o
     assert.equal((await first).signal.aborted, false);
     await (await first).release();
     assert.equal((await second).signal.aborted, false);
+  }));
+
+test("overload-7 only the leases that an early answer leaves in doubt are renewed alone", () =>
+  play(async (scene) => {
+    const { port, recipes } = scene.open();
+    const [certain, doubtful] = [await recipes.lock("a"), await recipes.lock("b")];
+    assert.ok(certain instanceof HeldLease && doubtful instanceof HeldLease);
+    const execute = port.execute.bind(port);
+    const alone = new Set<bigint>();
+    port.execute = async (command, options) => {
+      if (command.kind === "lease-keep-alive") alone.add(command.id);
+      const response = await execute(command, options);
+      if (command.kind !== "lease-renew") return response;
+      return { kind: "refused", error: "lease-not-found", renewed: [certain.id], revision: 1 };
+    };
+
+    await scene.sleep(30_000);
+
+    assert.deepEqual([...alone], [doubtful.id]);
+    assert.deepEqual([certain.signal.aborted, doubtful.signal.aborted], [false, false]);
   }));

@@ -62,7 +62,7 @@ const stepOf = (command: fc.Arbitrary<Command>) =>
   });
 
 test("overload-7 a forecast never promises a lease or a key that the store then lacks", () => {
-  const seen = { renewals: 0, keys: 0, late: 0 };
+  const seen = { renewals: 0, keys: 0, late: 0, partial: 0 };
   const steps = fc.array(stepOf(fc.oneof(RENEWAL, HARM)), { maxLength: 5 });
   const property = fc.property(
     fc.boolean(),
@@ -96,6 +96,10 @@ test("overload-7 a forecast never promises a lease or a key that the store then 
 
       for (const kv of kept) assert.deepEqual(read(kv.key), [kv]);
       seen.keys += kept.length;
+      for (const id of Object(promised).renewed ?? []) {
+        assert.equal(Object(responses.at(-1)).ended.includes(id), false);
+        seen.partial++;
+      }
       if (promised === undefined || promised.kind === "refused") return;
       assert.deepEqual({ ...responses.at(-1), revision: 0 }, { ...promised, revision: 0 });
       seen.renewals++;
@@ -106,9 +110,10 @@ test("overload-7 a forecast never promises a lease or a key that the store then 
   fc.assert(property, { numRuns: 1500, seed: 1 });
 
   assert.ok(seen.renewals > 300 && seen.keys > 1000 && seen.late > 10, JSON.stringify(seen));
+  assert.ok(seen.partial > 10, JSON.stringify(seen));
 });
 
-test("overload-7 a batch with one lease in doubt is refused, and the others are renewed alone", () => {
+test("overload-7 a batch with one lease in doubt is refused, with a list of the others", () => {
   const commands: Command[] = [
     { kind: "lease-revoke", id: 2n },
     { kind: "lease-renew", runs: [{ id: 1n, count: 2 }] },
@@ -126,4 +131,5 @@ test("overload-7 a batch with one lease in doubt is refused, and the others are 
 
   const kinds = coming.map((one) => forecast.responseTo(one)?.kind);
   assert.deepEqual(kinds, [undefined, "refused", "lease-keep-alive", undefined]);
+  assert.deepEqual(Object(forecast.responseTo(coming[1] ?? assert.fail())).renewed, [1n]);
 });

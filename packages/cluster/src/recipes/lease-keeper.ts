@@ -1,5 +1,6 @@
 /** Keeps all leases of a process alive with one timer, and one command for many (locks-9). */
 
+import type { CommandResponse } from "@holdfast/kv";
 import { RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { CallOptions } from "../waiting/deadline.ts";
@@ -8,6 +9,9 @@ import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
 import { LeaseIds } from "./lease-ids.ts";
 import { answerOf } from "./store-answer.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
+
+/** Whether a batch has renewed a lease. Undefined if its response leaves that open. */
+type Verdict = (id: bigint) => boolean | undefined;
 
 export class LeaseKeeper {
   readonly #platform: Platform;
@@ -58,21 +62,22 @@ export class LeaseKeeper {
   #renew(leases: readonly HeldLease[]): void {
     const hedgeMs = leases.reduce((ms, one) => Math.min(ms, one.hedgeMs), Number.POSITIVE_INFINITY);
     const options = hedged(this.#idle, hedgeMs);
-    const ended = this.#platform.store
+    const verdict = this.#platform.store
       .execute({ kind: "lease-renew", runs: runsOf(leases) }, options)
-      .then((response) => new Set(answerOf("lease-renew", response).ended))
+      .then(verdictOf)
       .catch(() => undefined);
-    for (const lease of leases) void lease.renewing(this.#isAlive(lease, ended));
+    for (const lease of leases) void lease.renewing(this.#isAlive(lease, verdict));
   }
 
   /** If the batch fails, as it does beside members of the first release, renews the lease alone. */
-  async #isAlive(lease: HeldLease, batch: Promise<Set<bigint> | undefined>): Promise<boolean> {
+  async #isAlive(lease: HeldLease, batch: Promise<Verdict | undefined>): Promise<boolean> {
     const { store } = this.#platform;
     const { id } = lease;
     // A holder may have attached other keys, so the batch says nothing about its own (locks-7).
     const hasKey = lease.isHolding ? this.#hasKey(lease) : undefined;
-    const [ended, isThere = true] = hasKey ? await Promise.all([batch, hasKey]) : [await batch];
-    if (ended !== undefined) return isThere && !ended.has(id);
+    const [verdict, isThere = true] = hasKey ? await Promise.all([batch, hasKey]) : [await batch];
+    const isRenewed = verdict?.(id);
+    if (isRenewed !== undefined) return isThere && isRenewed;
     const [renewed, isOwn] = await Promise.all([
       this.#send(lease, (options) => store.execute({ kind: "lease-keep-alive", id }, options)),
       hasKey ?? this.#hasKey(lease),
@@ -90,6 +95,16 @@ export class LeaseKeeper {
   #send<T>(lease: HeldLease, request: (options: CallOptions) => Promise<T>): Promise<T> {
     return this.#requests.run(() => request(hedged(lease.over, lease.hedgeMs)));
   }
+}
+
+function verdictOf(response: CommandResponse): Verdict {
+  // The answer of a member that lags (overload-7). An entry for each lease would add to its lag.
+  if ("renewed" in response && Array.isArray(response.renewed)) {
+    const renewed = new Set(response.renewed);
+    return (id) => renewed.has(id) || undefined;
+  }
+  const ended = new Set(answerOf("lease-renew", response).ended);
+  return (id) => !ended.has(id);
 }
 
 function hedged(signal: Signal, hedgeMs: number): CallOptions {

@@ -57,7 +57,8 @@ export class LeaseForecast {
 
   /**
    * The response to a renewal whose entry has this log time, if it certainly succeeds. A batch in
-   * which only some leases are certain is refused, upon which its holder renews each lease alone.
+   * which only some leases are certain is refused, and `renewed` lists those. Its holder renews the
+   * others alone. A holder of an earlier release ignores the list, and renews all of them alone.
    */
   responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined {
     const { command, timeMs } = renewal;
@@ -65,13 +66,13 @@ export class LeaseForecast {
     const ids = this.#permitted(renewal);
     const isRenewed = (id: bigint): boolean =>
       this.#isRenewable(id, renewal) && this.#deadlineOf(id) >= timeMs + 1000 * this.#ttlOf(id);
-    const renewed = ids.filter(isRenewed).length;
-    if (renewed === 0 || this.#stepsLeft < 0) return undefined;
+    const renewed = ids.filter(isRenewed);
+    if (renewed.length === 0 || this.#stepsLeft < 0) return undefined;
     if (command.kind === "lease-keep-alive") {
       return { kind: command.kind, id: command.id, ttl: this.#ttlOf(command.id), revision };
     }
-    if (renewed < ids.length) return { kind: "refused", error: "lease-not-found", revision };
-    return { kind: "lease-renew", ended: [], revision };
+    const partial = { kind: "refused", error: "lease-not-found", renewed, revision } as const;
+    return renewed.length < ids.length ? partial : { kind: "lease-renew", ended: [], revision };
   }
 
   #assumeHarm(request: Command | Operation): void {
