@@ -115,7 +115,7 @@ for (const [what, everyMs, taskMs] of [
       });
     }
     const [[writes = 0, entries = 0] = [], [writesOfMany, entriesOfMany = 0] = []] = costs;
-    assert.deepEqual([writes, writesOfMany], everyMs === DAY_MS ? [6, 6] : [5, 5]);
+    assert.deepEqual([writes, writesOfMany], everyMs === DAY_MS ? [5, 5] : [4, 4]);
     assert.ok(entriesOfMany <= entries + 1, `${entriesOfMany} entries against ${entries}`);
     // One check follows the run, and one report of each member.
     if (taskMs === 0) assert.equal(entriesOfMany, writes + 4);

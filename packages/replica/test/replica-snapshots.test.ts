@@ -94,7 +94,9 @@ test("a follower that needs compacted entries gets the snapshot in many chunks, 
 });
 
 test("E4 a follower catches up under load, though three newer snapshots are taken during its transfer", async () => {
-  await inCluster(IN_CHUNKS, async (cluster) => {
+  // Up to four chunks share a packet, and the transfer has to outlast three snapshots.
+  const replica = { ...IN_CHUNKS.replica, snapshotChunkBytes: 8 };
+  await inCluster({ ...IN_CHUNKS, replica }, async (cluster) => {
     await cluster.startAll();
     const follower = await cluster.follower();
     cluster.crash(follower);
