@@ -147,6 +147,16 @@ test("a jump fires the timers that it passes, and shortens the others", async ()
   assert.deepEqual(fired, ["passed 1010", "later 2000 at 1000"]);
 });
 
+test("a jump also shortens the timers of a busy process", async () => {
+  const { clock, process, scheduler, sleep } = newScene({ slackMs: 0 });
+  const fired: number[] = [];
+  clock.setTimer(2000, () => fired.push(scheduler.now));
+  process.spend(30);
+  clock.jump(1000);
+  await sleep(3000);
+  assert.deepEqual(fired, [1000]);
+});
+
 test("a change of drift moves pending timers, in both directions", async () => {
   const at = async (ppm: number): Promise<number> => {
     const { clock, scheduler, sleep } = newScene({ slackMs: 0 });

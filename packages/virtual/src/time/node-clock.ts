@@ -121,6 +121,7 @@ export class NodeClock implements Clock {
     const restMs = timer.fireAt - this.now();
     if (restMs > ROUNDING_MS) {
       if (timer.queue === undefined) this.#scheduler.schedule(timer, this.#until(timer.fireAt));
+      else this.#checkSooner(timer);
     } else if (this.#process.isQueueing) {
       this.#process.deliver("timer", () => timer.fire());
     } else {
@@ -147,12 +148,14 @@ export class NodeClock implements Clock {
    * early waits for the rest.
    */
   #wake(): void {
-    for (const timer of this.#timers) {
-      if (timer.fireAt === Number.POSITIVE_INFINITY) continue;
-      const delayMs = this.#until(timer.fireAt);
-      if (this.#scheduler.now + delayMs < timer.time) {
-        this.#scheduler.after(delayMs, () => this.due(timer));
-      }
+    for (const timer of this.#timers) this.#checkSooner(timer);
+  }
+
+  #checkSooner(timer: NodeTimer): void {
+    if (timer.fireAt === Number.POSITIVE_INFINITY) return;
+    const delayMs = this.#until(timer.fireAt);
+    if (this.#scheduler.now + delayMs < timer.time) {
+      this.#scheduler.after(delayMs, () => this.due(timer));
     }
   }
 
