@@ -3,6 +3,21 @@
 import { NO_BYTES } from "./frames.ts";
 
 const FIRST_BYTES = 256;
+const SPARE_BYTES_MIN = 64 << 10;
+const SPARE_BYTES_MAX = 2 << 20;
+
+/**
+ * The one buffer of this process that waits for its next use. With a new buffer for each write, a
+ * long response causes a full garbage collection every few dozen megabytes.
+ */
+let spare: Buffer = NO_BYTES;
+
+/** Allows any list to overwrite bytes that `take` has returned. Call it at most once for them. */
+export function recycle(taken: Buffer): void {
+  // Only short buffers are parts of Node's shared pool, unless the program has enlarged that.
+  if (taken.length < Math.max(SPARE_BYTES_MIN, Buffer.poolSize)) return;
+  if (taken.buffer.byteLength <= SPARE_BYTES_MAX) spare = Buffer.from(taken.buffer);
+}
 
 export class ByteList {
   buffer: Buffer = NO_BYTES;
@@ -15,7 +30,7 @@ export class ByteList {
     const at = this.length;
     this.length += count;
     if (this.length > this.buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(FIRST_BYTES, this.#expectedBytes, 2 * at + count));
+      const larger = allocate(Math.max(FIRST_BYTES, this.#expectedBytes, 2 * at + count));
       if (at > 0) this.buffer.copy(larger, 0, 0, at);
       this.buffer = larger;
     }
@@ -27,7 +42,7 @@ export class ByteList {
     this.buffer.set(to - from === bytes.length ? bytes : bytes.subarray(from, to), at);
   }
 
-  /** Empties the list. The bytes are never overwritten. */
+  /** Empties the list. The bytes are not overwritten before `recycle`. */
   take(): Buffer {
     if (this.length === 0) return NO_BYTES;
     const bytes = this.buffer.subarray(0, this.length);
@@ -36,4 +51,11 @@ export class ByteList {
     this.length = 0;
     return bytes;
   }
+}
+
+function allocate(bytes: number): Buffer {
+  if (bytes > spare.length || 4 * bytes < spare.length) return Buffer.allocUnsafe(bytes);
+  const buffer = spare;
+  spare = NO_BYTES;
+  return buffer;
 }

@@ -3,6 +3,7 @@
 import type { Duplex } from "node:stream";
 import type { Engine, Http2Connection } from "../grpc/engine.ts";
 import type { Backlog, Debtor } from "../rpc/backlog.ts";
+import { recycle } from "./byte-list.ts";
 import { Session, type SessionHost } from "./session.ts";
 
 /** Interval at which time limits are checked. */
@@ -133,21 +134,22 @@ class Link implements Http2Connection, Debtor {
   readonly #flush = (): void => {
     const socket = this.#socket;
     const bytes = this.#session.flush();
-    const { length } = bytes;
     this.#isFlushDue = false;
     if (socket.destroyed) return;
     if (!socket.writableEnded) {
-      if (length > 0) socket.write(bytes, () => this.#onWritten(length));
+      if (bytes.length > 0) socket.write(bytes, () => this.#onWritten(bytes));
       if (this.#session.isOver) socket.end();
     }
     this.#adjust();
   };
 
-  #onWritten(bytes: number): void {
-    this.#session.onWritten(bytes);
+  #onWritten(bytes: Buffer): void {
+    this.#session.onWritten(bytes.length);
     // A client that reads is the last to be evicted.
     this.#backlog.set(this, 0);
-    if (!this.#socket.destroyed) this.#adjust();
+    if (this.#socket.destroyed) return;
+    recycle(bytes);
+    this.#adjust();
   }
 
   #adjust(): void {
