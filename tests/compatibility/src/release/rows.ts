@@ -1,5 +1,5 @@
 /**
- * What a release must pass: the other commands of this repository, cut into steps of a few minutes.
+ * What a release must pass: the other commands of this repository, cut into steps for resuming.
  */
 
 import assert from "node:assert/strict";
@@ -31,16 +31,24 @@ const PROGRAMS = {
   bench: ["bench/dist/main.js"],
 } as const;
 
-/** No core is free for parallel garbage collection. */
-const SIM_V8_FLAGS = ["--single-threaded-gc", "--min-semi-space-size=16"];
+/** No core is free for parallel garbage collection, and much inlining doesn't pay off in a step. */
+const SIM_V8_FLAGS = [
+  "--single-threaded-gc",
+  "--min-semi-space-size=16",
+  "--max-inlined-bytecode-size=100",
+  "--max-inlined-bytecode-size-cumulative=200",
+];
 
-/** Each world's share of the seeds, and the seeds in a step. Both follow what a seed costs. */
+/**
+ * Each world's share of the seeds, and the seeds in a step. Both follow what a seed costs. In its
+ * first minute, a step spends up to half of its CPU time in the JIT compiler, so steps are long.
+ */
 const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]>> = {
-  replicas: [60, 500],
-  store: [10, 250],
-  library: [10, 125],
-  deployments: [10, 250],
-  discovery: [10, 50],
+  replicas: [60, 2000],
+  store: [10, 1000],
+  library: [10, 500],
+  deployments: [10, 500],
+  discovery: [10, 250],
 };
 const RECIPE_SHARE = 1 / 500;
 const BUGS_PER_STEP = 12;
