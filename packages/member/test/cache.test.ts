@@ -263,6 +263,16 @@ for (const ids of [[1], [1, 2, 3]]) {
     }));
 }
 
+test("cache-9 a write reads the value that it needs only once", () =>
+  withCached([1], async (all) => {
+    const reads = () => all.at(1).parts.store.cache?.counts.read ?? 0;
+    const before = reads();
+
+    await swap(all.at(1), "key/12");
+
+    assert.equal(reads() - before, 1);
+  }));
+
 test("below the cache, commands read nothing and packs are written from memory, after a restart too", () =>
   withCached([1], async (all, stage) => {
     for (const key of KEYS) await all.at(1).cluster.kv.put(key, valueAt(`new ${key}`));

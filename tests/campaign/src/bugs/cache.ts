@@ -103,12 +103,19 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
     }),
     "lease.signal: outlasts slow reads",
   ),
-  ofMembers(
-    bug("read-ahead-forgotten", "cache-9", "The values that were read for a write aren't kept", {
-      file: "kv/cache/value-cache.js",
-      find: "this.#keepAhead(value);",
-      put: ";",
-    }),
-    "lease.signal: outlasts slow reads",
-  ),
+  {
+    ...ofMembers(
+      bug("read-ahead-forgotten", "cache-9", "The values that were read for a write aren't kept", {
+        file: "kv/cache/value-cache.js",
+        find: "this.#keepAhead(value);",
+        put: ";",
+      }),
+      "lease.signal: outlasts slow reads",
+    ),
+    // Renewals pass the commands that wait for the disk, so a second read only costs time.
+    coveredBy: {
+      file: "packages/member/test/cache.test.ts",
+      name: "cache-9 a write reads the value that it needs only once",
+    },
+  },
 ];

@@ -96,6 +96,7 @@ export const PACK_BUGS: readonly PlantedBug[] = [
     title: "`recover` goes on without rows that it can't read, and doesn't say so",
     cites: ["recovery-10"],
     changes: [{ file: "kv/salvage/store-content.js", find: "content.lostRows += lost;", put: "" }],
-    ...inLibrary("recoveries", ["recover:"]),
+    // If no loss is named at all, the new cluster starts, and its state differs from the old one.
+    ...inLibrary("recoveries", ["recover:", "members: states are equal"]),
   },
 ];
