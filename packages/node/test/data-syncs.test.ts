@@ -50,11 +50,10 @@ describe("syncs of file data", () => {
     assert.deepEqual(disk.threads, ["background", "main", "main"]);
   });
 
-  it("allow for the wait for a core, on either thread", async () => {
+  it("allow for the thread switches in that proof", async () => {
     const disk = new TimedDisk();
-    disk.syncMs = 1.5;
-    await disk.syncSmall(3);
-    assert.deepEqual(disk.threads, ["background", "main", "main"]);
+    await disk.stall(1.5);
+    assert.equal(await disk.syncSmall(1), "main");
   });
 
   it("don't take a sync without new bytes as that proof", async () => {

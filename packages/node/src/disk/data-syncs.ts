@@ -8,11 +8,10 @@ import type { FileSystem } from "./file-system.ts";
 
 /** Larger writes come from many clients: while they are synced, the next batch can form. */
 const SMALL_BYTES = 4096;
-/**
- * Syncs run on the main thread while most of them take less than this. The time includes the wait
- * for a core afterwards, and in the background also that for the event loop.
- */
-const SHORT_MS = 2;
+/** Syncs run on the main thread while most of them take less than this. */
+const SHORT_MS = 1;
+/** The time of a background sync includes two thread switches, and a wait for the event loop. */
+const SHORT_IN_BACKGROUND_MS = 2;
 /** After a change in the disk's speed, at most this many syncs run on the wrong thread. */
 const SCORE_MAX = 8;
 /** A sync that takes longer than this is a stall. */
@@ -51,6 +50,7 @@ export class DataSyncs {
   async run(fd: number, unsyncedBytes: number): Promise<void> {
     const isSmall = unsyncedBytes <= SMALL_BYTES;
     const startedAt = this.#now();
+    let shortMs = SHORT_MS;
     if (isSmall && this.#score > 0 && startedAt >= this.#stalledAt + this.#backoffMs) {
       const synced = this.#fs.syncDataNow(fd);
       const blockedMs = this.#now() - startedAt;
@@ -60,12 +60,13 @@ export class DataSyncs {
       }
       if (synced !== undefined) await synced;
     } else {
+      shortMs = SHORT_IN_BACKGROUND_MS;
       await this.#fs.syncData(fd);
     }
     const tookMs = this.#now() - startedAt;
     this.#onSync(tookMs);
     if (isSmall && tookMs > STALL_MS) this.#stalledAt = startedAt + tookMs;
-    if (tookMs < SHORT_MS) {
+    if (tookMs < shortMs) {
       // With nothing to write, a sync is short on any disk.
       if (unsyncedBytes > 0) this.#score = Math.min(SCORE_MAX, this.#score + 1);
     } else if (isSmall || this.#score > 0) {
