@@ -21,10 +21,14 @@ test("a recycled buffer goes to one list, which shows none of its old bytes", ()
 });
 
 test("neither a part of Node's pool nor a huge buffer is kept", () => {
-  const neighbors = Array.from({ length: 3 }, () => filled(100, 1));
-  recycle(filled(100, 2));
-  filled(Buffer.poolSize, 3);
-  for (const neighbor of neighbors) assert.ok(neighbor.equals(Buffer.alloc(100, 1)));
+  const { poolSize } = Buffer;
+  Buffer.poolSize = 1 << 20;
+  const [neighbor, short, long] = [Buffer.allocUnsafe(100_000), filled(9, 2), filled(100_000, 2)];
+  Buffer.poolSize = poolSize;
+  for (const taken of [short, long]) {
+    recycle(taken);
+    assert.ok(filled(500_000, 3).buffer !== neighbor.buffer);
+  }
   const huge = filled(3 << 20, 1);
   recycle(huge);
   assert.ok(filled(3 << 20, 2).buffer !== huge.buffer);

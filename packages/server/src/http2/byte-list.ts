@@ -14,8 +14,7 @@ let spare: Buffer = NO_BYTES;
 
 /** Allows any list to overwrite bytes that `take` has returned. Call it at most once for them. */
 export function recycle(taken: Buffer): void {
-  // Only short buffers are parts of Node's shared pool, unless the program has enlarged that.
-  if (taken.length < Math.max(SPARE_BYTES_MIN, Buffer.poolSize)) return;
+  if (taken.length < SPARE_BYTES_MIN) return;
   if (taken.buffer.byteLength <= SPARE_BYTES_MAX) spare = Buffer.from(taken.buffer);
 }
 
@@ -54,7 +53,9 @@ export class ByteList {
 }
 
 function allocate(bytes: number): Buffer {
-  if (bytes > spare.length || 4 * bytes < spare.length) return Buffer.allocUnsafe(bytes);
+  if (bytes < SPARE_BYTES_MIN) return Buffer.allocUnsafe(bytes);
+  // This one may become the spare, so it must not be a part of Node's shared pool.
+  if (bytes > spare.length || 4 * bytes < spare.length) return Buffer.allocUnsafeSlow(bytes);
   const buffer = spare;
   spare = NO_BYTES;
   return buffer;
