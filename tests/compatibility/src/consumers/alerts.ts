@@ -75,7 +75,8 @@ async function checkMembers(scene: Scene, prometheus: Prometheus, shop: Shop): P
   const [{ member, dir, instance } = assert.fail()] = shop;
   await scene.check("a member has trouble", async () => {
     renameSync(dir, `${dir}.away`);
-    await prometheus.fires(`HoldfastMemberUnhealthy shop ${instance}`);
+    // A voter without its directory isn't spare.
+    await prometheus.fires(`HoldfastMemberUnhealthy shop ${instance}`, "HoldfastNoSpareVoter shop");
     renameSync(`${dir}.away`, dir);
     await prometheus.fires();
   });
