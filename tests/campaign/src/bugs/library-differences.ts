@@ -31,7 +31,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
         '!== "changed")\n            this.#basis[part] = "replayed"',
       ),
     ],
-    ...inLibrary("differences", [LOST]),
+    ...inLibrary("differences", [LOST, NOT_KEPT]),
   },
   {
     name: "restart-makes-a-copy-a-vote",
