@@ -47,7 +47,6 @@ export interface Clock {
     now(): number;
     setTimer(delayMs: number, run: () => void): Timer;
     soon(run: () => void): void;
-    promptly?(run: () => void): void;
 }
 
 export interface CombinedMachine<Name, R> extends Machine<R> {

@@ -209,11 +209,6 @@ export interface Clock {
   setTimer(delayMs: number, run: () => void): Timer;
   /** Calls `run` once everything that has already arrived has been delivered: this ends a turn. */
   soon(run: () => void): void;
-  /**
-   * @internal Calls `run` after the current callback, before anything else is delivered. A clock
-   * whose `soon` costs no more leaves it out.
-   */
-  promptly?(run: () => void): void;
 }
 
 export interface Timer {

@@ -8,13 +8,17 @@ import { crc32 } from "node:zlib";
 import type { Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
 import { EMPTY } from "@holdfast/raft/internal";
-import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32 } from "@holdfast/replica/internal";
+import {
+  FRAME_HEADER_BYTES,
+  FrameReader,
+  useNativeCrc32,
+  writeFrame,
+} from "@holdfast/replica/internal";
 import { parseAddress } from "../network/address.ts";
 import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
 import type { MemberCheck, Transport } from "../network/transport.ts";
-import { writeFrames } from "../network/write-frames.ts";
 import { commonNameOf } from "../tls/certificate.ts";
 
 /** Largest packet, in either direction. */
@@ -131,28 +135,19 @@ function isFromThisMachine({ remoteAddress, localAddress }: Socket): boolean {
 function lineOn(socket: Socket): Line {
   let packets: Uint8Array[] = [];
   let bytes = 0;
-  /** The last write had a single packet, and began when this many bytes had been read. */
-  let isLone = false;
-  let readBefore = 0;
   /** The same for all that wait. */
   let drain: Promise<void> | undefined;
   const flush = (): void => {
-    if (packets.length > 0 && !socket.destroyed) writeFrames(socket, packets, bytes);
-    isLone = packets.length === 1;
+    if (packets.length > 0 && !socket.destroyed) socket.write(framesOf(packets));
     packets = [];
     bytes = 0;
   };
   return {
     send(packet) {
       packets.push(packet);
-      bytes += FRAME_HEADER_BYTES + packet.length;
-      if (packets.length > 1) return;
-      // What is sent in one turn leaves in one write. But if the two ends take turns, the other end
-      // waits for this packet, and a round of the event loop would add nothing to it.
-      const { bytesRead } = socket;
-      if (isLone && bytesRead > readBefore) process.nextTick(flush);
-      else setImmediate(flush);
-      readBefore = bytesRead;
+      bytes += packet.length;
+      // What is sent in one turn leaves in one write.
+      if (packets.length === 1) setImmediate(flush);
     },
     async drained() {
       if (bytes > DRAINED_BYTES) flush();
@@ -190,4 +185,12 @@ function pushInto(frames: FrameReader, piece: Buffer): boolean {
     if ((error as NodeJS.ErrnoException).code === "WIRE_BAD_FRAME") return false;
     throw error;
   }
+}
+
+function framesOf(packets: readonly Uint8Array[]): Uint8Array {
+  const bytes = packets.reduce((sum, { length }) => sum + FRAME_HEADER_BYTES + length, 0);
+  const frames = Buffer.allocUnsafe(bytes);
+  let at = 0;
+  for (const packet of packets) at = writeFrame(frames, at, packet);
+  return frames;
 }

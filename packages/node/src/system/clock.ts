@@ -8,7 +8,7 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** The system clock. Timers keep the process alive until they fire or are canceled. */
 export function systemClock(): Clock {
-  return { now: performance.now.bind(performance), setTimer, soon, promptly: process.nextTick };
+  return { now: performance.now.bind(performance), setTimer, soon };
 }
 
 /** Like `systemClock`, but its timers don't keep the process alive. */

@@ -10,8 +10,8 @@ export interface Core {
   now(): number;
   /** Passes an input to the core at once. Its effects are carried out at the end of the turn. */
   step(input: Input): StepResult;
-  /** Ends the turn soon, even if nothing is stepped. A lone `command` may end it sooner. */
-  requestTurn(cause?: "command"): void;
+  /** Ends the turn soon, even if nothing is stepped. */
+  requestTurn(): void;
   /** Sends a packet to a peer. False if it was certainly not sent. */
   send(packet: Packet): boolean;
   /** Sends a packet at the end of the turn, together with the core's messages. */

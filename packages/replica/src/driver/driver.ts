@@ -44,7 +44,6 @@ import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import { AppendPacing } from "./append-pacing.ts";
 import type { Core } from "./core.ts";
 import { DeadlineTimer } from "./deadline-timer.ts";
-import { LoneWrites, type TurnCause } from "./lone-writes.ts";
 import { RecentInputs } from "./recent-inputs.ts";
 
 /** The parts that carry out effects for the driver. */
@@ -96,9 +95,6 @@ const ROUTINE: ReadonlySet<(Input | Packet | RaftEvent)["kind"]> = new Set([
   "committed",
 ] as const);
 
-/** The inputs that can be a step of a lone write. */
-const CAUSES: Partial<Record<Input["kind"], TurnCause>> = { received: "message", propose: "entry" };
-
 const STOPPED: StepResult = { ok: false, reason: "not-leader", detail: "The member has stopped" };
 const OVERLOADED: StepResult = {
   ok: false,
@@ -114,7 +110,6 @@ export class Driver implements Core, DiskQueueEvents {
   isRunning = false;
   readonly #options: DriverOptions;
   readonly #timer: DeadlineTimer;
-  readonly #loneWrites: LoneWrites;
   readonly #recent = new RecentInputs();
   /** Undefined before `start` and after `stop`. */
   #parts: DriverParts | undefined;
@@ -138,7 +133,6 @@ export class Driver implements Core, DiskQueueEvents {
     const { raft, clock } = options;
     this.raft = raft;
     this.pacing = new AppendPacing(raft);
-    this.#loneWrites = new LoneWrites(raft);
     this.#options = options;
     this.#now = raft.now;
     this.#timer = new DeadlineTimer(clock, raft.config.heartbeatMs / 2, (now) => {
@@ -191,7 +185,7 @@ export class Driver implements Core, DiskQueueEvents {
     if (kind === "propose" && !result.ok) return result;
     // `applied` has no effects, and the rest of the current turn does what depends on the state.
     if (this.#isTurnDue || (kind === "applied" && this.#isApplying)) return result;
-    if (kind !== "persisted" || this.#awaitsDisk(parts)) this.requestTurn(CAUSES[kind]);
+    if (kind !== "persisted" || this.#awaitsDisk(parts)) this.requestTurn();
     return result;
   }
 
@@ -303,12 +297,10 @@ export class Driver implements Core, DiskQueueEvents {
    * Schedules the end of the turn. All inputs that arrive before it share one write, and one
    * message per peer.
    */
-  requestTurn(cause?: TurnCause): void {
+  requestTurn(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    const { clock } = this.#options;
-    if (cause && clock.promptly && this.#loneWrites.isPrompt(cause)) clock.promptly(this.#turn);
-    else clock.soon(this.#turn);
+    this.#options.clock.soon(this.#turn);
   }
 
   readonly #turn = (): void => {

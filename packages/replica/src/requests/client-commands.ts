@@ -133,7 +133,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       this.#alarm.by(deadline);
       // Everything that arrives in one turn is sent together.
       this.hasWork = true;
-      this.#core.requestTurn("command");
+      this.#core.requestTurn();
     });
   }
 

@@ -66,7 +66,7 @@ export class Proposer<R> {
     const { role, term } = this.#core.raft;
     const isNext = term === this.#ledTerm && this.#proposals.toSend.first === proposal;
     if (role.kind === "leader" && isNext && this.#mayAppend(proposal)) this.#append(proposal);
-    else this.#core.requestTurn("command");
+    else this.#core.requestTurn();
     return proposal.outcome;
   }
 

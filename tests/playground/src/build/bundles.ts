@@ -20,8 +20,6 @@ const PACKAGES = new URL("../../../../../packages/", import.meta.url);
  */
 const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]])[] = [
   [/virtual.dist.src.disk.damage\.js$/, []],
-  // The virtual clock has no prompt turns, so the driver only constructs this class.
-  [/driver.lone-writes\.js$/, ["LoneWrites"]],
   [/replica.dist.src.legacy.(convert|format-1)\.js$/, []],
   [/store.(space.entry-loader|wal.read-entries)\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
