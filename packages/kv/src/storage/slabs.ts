@@ -20,8 +20,6 @@ const UNIT_BYTES = 8;
  * large items.
  */
 const SLAB_BYTES = 1 << 20;
-/** Most stores stay small, and tests and simulations make thousands of them. */
-const FIRST_SLAB_BYTES = 64 << 10;
 const POSITIONS_MAX = 2 ** 32;
 /** Empty slabs that are kept: each new buffer brings the next full garbage collection closer. */
 const SPARE_SLABS_MAX = 4;
@@ -86,7 +84,7 @@ export class Slabs {
     this.#slabBytes = slabBytes;
     this.#unitBits = Math.log2(slabBytes / UNIT_BYTES);
     this.#unitMask = slabBytes / UNIT_BYTES - 1;
-    this.#open[VALUES] = this.#addSlab(Math.min(slabBytes, FIRST_SLAB_BYTES));
+    this.#open[VALUES] = this.#addSlab(slabBytes);
   }
 
   /** Copies the bytes, and returns their position. */
@@ -285,7 +283,7 @@ export class Slabs {
     if (size > this.#slabBytes / 4) return this.#addSlab(size);
     const last = this.#open[kind];
     const slab = last === NO_SLAB ? undefined : this.#slabs[last];
-    if (slab !== undefined && slab.used + size <= slab.bytes.length) return last;
+    if (slab !== undefined && slab.used + size <= this.#slabBytes) return last;
     const next = this.#addSlab(this.#slabBytes);
     this.#open[kind] = next;
     if (slab?.live === 0) this.#dropSlab(last, slab);
