@@ -89,7 +89,8 @@ export const SESSION_BUGS: readonly PlantedBug[] = [
         put: "return [id, { client, nth, ttlMs, usedAt, floor, answers: new SerialMap(), resultBytes: 0 }];",
       },
     ],
-    expect: WRONG,
+    // A member that installs such a snapshot may also wait forever for the answers to its commands.
+    expect: [...WRONG, "liveness: something is never released"],
     seedsMax: 1000,
   },
   {
