@@ -7,12 +7,12 @@ const SPARE_BYTES_MIN = 64 << 10;
 const SPARE_BYTES_MAX = 2 << 20;
 
 /**
- * The one buffer of this process that waits for its next use. With a new buffer for each write, a
- * long response causes a full garbage collection every few dozen megabytes.
+ * All connections share this buffer, which is kept for reuse. With a new buffer for each write, a
+ * long response would cause a full garbage collection every few dozen megabytes.
  */
 let spare: Buffer = NO_BYTES;
 
-/** Allows any list to overwrite bytes that `take` has returned. Call it at most once for them. */
+/** Allows any list to overwrite bytes that `take` has returned. Never pass the same bytes twice. */
 export function recycle(taken: Buffer): void {
   if (taken.length < SPARE_BYTES_MIN) return;
   if (taken.buffer.byteLength <= SPARE_BYTES_MAX) spare = Buffer.from(taken.buffer);

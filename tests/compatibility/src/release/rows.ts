@@ -1,5 +1,6 @@
 /**
- * What a release must pass: the other commands of this repository, cut into steps for resuming.
+ * What a release must pass: the other commands of this repository. They are cut into steps, so that
+ * a run that was stopped can be resumed.
  */
 
 import assert from "node:assert/strict";
