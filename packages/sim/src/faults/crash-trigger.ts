@@ -21,6 +21,7 @@ export interface CrashTrigger {
 export function fireOne(triggers: Set<CrashTrigger>, now: Moment): void {
   const fields: Readonly<Record<string, string>> = now;
   for (const trigger of triggers) {
+    if (trigger.moment.on !== now.on) continue;
     const isMatch = Object.entries(trigger.moment).every(([name, value]) => fields[name] === value);
     if (!isMatch || --trigger.left > 0) continue;
     triggers.delete(trigger);

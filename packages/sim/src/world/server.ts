@@ -71,6 +71,7 @@ export interface ServerHost {
 export class Server {
   /** Its place in the world, from 1. */
   readonly id: NodeId;
+  readonly knobs: Knobs;
   /** Its id in the options. */
   readonly number: NodeId;
   disk: SimDisk;
@@ -110,6 +111,7 @@ export class Server {
   constructor(world: ServerHost, id: NodeId) {
     this.#world = world;
     this.id = id;
+    this.knobs = knobsOf(world.plan, id);
     this.number = world.names.idOf(id);
     const skew = world.plan.clocks[id - 1];
     this.driftPpm = skew?.driftPpm ?? 0;
@@ -143,10 +145,6 @@ export class Server {
   /** Whether it takes part, however bad its connections are. */
   get isUp(): boolean {
     return this.state === "up";
-  }
-
-  get knobs(): Knobs {
-    return knobsOf(this.#world.plan, this.id);
   }
 
   /** The operator corrects the list of members. */
