@@ -1,7 +1,6 @@
 /** Runs a campaign from the command line: shows progress, writes results, prints a summary. */
 
 import { existsSync } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
 import { basename } from "node:path";
 import { type CampaignOptions, runCampaign } from "./campaign.ts";
 import type { CommandContext } from "./command-context.ts";
@@ -9,6 +8,7 @@ import type { Engine } from "./engine.ts";
 import type { RunResult } from "./job.ts";
 import { counted } from "./number-text.ts";
 import { Progress } from "./progress.ts";
+import { ResultsFile } from "./results-file.ts";
 import { appendSeeds, seedLine } from "./seeds-file.ts";
 import { shrinkCommand } from "./shrink-command.ts";
 import { replayCommand } from "./source.ts";
@@ -16,11 +16,13 @@ import { failedSeedLines, isPassed, type SummaryOptions, summaryText } from "./s
 import { Tally } from "./tally.ts";
 
 export interface CampaignRequest
-  extends Omit<CampaignOptions, "engine" | "signal" | "jobsPerThread"> {
+  extends Omit<CampaignOptions, "engine" | "signal" | "jobsPerThread" | "skipped"> {
   /** Number of seeds from which a campaign must reach all marks. Only if its profile is empty. */
   readonly marksFrom: number;
   /** File for the results, one line of JSON per run. */
   readonly jsonPath: string | undefined;
+  /** Skips the seeds that have passed according to that file. */
+  readonly resumes?: boolean;
   /** Adds failing seeds to the list of those that once failed. */
   readonly remembers: boolean;
   /** Shrinks the first failing seed. */
@@ -41,15 +43,20 @@ export async function campaignCommand(
 ): Promise<number> {
   const { engine } = (await import(context.engine)) as { readonly engine: Engine };
   const tally = new Tally();
-  const { from, to, timeMs, workers, profile } = request;
+  const { from, to, timeMs, workers, profile, jsonPath, resumes = false } = request;
   // Reports an impossible profile once instead of for each seed.
   engine.plan(from, profile);
-  const goal = { seeds: to - from + 1, timeMs, marks: engine.marks.length };
+  const results = jsonPath === undefined ? undefined : new ResultsFile(jsonPath, resumes);
+  const skipped = new Set([...(results?.passed ?? [])].filter((one) => one >= from && one <= to));
+  const goal = { seeds: to - from + 1 - skipped.size, timeMs, marks: engine.marks.length };
+  if (skipped.size > 0) {
+    context.write(`${counted(skipped.size, "seed")} passed before, according to ${jsonPath}\n`);
+    if (goal.seeds === 0) return 0;
+  }
   const progress = new Progress(context.screen, tally, goal, () => performance.now());
   progress.print(`first seed ${from}, ${counted(workers, "thread")}`);
   const replay = (seed: number): string =>
     replayCommand(context.command, { kind: "seed", seed }, profile);
-  const results = request.jsonPath === undefined ? undefined : await Results.open(request.jsonPath);
   const ticker = setInterval(() => progress.tick(), TICK_MS);
   const onResult = (seed: number, result: RunResult): void => {
     tally.add(seed, result);
@@ -65,11 +72,10 @@ export async function campaignCommand(
     engine: context.engine,
     signal: context.signal,
     jobsPerThread: SEEDS_PER_THREAD,
+    skipped,
   };
-  const end = await runCampaign(options, onResult);
-  clearInterval(ticker);
+  const end = await runCampaign(options, onResult).finally(() => clearInterval(ticker));
   progress.clear();
-  await results?.close();
   const isWhole = Object.keys(profile).length === 0;
   const summary: SummaryOptions = {
     wallMs: progress.elapsedMs,
@@ -110,33 +116,3 @@ async function keepFailures(
 }
 
 const LINES_SHOWN = 10;
-
-/** A file with one line of JSON per run. */
-class Results {
-  readonly #file: FileHandle;
-  #written: Promise<unknown> = Promise.resolve();
-
-  constructor(file: FileHandle) {
-    this.#file = file;
-  }
-
-  static async open(path: string): Promise<Results> {
-    return new Results(await open(path, "w"));
-  }
-
-  add(seed: number, { failure, outcome, wallMs }: RunResult): void {
-    const { hash, figures, marks, features, exempted } = outcome ?? {};
-    const result = { seed, wallMs, failure, hash, figures, marks, features, exempted };
-    const line = `${JSON.stringify(result)}\n`;
-    this.#written = this.#written.then(() => this.#file.appendFile(line));
-  }
-
-  /** Rejects if anything could not be written. */
-  async close(): Promise<void> {
-    try {
-      await this.#written;
-    } finally {
-      await this.#file.close();
-    }
-  }
-}

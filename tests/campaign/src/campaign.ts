@@ -8,6 +8,8 @@ export interface CampaignOptions extends WorkerThreadOptions {
   readonly from: number;
   /** Last seed; infinite to run until the time is over. */
   readonly to: number;
+  /** Seeds in between that don't run. */
+  readonly skipped?: ReadonlySet<number>;
   /** No new seed starts after this time, in ms; infinite to run all seeds. */
   readonly timeMs: number;
   /** Number of threads. */
@@ -51,6 +53,7 @@ export async function runCampaign(
   const work = async (thread: WorkerThread): Promise<void> => {
     while (reasonToEnd() === undefined) {
       const seed = next++;
+      if (options.skipped?.has(seed)) continue;
       const twice = twiceEvery > 0 && (seed - from) % twiceEvery === twiceEvery - 1;
       const isWatched = twice || (seed - from) % WATCHED_EVERY === 0;
       const result = await thread.run({ source: { seed }, twice, isWatched });

@@ -69,6 +69,19 @@ test("a campaign without failures prints its figures and exits with 0", async (t
   assert.ok(runs.every(({ hash }) => hash.length > 0));
 });
 
+test("a resumed campaign runs only the seeds that have failed or have no result", async (t) => {
+  const { context, output, file } = setUp(t);
+  const jsonPath = file("runs.ndjson");
+  writeFileSync(jsonPath, '{"seed":1}\n{"seed":2,"failure":{}}\n{"seed":3}\n{"seed":4,"wal');
+  const request = { ...CAMPAIGN, to: 5, workers: 1, jsonPath, resumes: true };
+  const ran: number[] = [];
+  for (const _ of ["resumed", "complete"]) {
+    assert.equal(await campaignCommand(request, context, (seed) => ran.push(seed)), 0);
+    assert.deepEqual(ran, [2, 4, 5]);
+  }
+  assert.match(output(), /^2 seeds passed before.*\n5 seeds passed before/s);
+});
+
 test("--all goes on after a world has failed, keeps its seed, and counts lines that ran", async (t) => {
   const { context, output } = setUp(t);
   writeFileSync(context.seedsFile, "");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -62,6 +62,23 @@ test("after a fix, --keep repeats only what has failed, and the table names both
   assert.match(table(fixed), /^Failed: b\n.*\| 1 runs \| 1 \| \d+ \| one \| FAILED \|$/s);
   assert.equal(await run(fixed, { commit: "two", keepsPassed: true }), 1);
   assert.match(table(fixed), /\| one, two \| passed \|$/);
+});
+
+test("the progress that a step has made on another commit counts only with --keep", async (t) => {
+  const { dir, run, table } = setUp(t);
+  const progressFile = join(dir, "progress");
+  const adding = (text: string, exit: number): Row => {
+    const code = `fs.appendFileSync(${JSON.stringify(progressFile)}, "${text}")`;
+    return rowOf({ ...stepOf("a", `${code}; process.exit(${exit})`), progressFile });
+  };
+  await run(adding("a", 1));
+  await run(adding("b", 1));
+  await run(adding("c", 0), { commit: "two", keepsPassed: true });
+  assert.equal(readFileSync(progressFile, "utf8"), "abc");
+  assert.match(table(adding("", 0)), /\| one, two \| passed \|$/);
+  await run(adding("d", 0), { commit: "two" });
+  assert.equal(readFileSync(progressFile, "utf8"), "d");
+  assert.match(table(adding("", 0)), /\| two \| passed \|$/);
 });
 
 test("a step without its counts fails, and the table shows a retry on the same commit", async (t) => {

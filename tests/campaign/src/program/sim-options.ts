@@ -57,6 +57,11 @@ export const SIM_FLAGS: readonly Flag[] = [
   },
   { name: "json", value: "FILE", help: "Write the results, one line of JSON per run" },
   {
+    name: "resume",
+    value: "FILE",
+    help: "Like --json, but skip the seeds that have passed in FILE",
+  },
+  {
     name: "marks",
     value: "N|off",
     help: `Number of seeds from which all marks must be reached (default ${MARKS_FROM})`,
@@ -108,8 +113,23 @@ export const SIM_FLAGS: readonly Flag[] = [
 ];
 
 /** Flags that only work with a campaign, a replay or a shrinking. */
-const OF_CAMPAIGN = ["seeds", "from", "to", "time", "keep-going", "json", "marks", "remember"];
-const OF_ALL = ["all", "workers", "limit", ...OF_CAMPAIGN.filter((name) => name !== "json")];
+const OF_CAMPAIGN = [
+  "seeds",
+  "from",
+  "to",
+  "time",
+  "keep-going",
+  "json",
+  "resume",
+  "marks",
+  "remember",
+];
+const OF_ALL = [
+  "all",
+  "workers",
+  "limit",
+  ...OF_CAMPAIGN.filter((name) => name !== "json" && name !== "resume"),
+];
 const OF_PROFILE = ["nodes", "faults", "recipe", "seconds", "plain"];
 const OF_RUN = ["brief", "twice", "trace"];
 const OF_SHRINKING = ["runs", "out"];
@@ -248,7 +268,8 @@ function readCampaign(
       settings.get("marks") === "off"
         ? Number.POSITIVE_INFINITY
         : wholeNumber(settings, "marks", { fallback: MARKS_FROM, min: 1, max: 1e9 }),
-    jsonPath: settings.get("json"),
+    jsonPath: settings.get("resume") ?? settings.get("json"),
+    resumes: settings.has("resume"),
     remembers: settings.has("remember"),
     shrinks: settings.has("shrink"),
   };

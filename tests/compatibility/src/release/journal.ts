@@ -6,6 +6,8 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 export interface Counts {
   readonly passed: number;
   readonly failed: number;
+  /** The time of all parts, if the step may have been resumed. */
+  readonly seconds?: number;
   /** The marks that this step hasn't reached. */
   readonly missed?: readonly string[];
 }
@@ -14,6 +16,8 @@ export interface Result extends Counts {
   /** The command line of the step. */
   readonly step: string;
   readonly commit: string;
+  /** The other commits on which a part of the step has run. */
+  readonly earlier?: readonly string[];
   readonly seconds: number;
   readonly log: string;
 }

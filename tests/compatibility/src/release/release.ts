@@ -26,7 +26,7 @@ export const release: Command = {
   summary:
     "Run or resume what a release must pass: seeds, course, bugs, consumers, upgrades, kills, soak",
   flags: [
-    { name: "keep", help: "Don't repeat the steps that have passed on another commit" },
+    { name: "keep", help: "Don't repeat the steps and seeds that have passed on another commit" },
     { name: "table", help: "Only print the table" },
     { name: "seeds", value: "N", help: `New seeds in all worlds together (default ${SEEDS})` },
     { name: "workers", value: "N", help: "Simulations at a time (default: one per core)" },

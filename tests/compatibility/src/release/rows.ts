@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DEFAULT_ENGINE } from "@holdfast/campaign/bugs/bug";
 import { PLANTED_BUGS } from "@holdfast/campaign/bugs/catalogue";
@@ -19,7 +19,7 @@ export interface Seeds {
   readonly from: number;
   /** In all worlds together. The recipes that no seed draws by itself come on top. */
   readonly count: number;
-  /** Gets the results of campaigns until they are counted. */
+  /** Gets the results of campaigns. */
   readonly dir: string;
 }
 
@@ -36,6 +36,8 @@ const PROGRAMS = {
 const SIM_V8_FLAGS = [
   "--single-threaded-gc",
   "--min-semi-space-size=16",
+  "--initial-old-space-size=256",
+  "--no-flush-bytecode",
   "--max-inlined-bytecode-size=100",
   "--max-inlined-bytecode-size-cumulative=200",
 ];
@@ -45,11 +47,11 @@ const SIM_V8_FLAGS = [
  * first minute, a step spends up to half of its CPU time in the JIT compiler, so steps are long.
  */
 const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]>> = {
-  replicas: [60, 2000],
-  store: [10, 1000],
-  library: [10, 500],
-  deployments: [10, 500],
-  discovery: [10, 250],
+  replicas: [60, 4000],
+  store: [10, 2000],
+  library: [10, 1000],
+  deployments: [10, 2000],
+  discovery: [10, 1000],
 };
 const RECIPE_SHARE = 1 / 500;
 const BUGS_PER_STEP = 12;
@@ -81,7 +83,7 @@ function stepOf(command: keyof typeof PROGRAMS, flags: string): Step {
   return {
     name,
     args: [
-      ...(command === "sim" ? SIM_V8_FLAGS : []),
+      ...(command === "sim" || command === "lab" ? SIM_V8_FLAGS : []),
       join(WORKING_TREE, file),
       ...before,
       ...words,
@@ -138,21 +140,24 @@ function recipeRow(seeds: Seeds): Row {
 function campaignStep(world: World, { from, count, dir }: Seeds, recipe?: string): Step {
   const choice = `${world.flag ? `--${world.flag}` : ""} ${recipe ? `--recipe ${recipe}` : ""}`;
   const { name, args } = stepOf("sim", `${choice} --from ${from} --seeds ${count}`);
-  const json = join(dir, `${recipe ?? nameOf(world)}-${from}.ndjson`);
+  const json = join(dir, `${recipe ?? nameOf(world)}-${from}-${count}.ndjson`);
   return {
     name,
     // The limit is long, because real servers may leave a simulation little CPU time.
-    args: [...args, "--workers=1", "--limit=900", `--json=${json}`],
+    args: [...args, "--workers=1", "--limit=900", "--keep-going=20", `--resume=${json}`],
+    progressFile: json,
     async count() {
       const lines = readFileSync(json, "utf8").trim().split("\n");
-      rmSync(json);
-      const runs = lines.map((line) => JSON.parse(line) as { failure?: object; marks?: string[] });
+      const runs = lines.map(
+        (line) => JSON.parse(line) as { wallMs: number; failure?: object; marks?: string[] },
+      );
       const reached = new Set(runs.flatMap((run) => run.marks ?? []));
       const marks: readonly string[] = (await import(world.engine)).engine.marks;
       const failed = runs.filter(({ failure }) => failure !== undefined).length;
       return {
         passed: runs.length - failed,
         failed,
+        seconds: Math.round(runs.reduce((sum, run) => sum + run.wallMs, 0) / 1000),
         missed: marks.filter((one) => !reached.has(one)),
       };
     },

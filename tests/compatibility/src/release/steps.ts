@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Counts, Journal, Result } from "./journal.ts";
 
@@ -12,6 +12,8 @@ export interface Step {
   readonly name: string;
   /** The arguments of Node. */
   readonly args: readonly string[];
+  /** A file in which the step records its progress, and from which it resumes. */
+  readonly progressFile?: string;
   /** Reads the counts after the step has ended. Default: the step counts as one. */
   readonly count?: (output: string) => Counts | Promise<Counts>;
 }
@@ -60,7 +62,8 @@ export async function runRows(rows: readonly Row[], run: Run): Promise<void> {
     .flatMap((row) => row.steps.map((step, at) => ({ row, step, share: at / row.steps.length })))
     .filter(({ step }) => {
       const last = run.journal.of(step.name).at(-1);
-      return last?.failed !== 0 || !(run.keepsPassed || last.commit === run.commit);
+      const isCurrent = last?.commit === run.commit && !last.earlier?.length;
+      return last?.failed !== 0 || !(run.keepsPassed || isCurrent);
     })
     // All rows advance together, so that a row that is broken shows early.
     .sort((one, other) => one.share - other.share);
@@ -86,7 +89,24 @@ export async function runRows(rows: readonly Row[], run: Run): Promise<void> {
   await Promise.all(lanes);
 }
 
-async function runStep(row: Row, step: Step, { dir, commit }: Run): Promise<Result> {
+/**
+ * Deletes the progress that a step has made on other commits, unless it is to be kept. Returns the
+ * commits whose progress stays.
+ */
+function prepareProgress({ progressFile }: Step, { commit, keepsPassed }: Run): readonly string[] {
+  if (progressFile === undefined) return [];
+  const list = `${progressFile}.commits`;
+  const commits = existsSync(list) ? readFileSync(list, "utf8").split(" ") : [];
+  const others = commits.filter((one) => one !== commit);
+  const kept = keepsPassed ? others : [];
+  if (kept.length < others.length) rmSync(progressFile, { force: true });
+  writeFileSync(list, [...kept, commit].join(" "));
+  return kept;
+}
+
+async function runStep(row: Row, step: Step, run: Run): Promise<Result> {
+  const { dir, commit } = run;
+  const earlier = prepareProgress(step, run);
   const log = join(dir, `${row.name.replace("/", "-")}-${randomUUID().slice(0, 8)}.log`);
   const startedAt = performance.now();
   const out = openSync(log, "w");
@@ -109,5 +129,5 @@ async function runStep(row: Row, step: Step, { dir, commit }: Run): Promise<Resu
     counts = { passed: 0, failed: 1 };
   }
   const failed = Math.max(counts.failed, Number(code !== 0));
-  return { step: step.name, commit, seconds, log, ...counts, failed };
+  return { step: step.name, commit, earlier, seconds, log, ...counts, failed };
 }

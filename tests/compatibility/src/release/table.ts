@@ -29,7 +29,9 @@ export function standingOf({ name, unit, steps, demandsMarks }: Row, journal: Jo
   let verdict = "FAILED";
   if (isPassed) verdict = failures.length > 0 ? "passed on a retry" : "passed";
   else if (failed === 0 && open > 0) verdict = `${open} of ${steps.length} steps not run`;
-  const commits = [...new Set(results.map(({ commit }) => commit))].join(", ");
+  const commits = [
+    ...new Set(results.flatMap(({ earlier = [], commit }) => [...earlier, commit])),
+  ].join(", ");
   const passed = `${sum("passed").toLocaleString("en-US")} ${unit}`;
   return {
     isPassed,
