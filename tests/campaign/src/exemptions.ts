@@ -171,6 +171,12 @@ export const EXEMPTIONS = {
     sentence:
       "After a member has loaded a snapshot, it may also refuse tokens that are older than the last change",
   },
+  "damaged-backlog": {
+    check: "server: stopped itself",
+    condition: "an entry has left memory before it was applied, and its segment is damaged",
+    page: "reference/failures.md",
+    sentence: "A running member stops if it can't read back an entry that it has yet to apply",
+  },
   "damaged-snapshot": {
     check: "durable: a restart lacks a snapshot",
     condition: "the snapshot is damaged or lost, or an operation of the disk has failed",

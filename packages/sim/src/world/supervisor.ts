@@ -43,6 +43,8 @@ export function superviseFailure(
   } else if ([...server.diskChanges].some((change) => REFUSALS[change].includes(code))) {
     server.refuse();
     world.refused.add(server.id);
+  } else if (world.watch.excuses("damaged-backlog", hasReadDamage(server, error))) {
+    restart(world, server);
   } else if (error instanceof Error && world.isExpectedError(error)) {
     restart(world, server);
   } else if (code === "LOG_DIVERGED") {
@@ -58,6 +60,14 @@ export function superviseFailure(
 /** A node of the first cluster is `up`, and must never stop for this reason. */
 function leavesSecondCluster(server: Server, code: string): boolean {
   return code === "SECOND_CLUSTER" && server.secondCluster !== undefined && !server.isUp;
+}
+
+/** A node stops if it can't read back an unloaded entry that it must still apply (space-7). */
+function hasReadDamage({ diskChanges }: Server, error: unknown): boolean {
+  return (
+    diskChanges.has("damage of wal") &&
+    textOf(error).startsWith("DISK_FAILED Failed while reading the log")
+  );
 }
 
 function restart(world: ServerHost, server: Server): void {
