@@ -159,6 +159,24 @@ test("space-2 a snapshot that doesn't fit gets the space of the older one, witho
   });
 });
 
+test("space-2 once the state has shrunk, its old snapshot goes without waiting for the next retry", async () => {
+  await inCluster(ALONE, async (cluster) => {
+    const { replica, disk } = await startAlone(cluster, 300_000);
+    await write(cluster, "size 2000000");
+    disk.faults.fill(disk.usedBytes() + 100_000);
+    await assert.rejects(replica.snapshot(), { code: "SNAPSHOT_FAILED" });
+    // The pauses between retries grow to their longest.
+    await cluster.clock.sleep(60_000);
+    await write(cluster, "size 0");
+    await replica.snapshot();
+
+    replica.space.housekeeper.economize();
+    await cluster.clock.sleep(100);
+
+    assert.deepEqual(snapshotsOn(cluster, 1), [replica.status().applied]);
+  });
+});
+
 test("space-2 a stalled backup loses its old snapshot once that stops the writes, and not before", async () => {
   await inCluster(ALONE, async (cluster) => {
     const { replica, disk } = await startAlone(cluster, 300_000);

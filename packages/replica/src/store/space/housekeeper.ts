@@ -47,6 +47,8 @@ export class Housekeeper {
   #recovering: Promise<void> | undefined;
   /** The snapshot that was verified since the disk became full; 0 for none. */
   #verified: Index = 0;
+  /** The newest snapshot at the last attempt, whether or not it could be verified. */
+  #examined: Index = 0;
   /**
    * The node has started without a snapshot, so its log has everything. Any packs are from a first
    * checkpoint that a crash has cut short.
@@ -87,6 +89,8 @@ export class Housekeeper {
   economize(): void {
     if (this.#isStopped) return;
     this.#isAsked = true;
+    // A new snapshot makes the older files unnecessary, so writers needn't sit out a long pause.
+    if (this.#newest > this.#examined) this.#retryPause?.end();
     this.#recovering ??= this.#recover();
   }
 
@@ -106,6 +110,10 @@ export class Housekeeper {
     const newest = snapshots.stored.at(-1);
     const isNew = newest !== undefined && newest.meta.index > (before?.meta.index ?? 0);
     if (isNew && snapshots.packs.areSoundIn(newest)) await snapshots.reader.cancelVerification();
+  }
+
+  get #newest(): Index {
+    return this.#options.store.snapshots.newest()?.index ?? 0;
   }
 
   #isShortOfSpace(): boolean {
@@ -186,7 +194,8 @@ export class Housekeeper {
   async #giveUpFallback(pause: Pauses): Promise<void> {
     const { store, local } = this.#options;
     const { snapshots, wal } = store;
-    const index = snapshots.newest()?.index ?? 0;
+    const index = this.#newest;
+    this.#examined = index;
     if (index === this.#verified) return;
     const isSound = this.#isSound(index);
     // Under load, the log would grow by more than this frees, during the check or the pause.
