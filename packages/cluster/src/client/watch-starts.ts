@@ -18,11 +18,12 @@ interface Start {
 }
 
 const ANY_KEY = { key: Uint8Array.of(0), countOnly: true } as const;
-const NEVER = new JoinedSignal();
 
 export class WatchStarts {
   readonly #store: StorePort;
   readonly #clock: Clock;
+  /** Never fires. A shared one would keep every simulated member that was killed amid a read. */
+  readonly #never = new JoinedSignal();
   #reading: Start | undefined;
   #next: Start | undefined;
   #hasRead = false;
@@ -79,7 +80,7 @@ export class WatchStarts {
       this.#next = undefined;
       try {
         const read = (options: CallOptions) => this.#store.range(ANY_KEY, options);
-        const { revision, readRevision = revision } = await retry(this.#clock, NEVER, read);
+        const { revision, readRevision = revision } = await retry(this.#clock, this.#never, read);
         start.revision = readRevision;
       } catch (error) {
         start.failure = error;
