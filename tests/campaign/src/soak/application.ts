@@ -9,6 +9,10 @@ export interface Usage {
   readonly heap: number;
   readonly code: number;
   readonly buffers: number;
+  /**
+   * Those that stay open, without the connections of the load. A single count could keep coinciding
+   * with periodic work, such as reading the three TLS files once a second.
+   */
   readonly descriptors: number;
 }
 
@@ -49,12 +53,18 @@ app.post("/carts", async ({ body: { round, bytes } }) => {
 });
 app.post("/lead", ({ body: { id } }) => cluster.members.lead(id).then(() => ({})));
 app.get("/seen", () => ({ ...seen, sweptAt: jobs.get("sweptAt"), backup: cluster.status().backup }));
-app.get("/usage", () => {
+app.get("/usage", async () => {
   gc();
   const compiled = getHeapCodeStatistics();
   const { heapUsed, arrayBuffers: buffers } = process.memoryUsage();
   const code = compiled.code_and_metadata_size + compiled.bytecode_and_metadata_size;
-  return { heap: heapUsed - code, code, buffers, descriptors: readdirSync("/dev/fd").length };
+  const counts = [];
+  while (counts.length < 4) {
+    await new Promise((resolve) => setTimeout(resolve, 150));
+    const load = await new Promise((resolve) => app.server.getConnections((_, count) => resolve(count)));
+    counts.push(readdirSync("/dev/fd").length - load);
+  }
+  return { heap: heapUsed - code, code, buffers, descriptors: Math.min(...counts) };
 });
 `;
 
