@@ -430,6 +430,21 @@ test("application-19 after a kill of all, none serves a command that only one ha
     }
   }));
 
+test("application-20 no saved state wins if another member has answered a later command", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(shopAt(10));
+    await one.cluster.do.sell();
+    await stage.clock.sleep(3000);
+    // The third has saved one sale. The others answer a second one, and have no time to save it.
+    await stage.close(3);
+    assert.equal(await one.cluster.do.sell(), 20);
+    await Promise.all([stage.kill(1), stage.kill(2)]);
+    const all = await stage.startAll(shopAt(12));
+    await stage.clock.sleep(10_000);
+    for (const { cluster } of all)
+      await assert.rejects(cluster.ask.takings(), { reason: "differs" });
+  }));
+
 test("application-20 after a power failure, the reports in the log rule out an older saved state", () =>
   withMembers(async (stage) => {
     const [one] = await stage.startAll(shopAt(10));

@@ -49,6 +49,15 @@ test("A4 a node that restarts between two candidates of a term doesn't vote twic
   assert.equal(only(again.settle(), "vote-response").granted, false);
 });
 
+test("C12 a node that has voted refuses even the candidate that a leader has chosen", () => {
+  const node = new Bench();
+  node.receive(voteRequest({ from: 2 }));
+  node.settle();
+  node.receive(voteRequest({ from: 3, forced: true }));
+  assert.equal(only(node.settle(), "vote-response").granted, false);
+  assert.equal(node.raft.vote, 2);
+});
+
 test("A5 term and vote are always written together", () => {
   const node = new Bench({ term: 1, vote: 3 });
   node.receive(voteRequest({ from: 2, term: 5 }));

@@ -42,6 +42,10 @@ export const ELECTION_BUGS: readonly PlantedBug[] = [
     ],
     expect: STUCK,
     seedsMax: 4000,
+    coveredBy: {
+      file: "packages/raft/test/catalogue-votes.test.ts",
+      name: "A6 the last term counts before the length: one entry of term 3 beats a hundred of term 2",
+    },
   },
   {
     name: "pre-vote-spends-vote",

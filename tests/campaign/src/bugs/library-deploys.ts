@@ -79,15 +79,21 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
     ["saved-state", "this.#isAlone = start.isAlone;", "this.#isAlone = true;"],
     "deploy:",
   ),
-  bug(
-    [
-      "heir-lacks-answers",
-      "A saved state wins although later commands were answered",
-      "application-20",
-    ],
-    ["tally", "Math.max(1, answeredBy(all),", "Math.max(1,"],
-    PAST,
-  ),
+  {
+    ...bug(
+      [
+        "heir-lacks-answers",
+        "A saved state wins although later commands were answered",
+        "application-20",
+      ],
+      ["tally", "Math.max(1, answeredBy(all),", "Math.max(1,"],
+      PAST,
+    ),
+    coveredBy: {
+      file: "packages/member/test/deploys.test.ts",
+      name: "application-20 no saved state wins if another member has answered a later command",
+    },
+  },
   {
     name: "backup-ends-rollback",
     title: "A backup by hand saves a state that the old code can't read",

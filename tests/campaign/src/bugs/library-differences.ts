@@ -38,7 +38,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     title: "After a restart, a member takes the leader's snapshot for its own",
     cites: ["application-14"],
     changes: [change("consistency/lineage", "author === self", "true")],
-    ...inLibrary("differences", [LOST]),
+    ...inLibrary("differences", [LOST, NOT_KEPT]),
   },
   {
     name: "restarted-members-outvote",
@@ -47,6 +47,10 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     changes: [change("consistency/tally", "isMajority && votes.some(isLive)", "isMajority")],
     ...inLibrary("differences", [LOST, NOT_KEPT, READY]),
     seedsMax: 2000,
+    coveredBy: {
+      file: "packages/member/test/repair.test.ts",
+      name: "application-14 members that restart with a changed command outvote no one, and aren't ready",
+    },
   },
   {
     name: "changed-replay-is-ready",

@@ -247,6 +247,10 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-13"],
     changes: [{ file: "cluster/client/calls.js", find: "this.#hedges.add(id);", put: "" }],
     ...inLibrary("losses", ["lease.signal: outlasts"]),
+    coveredBy: {
+      file: "packages/member/test/lost-member.test.ts",
+      name: "locks-13 the shortest leases are kept when a follower is cut off from the others",
+    },
   },
   {
     name: "restart-waits-for-ttl",

@@ -217,6 +217,10 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
     seedsMax: 200,
+    coveredBy: {
+      file: "packages/replica/test/wal.test.ts",
+      name: "installing a snapshot empties the log and deletes all older segments",
+    },
   },
   {
     name: "matching-log-dropped",

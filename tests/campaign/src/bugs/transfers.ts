@@ -42,6 +42,10 @@ export const TRANSFER_BUGS: readonly PlantedBug[] = [
     ],
     expect: WRONG,
     seedsMax: 4000,
+    coveredBy: {
+      file: "packages/raft/test/catalogue-votes.test.ts",
+      name: "C12 a node that has voted refuses even the candidate that a leader has chosen",
+    },
   },
   {
     name: "transfer-always-forced",

@@ -209,6 +209,10 @@ export const VOTE_BUGS: readonly PlantedBug[] = [
     ],
     expect: WRONG,
     seedsMax: 5000,
+    coveredBy: {
+      file: "packages/raft/test/late-votes.test.ts",
+      name: "A10 a node that led a term and stepped down can't be elected in it again by a late vote",
+    },
   },
   {
     name: "vote-quorum-short",
