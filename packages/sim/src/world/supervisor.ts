@@ -43,9 +43,7 @@ export function superviseFailure(
   } else if ([...server.diskChanges].some((change) => REFUSALS[change].includes(code))) {
     server.refuse();
     world.refused.add(server.id);
-  } else if (world.watch.excuses("damaged-backlog", hasReadDamage(server, error))) {
-    restart(world, server);
-  } else if (error instanceof Error && world.isExpectedError(error)) {
+  } else if (error instanceof Error && isExpected(world, server, error)) {
     restart(world, server);
   } else if (code === "LOG_DIVERGED") {
     world.watch.fail(server.id, new CheckFailed("cluster: a leader lacks a committed entry", text));
@@ -62,12 +60,12 @@ function leavesSecondCluster(server: Server, code: string): boolean {
   return code === "SECOND_CLUSTER" && server.secondCluster !== undefined && !server.isUp;
 }
 
-/** A node stops if it can't read back an unloaded entry that it must still apply (space-7). */
-function hasReadDamage({ diskChanges }: Server, error: unknown): boolean {
-  return (
+function isExpected(world: ServerHost, { diskChanges }: Server, error: Error): boolean {
+  // A node stops if it can't read back an unloaded entry that it must still apply (space-7).
+  const hasReadDamage =
     diskChanges.has("damage of wal") &&
-    textOf(error).startsWith("DISK_FAILED Failed while reading the log")
-  );
+    textOf(error).startsWith("DISK_FAILED Failed while reading the log");
+  return world.watch.excuses("damaged-backlog", hasReadDamage) || world.isExpectedError(error);
 }
 
 function restart(world: ServerHost, server: Server): void {

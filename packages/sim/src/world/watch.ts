@@ -64,7 +64,12 @@ export class Watch {
 
   /** Returns `applies`, and counts it. tests/campaign/src/exemptions.ts explains each name. */
   excuses(
-    name: "damaged-backlog" | "damaged-snapshot" | "full-disk" | "late-snapshot" | "unread-fallback",
+    name:
+      | "damaged-backlog"
+      | "damaged-snapshot"
+      | "full-disk"
+      | "late-snapshot"
+      | "unread-fallback",
     applies: boolean,
   ): boolean {
     if (applies) this.exempted[name] = (this.exempted[name] ?? 0) + 1;
