@@ -11,6 +11,7 @@ function risen(usage: (at: number) => Partial<Sample>): readonly string[] {
   const level = { id: 1, heap: 20e6, code: 9e6, buffers: 5e6, descriptors: 50, disk: 30e6 };
   const samples = Array.from({ length: 120 }, (_, nth) => ({
     ...level,
+    pipes: 23,
     at: nth / 120,
     ...usage(nth / 120),
   }));
@@ -27,6 +28,12 @@ test("growth counts if it goes on in the second half", () => {
     ["heap", "descriptors", "disk"],
   );
   assert.ok(levelsOf([]).every(({ isLevel }) => !isLevel));
+});
+
+test("one spare thread is no growth, but a second one is", () => {
+  const withThreads = (count: number) =>
+    risen((at) => ({ pipes: at < 0.75 ? 23 : 23 + 4 * count }));
+  assert.deepEqual([withThreads(1), withThreads(2)], [[], ["pipes"]]);
 });
 
 test("the production example answers every request of a short soak with a rolling restart", async (t) => {

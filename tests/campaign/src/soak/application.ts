@@ -9,11 +9,10 @@ export interface Usage {
   readonly heap: number;
   readonly code: number;
   readonly buffers: number;
-  /**
-   * Those that stay open, without the connections of the load. A single count could keep coinciding
-   * with periodic work, such as reading the three TLS files once a second.
-   */
+  /** Those of files and sockets. */
   readonly descriptors: number;
+  /** The other descriptors: pipes, and those without a file type, which event loops have. */
+  readonly pipes: number;
 }
 
 /** The answer of `/seen`: what the watches of a member have reported last, and its backups. */
@@ -29,7 +28,7 @@ export interface Seen {
  * growth.
  */
 const ADDITIONS = `
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { getHeapCodeStatistics } from "node:v8";
 
 const seen = { total: 0, round: 0 };
@@ -53,18 +52,14 @@ app.post("/carts", async ({ body: { round, bytes } }) => {
 });
 app.post("/lead", ({ body: { id } }) => cluster.members.lead(id).then(() => ({})));
 app.get("/seen", () => ({ ...seen, sweptAt: jobs.get("sweptAt"), backup: cluster.status().backup }));
-app.get("/usage", async () => {
+app.get("/usage", () => {
   gc();
   const compiled = getHeapCodeStatistics();
   const { heapUsed, arrayBuffers: buffers } = process.memoryUsage();
   const code = compiled.code_and_metadata_size + compiled.bytecode_and_metadata_size;
-  const counts = [];
-  while (counts.length < 4) {
-    await new Promise((resolve) => setTimeout(resolve, 150));
-    const load = await new Promise((resolve) => app.server.getConnections((_, count) => resolve(count)));
-    counts.push(readdirSync("/dev/fd").length - load);
-  }
-  return { heap: heapUsed - code, code, buffers, descriptors: Math.min(...counts) };
+  const all = readdirSync("/dev/fd").flatMap((fd) => statSync("/dev/fd/" + fd, { throwIfNoEntry: false }) ?? []);
+  const pipes = all.filter((one) => one.isFIFO() || (one.mode & 0o170000) === 0).length;
+  return { heap: heapUsed - code, code, buffers, descriptors: all.length - pipes, pipes };
 });
 `;
 

@@ -25,6 +25,8 @@ const RISES_MAX = [
   ["code", 1e6],
   ["buffers", 2e6],
   ["descriptors", 1],
+  // These belong to the one spare thread that a process starts when its host first gets busy.
+  ["pipes", 4],
   ["disk", 8e6],
 ] as const;
 
@@ -40,7 +42,7 @@ export function levelsOf(samples: readonly Sample[]): readonly Level[] {
     const riseMax = name === "heap" ? margin + besideCode : margin;
     const [third, fourth] = [meanOf(name, 0.5), meanOf(name, 0.75)];
     const change =
-      name === "descriptors"
+      name === "descriptors" || name === "pipes"
         ? `${third.toFixed(1)} to ${fourth.toFixed(1)}`
         : `${(third / 1e6).toFixed(2)} to ${(fourth / 1e6).toFixed(2)} MB`;
     return { text: `${name} ${change}`, isLevel: fourth - third <= riseMax };
