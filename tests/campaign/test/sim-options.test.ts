@@ -26,6 +26,7 @@ test("the default is a campaign of 200 seeds on all cores", () => {
     twiceEvery: 100,
     marksFrom: 2000,
     jsonPath: undefined,
+    resumes: false,
     remembers: false,
     shrinks: false,
   });

@@ -122,7 +122,8 @@ test("a step ends when the release gets SIGKILL", async (t) => {
   t.after(() => server.close());
   const row = rowOf(stepOf("a", `net.connect(${JSON.stringify(path)}).resume()`));
   const code = `import { runRows } from "${new URL("../src/release/steps.js", import.meta.url)}";
-    const run = { dir: process.argv[1], workers: 1, journal: { of: () => [] }, print() {} };
+    const journal = { of: () => [] };
+    const run = { dir: process.argv[1], commit: "one", workers: 1, journal, print() {} };
     await runRows([${JSON.stringify(row)}], run);`;
   const release = new Program(nodeEval(code, dir), { t });
   const [socket] = await once(server, "connection");
