@@ -244,6 +244,24 @@ test("streams that demand a leader end without one, and all end on a removed mem
   });
 });
 
+test("a watch that demands a leader and arrives during an election waits for its end", async () => {
+  await withApi(async (scene) => {
+    const { standing } = scene.node;
+    standing.electionTimeoutMs = 10_000;
+    const hasArrived = new Promise((resolve) => {
+      const get = () => {
+        resolve(undefined);
+        return false;
+      };
+      Object.defineProperty(standing, "hasLeader", { get });
+    });
+    const response = open(scene, { hasleader: "true" }).ask(create({}));
+    await hasArrived;
+    Object.defineProperty(standing, "hasLeader", { value: true });
+    assert.equal((await response).created, true);
+  });
+});
+
 test("a member that is catching up serves a watch only after that", async () => {
   await withApi(async (scene) => {
     const { node } = scene;

@@ -1,5 +1,6 @@
 /** Admits and runs the calls of methods, and ends those that would wait in vain on this member. */
 
+import { pause } from "@holdfast/cluster/internal";
 import type { Timer } from "@holdfast/replica";
 import type { Gate } from "../auth/gate.ts";
 import { setRepeating } from "../service/host.ts";
@@ -19,6 +20,10 @@ import type { Method, Send, Streaming, Unary } from "./method.ts";
 
 /** Calls that demand a leader end after this many election timeouts without one. As in etcd. */
 const LEADERLESS_TIMEOUTS = 3;
+
+/** A new stream that demands a leader waits this many election timeouts for one. */
+const ELECTION_TIMEOUTS = 2;
+const POLLS_PER_TIMEOUT = 10;
 
 /** Each takes some kB. Kubernetes has about 60 for each API server. */
 const LASTING_MAX = 20_000;
@@ -84,6 +89,7 @@ export class Calls {
     counts.started++;
     this.deadlines.add(call);
     try {
+      if (this.#lacksLeader(call)) await this.#awaitElection(call);
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
       this.#keep(call);
@@ -117,6 +123,24 @@ export class Calls {
     return call.isLate ? deadlineExceeded() : this.#gate.explain(call, rpcError(error));
   }
 
+  #lacksLeader(call: Call): boolean {
+    return needsLeader(call) && !this.#service.node.standing.hasLeader;
+  }
+
+  /**
+   * When the leader crashes, its clients resume their watches on the other members, which have just
+   * begun an election. If those refused them, Kubernetes would list all of its objects again.
+   */
+  async #awaitElection(call: Call): Promise<void> {
+    const { clock, node } = this.#service;
+    const { electionTimeoutMs } = node.standing;
+    const endsAt = clock.now() + ELECTION_TIMEOUTS * electionTimeoutMs;
+    while (this.#lacksLeader(call) && clock.now() < endsAt) {
+      if (this.#isClosed || call.signal.aborted || node.standing.isOutside) return;
+      await pause(clock, electionTimeoutMs / POLLS_PER_TIMEOUT, call.signal);
+    }
+  }
+
   #admit(method: Pick<Method, "name" | "kind" | "access">, call: Call): Promise<void> | undefined {
     const { node, store } = this.#service;
     if (node.standing.isRemoved) throw outside();
@@ -126,7 +150,7 @@ export class Calls {
         "malformed grpc-timeout: give a number and a unit, as in 5S",
       );
     }
-    if (needsLeader(call) && !node.standing.hasLeader) throw noLeader();
+    if (this.#lacksLeader(call)) throw noLeader();
     const { name, kind, access = "root" } = method;
     // The store checks keys and leases at the right place in the log. Other calls are checked only
     // here, and a change of members goes to the leader even if this member hasn't heard of auth.
