@@ -4,7 +4,7 @@ import { TraceRecorder, WORLD } from "@holdfast/trace";
 import { hostPump } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { drawWholePlan } from "./library/additions.ts";
-import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
+import { CHECKS, RECIPE_MARKS, SITUATIONS } from "./library/checks/checks.ts";
 import { loadFirstRelease } from "./library/mishaps/conversion.ts";
 import { OVERLOAD_CHECKS } from "./library/overload/run.ts";
 import { describeLibraryPlan, type LibraryPlan } from "./library/plan.ts";
@@ -12,9 +12,13 @@ import { runLibrary } from "./library/run.ts";
 import { SPACE_CHECKS } from "./library/space/run.ts";
 import { traceOf } from "./sim-engine.ts";
 
+const OF_RECIPES: ReadonlySet<string> = new Set(Object.values(RECIPE_MARKS).flat());
+
 export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
-  marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SPACE_CHECKS, ...SITUATIONS],
+  marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SPACE_CHECKS, ...SITUATIONS].filter(
+    (mark) => !OF_RECIPES.has(mark),
+  ),
   plan: drawWholePlan,
   prepare({ script }) {
     if (script === "mishaps") loadFirstRelease();

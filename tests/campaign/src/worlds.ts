@@ -40,6 +40,7 @@ export const WORLDS: readonly World[] = [
       "operators",
       "requests",
       "runs",
+      "schedules",
       "versions",
       "waits",
     ],

@@ -8,7 +8,7 @@ import { assert as invariant } from "@holdfast/raft/internal";
 import type { Profile } from "@holdfast/sim/internal";
 import { hostPump } from "@holdfast/virtual";
 import type { RunResult } from "../src/job.ts";
-import { CHECKS } from "../src/library/checks/checks.ts";
+import { CHECKS, RECIPE_MARKS } from "../src/library/checks/checks.ts";
 import type { LibraryPlan } from "../src/library/plan.ts";
 import { runLibrary } from "../src/library/run.ts";
 import { engine } from "../src/library-engine.ts";
@@ -111,14 +111,23 @@ test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and 
   assert.deepEqual(missing, []);
 });
 
-test("application-19 application-20 deployments of changed code pass, and reach each of their checks", async () => {
-  const profile = { recipe: "deploys" };
-  let missing: readonly string[] = CHECKS.filter((check) => check.startsWith("deploy:"));
-  for (let seed = 1; seed <= 60 && missing.length > 0; seed++) {
+/** The seeds in `likely` only shorten the search. */
+async function reachesItsMarks(profile: Profile, likely: readonly number[]) {
+  let missing = RECIPE_MARKS[profile.recipe ?? ""] ?? assert.fail();
+  for (const seed of new Set([...likely, ...Array.from({ length: 100 }, (_, at) => at + 1)])) {
     const { outcome } = await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
-    missing = missing.filter((check) => !outcome?.marks.includes(check));
+    missing = missing.filter((mark) => !outcome?.marks.includes(mark));
+    if (missing.length === 0) break;
   }
   assert.deepEqual(missing, []);
+}
+
+test("application-19 application-20 deployments of changed code pass, and reach each of their checks", async () => {
+  await reachesItsMarks({ recipe: "deploys" }, []);
+});
+
+test("schedules pass and reach each of their checks, while rules change and processes close", async () => {
+  await reachesItsMarks({ recipe: "schedules", faults: ["close"] }, [8, 13]);
 });
 
 test("operators change the members, adopt a file, read large values and import keys", async () => {

@@ -220,3 +220,19 @@ export const SITUATIONS = [
 ] as const;
 
 export type Situation = (typeof SITUATIONS)[number];
+
+/**
+ * The checks and situations that need a recipe which no seed draws by itself. A campaign of plain
+ * seeds can't be expected to reach them, so library-seeds.test.ts demands them of their recipes.
+ */
+export const RECIPE_MARKS: Readonly<Record<string, readonly (Check | Situation)[]>> = {
+  deploys: [...CHECKS.filter((check) => check.startsWith("deploy:")), "members refuse a replay"],
+  schedules: [
+    "schedule: a new rule doesn't run for the past",
+    "schedule: asks its rule about the present",
+    "schedules.repair: leaves none stuck",
+    "a stuck schedule is repaired",
+    "close: logs a task that outlasts it",
+    "close: a task that outlasts it keeps its name",
+  ],
+};
