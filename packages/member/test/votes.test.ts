@@ -355,3 +355,17 @@ test("votes-9 nothing changes until the last member with a list has moved to dis
     await move(three);
     await untilMembers(stage, first, "1 2 3 +4");
   }));
+
+test("votes-9 nothing changes beside a member that knows none of the leader's calls", () =>
+  withDiscovery(async (stage) => {
+    const [one, two, three] = await stage.startAll(1, 2, 3);
+    await stage.ready([one, two, three]);
+    await one.member.membership.change({ do: "lead", id: 1 });
+    const operate = three.port.operate.bind(three.port);
+    three.port.operate = () => operate({ call: "unknown" }, true);
+    await stage.start(4, 4);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.equal(membersAt(one), "1 2 3");
+    three.port.operate = operate;
+    await untilMembers(stage, one, "1 2 3 +4");
+  }));

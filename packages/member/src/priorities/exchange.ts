@@ -60,7 +60,7 @@ export class Exchange {
     try {
       return await this.#candidacyOf(id);
     } catch (error) {
-      return { flaw: `can't be asked (${(error as Error).message})` };
+      return { flaw: flawOf(error) };
     }
   }
 
@@ -130,7 +130,15 @@ export class Exchange {
       priorities.note(id, Object(answer).claim);
       return answer as FitnessReport;
     }
-    const { trouble } = Object(await this.call(id, { call: "status" }));
-    return { flaw: trouble === undefined ? undefined : "reports trouble", isOld: true };
+    // The refusal has shown that it is old, even if this call fails too, as it does in version 0.2.
+    const flaw = await this.call(id, { call: "status" }).then(
+      (status) => (Object(status).trouble === undefined ? undefined : "reports trouble"),
+      flawOf,
+    );
+    return { flaw, isOld: true };
   }
+}
+
+function flawOf(error: unknown): string {
+  return `can't be asked (${(error as Error).message})`;
 }
