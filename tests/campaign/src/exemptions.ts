@@ -306,6 +306,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/backups.md",
     sentence: "After each start, it serves until then.",
   },
+  "restored-beside-old-member": {
+    condition: "a member of version 0.2 meets the entry that raises the revisions after a restore",
+    page: "reference/holdfast-versions.md",
+    sentence: "Members of 0.2 stop in a cluster that a later version has restored.",
+  },
   "changed-code-on-a-copy": {
     condition: "changed code runs on a received snapshot that may itself be wrong",
     page: "reference/comparing.md",

@@ -2,6 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { printLine } from "@holdfast/cli/internal";
 import { freeMembers, Program } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import type { Release } from "./program/records.ts";
@@ -32,6 +33,10 @@ export async function upgradeRestored(site: Site): Promise<readonly string[]> {
   const expected = isBefore("0.5", site) ? /identity\.dat has format version 4/ : SERVES;
   if (!expected.test(old.output)) {
     return [`On a restored directory, the release doesn't print ${expected}: ${old.output}`];
+  }
+  if (isBefore("0.3", site)) {
+    printLine("  skipped: this release can't join a cluster that a later one has restored");
+    return [];
   }
   return await upgradeUnderLoad(new RestoredServers(site, addresses, false), site);
 }
