@@ -46,7 +46,9 @@ export async function campaignCommand(
   const { from, to, timeMs, workers, profile, jsonPath, resumes = false } = request;
   // Reports an impossible profile once instead of for each seed.
   engine.plan(from, profile);
-  const results = jsonPath === undefined ? undefined : new ResultsFile(jsonPath, resumes);
+  const replay = (seed: number): string =>
+    replayCommand(context.command, { kind: "seed", seed }, profile);
+  const results = jsonPath === undefined ? undefined : new ResultsFile(jsonPath, resumes, replay);
   const skipped = new Set([...(results?.passed ?? [])].filter((one) => one >= from && one <= to));
   const goal = { seeds: to - from + 1 - skipped.size, timeMs, marks: engine.marks.length };
   if (skipped.size > 0) {
@@ -55,8 +57,6 @@ export async function campaignCommand(
   }
   const progress = new Progress(context.screen, tally, goal, () => performance.now());
   progress.print(`first seed ${from}, ${counted(workers, "thread")}`);
-  const replay = (seed: number): string =>
-    replayCommand(context.command, { kind: "seed", seed }, profile);
   const ticker = setInterval(() => progress.tick(), TICK_MS);
   const onResult = (seed: number, result: RunResult): void => {
     tally.add(seed, result);

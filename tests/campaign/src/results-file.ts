@@ -1,22 +1,37 @@
 /** The results of a campaign, as a file with one line of JSON per run. */
 
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { CliError } from "@holdfast/cli/internal";
 import type { RunResult } from "./job.ts";
+
+interface Line {
+  readonly seed: number;
+  readonly replay?: string;
+  readonly failure?: object;
+}
 
 export class ResultsFile {
   /** The seeds whose results were kept from an earlier campaign. */
   readonly passed: ReadonlySet<number>;
   readonly #path: string;
+  readonly #replayOf: (seed: number) => string;
 
-  /** Empties the file. If the campaign `resumes`, the runs that have passed stay in it. */
-  constructor(path: string, resumes: boolean) {
+  /**
+   * Empties the file. If the campaign `resumes`, the runs that have passed stay in it. Throws
+   * `CliError` if they are from another world or profile, which the command for a replay shows.
+   */
+  constructor(path: string, resumes: boolean, replayOf: (seed: number) => string) {
+    this.#replayOf = replayOf;
     this.#path = path;
     // What follows the last line break is empty, or a line that a kill has cut short.
     const lines =
       resumes && existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
-    const kept = lines
-      .map((line) => JSON.parse(line) as { readonly seed: number; readonly failure?: object })
-      .filter(({ failure }) => failure === undefined);
+    const runs = lines.map((line) => JSON.parse(line) as Line);
+    const other = runs.find(({ seed, replay }) => replay && replay !== replayOf(seed));
+    if (other !== undefined) {
+      throw new CliError(`${path} is from another campaign (${other.replay}): name a new file`);
+    }
+    const kept = runs.filter(({ failure }) => failure === undefined);
     this.passed = new Set(kept.map(({ seed }) => seed));
     if (kept.length === 0) {
       writeFileSync(path, "");
@@ -28,7 +43,8 @@ export class ResultsFile {
 
   add(seed: number, { failure, outcome, wallMs }: RunResult): void {
     const { hash, figures, marks, features, exempted } = outcome ?? {};
-    const result = { seed, wallMs, failure, hash, figures, marks, features, exempted };
+    const replay = this.#replayOf(seed);
+    const result = { seed, replay, wallMs, failure, hash, figures, marks, features, exempted };
     appendFileSync(this.#path, `${JSON.stringify(result)}\n`);
   }
 }

@@ -80,6 +80,8 @@ test("a resumed campaign runs only the seeds that have failed or have no result"
     assert.deepEqual(ran, [2, 4, 5]);
   }
   assert.match(output(), /^2 seeds passed before.*\n5 seeds passed before/s);
+  const other = { ...request, profile: { nodes: 3 } };
+  await assert.rejects(campaignCommand(other, context), /is from another campaign \(.*--seed 2\)/);
 });
 
 test("--all goes on after a world has failed, keeps its seed, and counts lines that ran", async (t) => {
