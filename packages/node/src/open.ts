@@ -80,7 +80,8 @@ export async function open<
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const peers = { ...members, [id]: address };
-  const isFounding = members === undefined && !hasData(String(settings.dir));
+  const wasEmpty = !hasData(String(settings.dir));
+  const isFounding = members === undefined && wasEmpty;
   const member = await openMember({
     ...others,
     id,
@@ -93,9 +94,12 @@ export async function open<
   const { founding } = identityIn(member.status().dir) ?? {};
   const isRestored = founding?.origin !== undefined;
   if (isFounding && founding !== undefined && !isRestored) reportFounding(settings);
-  // A restored member adds the others in its list when they start.
-  if (isRestored && member.members.list().length <= 1) return member;
-  whenListIsCurrent(member, id, () => warnAboutOthers(member.members, id, settings));
+  whenListIsCurrent(member, id, () => {
+    // A restored member adds the others in its list when they start. One that began empty, and is
+    // now alone despite its list, has restored a backup meanwhile.
+    if ((isRestored || wasEmpty) && member.members.list().length <= 1) return;
+    warnAboutOthers(member.members, id, settings);
+  });
   return member;
 }
 

@@ -49,6 +49,32 @@ function quiet(): { readonly warnings: string[]; readonly log: Logger } {
   return { warnings, log: { debug: () => {}, info: () => {}, warn, error: warn } };
 }
 
+test("a member that restores by itself doesn't advise adding the others", async (context) => {
+  const all = await threeOf(context, { machine: journal });
+  const backup = { dir: tmpDir(context), everyMs: 100, restore: true };
+  const { warnings, log } = quiet();
+  const start = async (options: (typeof all)[number]) => {
+    const member = await open({ ...options, dir: tmpDir(context), backup, log });
+    context.after(() => member.close());
+    return member;
+  };
+  const lost = await Promise.all(all.map(start));
+  await eventually("there is a backup", () => lost.some((one) => one.status().backup?.file !== undefined));
+  await Promise.all(lost.map((one) => one.close()));
+
+  // The warning depends on a look at the list while the member is alone, so it looks all the time.
+  const { setTimeout: real } = globalThis;
+  context.mock.method(globalThis, "setTimeout", (run: () => void, ms: number, ...args: []) =>
+    real(run, String(run).includes("whenListIsCurrent") ? 1 : ms, ...args),
+  );
+  const restored = await Promise.all(all.map(start));
+  await eventually("all are ready", () => restored.every((one) => one.status().trouble === undefined));
+  await Promise.all(restored.map((one) => one.close()));
+
+  assert.match(warnings.join("\n"), /has restored/);
+  assert.doesNotMatch(warnings.join("\n"), /member add/);
+});
+
 test("editing the members of a cluster of one loses nothing; a warning names the command", async (context) => {
   const [one, two, three] = await threeOf(context, { machine: journal });
   const { members, ...alone } = one;
