@@ -110,7 +110,7 @@ async function runStep(row: Row, step: Step, run: Run): Promise<Result> {
   const log = join(dir, `${row.name.replace("/", "-")}-${randomUUID().slice(0, 8)}.log`);
   const startedAt = performance.now();
   const out = openSync(log, "w");
-  const niceness = row.lane === "simulated" ? "5" : "0";
+  const niceness = row.lane === "simulated" ? "10" : "0";
   const child = spawn("sh", ["-c", TIED, "sh", niceness, process.execPath, ...step.args], {
     stdio: ["ignore", out, out, "pipe"],
     detached: true,
