@@ -87,7 +87,9 @@ function filesOn(
     return undefined;
   }
   // A snapshot that the node has failed to read keeps its name, but can't be its fallback (E16).
-  const unread = snapshotsNamedIn(status.damagedSnapshot ?? "", disk);
+  // The status names only the last of them.
+  const last = status.damagedSnapshot;
+  const unread = last ? snapshotsNamedIn([last, ...disk.calls.failedFiles].join(), disk) : [];
   const sound = stored.filter((index) => index >= status.snapshotIndex || !unread.includes(index));
   const oldestOf = (indexes: readonly Index[]): Index =>
     Math.max(indexes.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0, durable.startIndex);

@@ -30,6 +30,8 @@ export class DiskCalls {
   operations = 0;
   syncs = 0;
   failures = 0;
+  /** @internal The files for which the start of a call has failed. */
+  readonly failedFiles: Set<string> = new Set();
   readonly #options: DiskCallsOptions;
   readonly #faults: DiskFaults;
   readonly #hooks: DiskHooks;
@@ -58,7 +60,9 @@ export class DiskCalls {
   start(operation: DiskOperation, name: string): DiskErrorCode | undefined {
     this.operations += 1;
     const code = this.#hooks.before?.(this.operations, operation, name);
-    return this.#counted(code ?? this.#faults.nextFailure(operation));
+    const failure = this.#counted(code ?? this.#faults.nextFailure(operation));
+    if (failure !== undefined) this.failedFiles.add(name);
+    return failure;
   }
 
   /** Called after the operation has taken effect. */
