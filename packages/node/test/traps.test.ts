@@ -59,7 +59,9 @@ test("a member that restores by itself doesn't advise adding the others", async 
     return member;
   };
   const lost = await Promise.all(all.map(start));
-  await eventually("there is a backup", () => lost.some((one) => one.status().backup?.file !== undefined));
+  await eventually("there is a backup", () =>
+    lost.some((one) => one.status().backup?.file !== undefined),
+  );
   await Promise.all(lost.map((one) => one.close()));
 
   // The warning depends on a look at the list while the member is alone, so it looks all the time.
@@ -68,7 +70,9 @@ test("a member that restores by itself doesn't advise adding the others", async 
     real(run, String(run).includes("whenListIsCurrent") ? 1 : ms, ...args),
   );
   const restored = await Promise.all(all.map(start));
-  await eventually("all are ready", () => restored.every((one) => one.status().trouble === undefined));
+  await eventually("all are ready", () =>
+    restored.every((one) => one.status().trouble === undefined),
+  );
   await Promise.all(restored.map((one) => one.close()));
 
   assert.match(warnings.join("\n"), /has restored/);
