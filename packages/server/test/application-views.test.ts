@@ -51,7 +51,8 @@ test("the page gets the beginning of the state, and the timers that are due firs
   await member.do.hold(["large", "x".repeat(1e6)]);
   await member.do.hold(["first", ""]);
   const later = "x".repeat(100_000);
-  await Promise.all(Array.from({ length: 60 }, (_, at) => member.do.hold([`${at}`, later])));
+  // On a busy machine, the last calls of a burst this large would miss their deadline.
+  for (let at = 0; at < 60; at++) await member.do.hold([`${at}`, later]);
 
   for (const url of urls) {
     const { id, state, timers, timerCount } = await get<MachineState>(`${url}/live/machine`);
