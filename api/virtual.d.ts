@@ -384,6 +384,7 @@ class DiskCalls {
     operations: number;
     syncs: number;
     failures: number;
+    readonly failedFiles: Set<string>;
     constructor(options: DiskCallsOptions, faults: DiskFaults, hooks: DiskHooks);
     get isAlive(): boolean;
     stop(): void;
