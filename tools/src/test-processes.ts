@@ -18,6 +18,8 @@ type Group = readonly RegExp[];
 const COMPUTING: readonly Group[] = [
   [/^packages\/raft\//],
   [/^packages\/replica\//],
+  // Their generator of strings keeps 86 MB alive, which would slow down the tests of members.
+  [/cluster\/test\/value-(codec|tape)\./, /kv\/test\/(json\.property|protobuf[\w.-]*)\.test/],
   [/^packages\/(cluster|kv|member)\//],
   [/^packages\/explorer\//],
   [/^packages\/linearizability\//],
