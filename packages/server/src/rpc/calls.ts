@@ -24,6 +24,8 @@ const LEADERLESS_TIMEOUTS = 3;
 /** A new stream that demands a leader waits this many election timeouts for one. */
 const ELECTION_TIMEOUTS = 2;
 const POLLS_PER_TIMEOUT = 10;
+/** Streams wait before they are admitted, so they need a limit of their own. */
+const WAITING_MAX = 2000;
 
 /** Each takes some kB. Kubernetes has about 60 for each API server. */
 const LASTING_MAX = 20_000;
@@ -40,6 +42,8 @@ export class Calls {
   #checks: Timer | undefined;
   /** Checks in a row that have found no leader. */
   #leaderless = 0;
+  /** The number of streams that wait for an election. */
+  #waiting = 0;
   #stopListening: () => void = () => {};
   #isClosed = false;
 
@@ -132,13 +136,16 @@ export class Calls {
    * begun an election. If those refused them, Kubernetes would list all of its objects again.
    */
   async #awaitElection(call: Call): Promise<void> {
+    if (this.#waiting >= WAITING_MAX) return;
     const { clock, node } = this.#service;
     const { electionTimeoutMs } = node.standing;
     const endsAt = clock.now() + ELECTION_TIMEOUTS * electionTimeoutMs;
+    this.#waiting++;
     while (this.#lacksLeader(call) && clock.now() < endsAt) {
-      if (this.#isClosed || call.signal.aborted || node.standing.isOutside) return;
+      if (this.#isClosed || call.signal.aborted || node.standing.isOutside) break;
       await pause(clock, electionTimeoutMs / POLLS_PER_TIMEOUT, call.signal);
     }
+    this.#waiting--;
   }
 
   #admit(method: Pick<Method, "name" | "kind" | "access">, call: Call): Promise<void> | undefined {
