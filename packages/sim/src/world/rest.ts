@@ -87,7 +87,7 @@ function filesOn(
     return undefined;
   }
   // A snapshot that the node has failed to read keeps its name, but can't be its fallback (E16).
-  // The status names only the last of them.
+  // The status names only the last such snapshot, so the others come from the disk.
   const last = status.damagedSnapshot;
   const unread = last ? snapshotsNamedIn([last, ...disk.calls.failedFiles].join(), disk) : [];
   const sound = stored.filter((index) => index >= status.snapshotIndex || !unread.includes(index));

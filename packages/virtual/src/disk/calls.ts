@@ -30,7 +30,7 @@ export class DiskCalls {
   operations = 0;
   syncs = 0;
   failures = 0;
-  /** @internal The files for which the start of a call has failed. */
+  /** @internal The files that couldn't be opened or read, and haven't been read since. */
   readonly failedFiles: Set<string> = new Set();
   readonly #options: DiskCallsOptions;
   readonly #faults: DiskFaults;
@@ -61,7 +61,8 @@ export class DiskCalls {
     this.operations += 1;
     const code = this.#hooks.before?.(this.operations, operation, name);
     const failure = this.#counted(code ?? this.#faults.nextFailure(operation));
-    if (failure !== undefined) this.failedFiles.add(name);
+    if (operation === "read") this.failedFiles.delete(name);
+    if (failure && (operation === "read" || operation === "open")) this.failedFiles.add(name);
     return failure;
   }
 
