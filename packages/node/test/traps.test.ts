@@ -64,17 +64,21 @@ test("a member that restores by itself doesn't advise adding the others", async 
   );
   await Promise.all(lost.map((one) => one.close()));
 
-  // The warning depends on a look at the list while the member is alone, so it looks all the time.
+  // `open` polls the list once a second, and would often miss the moment when the member is alone.
+  let polls = 0;
   const { setTimeout: real } = globalThis;
-  context.mock.method(globalThis, "setTimeout", (run: () => void, ms: number, ...args: []) =>
-    real(run, String(run).includes("whenListIsCurrent") ? 1 : ms, ...args),
-  );
+  context.mock.method(globalThis, "setTimeout", (run: () => void, ms: number, ...args: []) => {
+    if (!String(run).includes("whenListIsCurrent")) return real(run, ms, ...args);
+    polls++;
+    return real(run, 1);
+  });
   const restored = await Promise.all(all.map(start));
   await eventually("all are ready", () =>
     restored.every((one) => one.status().trouble === undefined),
   );
   await Promise.all(restored.map((one) => one.close()));
 
+  assert.ok(polls > 0, "The poll has been renamed");
   assert.match(warnings.join("\n"), /has restored/);
   assert.doesNotMatch(warnings.join("\n"), /member add/);
 });

@@ -18,7 +18,7 @@ export class ResultsFile {
 
   /**
    * Empties the file. If the campaign `resumes`, the runs that have passed stay in it. Throws
-   * `CliError` if they are from another world or profile, which the command for a replay shows.
+   * `CliError` if they are from another world or profile.
    */
   constructor(path: string, resumes: boolean, replayOf: (seed: number) => string) {
     this.#replayOf = replayOf;

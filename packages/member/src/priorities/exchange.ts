@@ -130,7 +130,7 @@ export class Exchange {
       priorities.note(id, Object(answer).claim);
       return answer as FitnessReport;
     }
-    // The refusal has shown that it is old, even if this call fails too, as it does in version 0.2.
+    // Version 0.2 refuses `status` too, and must still count as an earlier release.
     const flaw = await this.call(id, { call: "status" }).then(
       (status) => (Object(status).trouble === undefined ? undefined : "reports trouble"),
       flawOf,
