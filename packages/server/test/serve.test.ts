@@ -120,11 +120,13 @@ test("a member with nothing but the store gets no command and no snapshot of a m
   t.after(() => Promise.all(servers.map((server) => server.close())));
   const client = await connect({ members: [one, two], machine: counter, log: QUIET });
   t.after(() => client.close());
-  await client.kv.put("first", "");
+  // The third announces today's format but lacks a member's decoder for the library's own puts.
+  const put = (key: string) => post(servers[0].address, "put", { key: base64(key) });
+  await put("first");
   const { lastIndex } = founder.status();
   await founder.close();
   await eventually("the log has left it behind", async () => {
-    await client.kv.put("more", "");
+    await put("more");
     return servers.every((server) => server.status().logStart > lastIndex + 5);
   });
 
