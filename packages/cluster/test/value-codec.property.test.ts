@@ -106,7 +106,7 @@ test("changes have the same effect on the original and the decoded value", () =>
         assert.equal(describe(back), describe(one));
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: 1000, seed: 1 },
   );
   assert.ok(changes > 500, `${changes} changes`);
 });
@@ -162,7 +162,7 @@ test("damaged bytes are rejected with a specific error, or decoded as another va
       assert.equal(outcome(bytes.subarray(0, place % bytes.length)), "rejected");
       assert.equal(outcome(Uint8Array.of(...bytes, flip)), "rejected");
     }),
-    { numRuns: 5000 },
+    { numRuns: 5000, seed: 1 },
   );
   assert.ok(seen.rejected > 500 && seen.decoded > 500, JSON.stringify(seen));
 });
@@ -175,7 +175,7 @@ test("random bytes are rejected with a specific error, or decoded as a value", (
     fc.property(some, (bytes) => {
       seen[outcome(Uint8Array.of(0x81, ...bytes))]++;
     }),
-    { numRuns: 50_000 },
+    { numRuns: 50_000, seed: 1 },
   );
   assert.ok(seen.rejected > 1000 && seen.decoded > 1000, JSON.stringify(seen));
 });

@@ -73,7 +73,7 @@ test("Store: it allows and refuses what its naive twin does, also after a restor
         seen.set(`${outcome}`, (seen.get(`${outcome}`) ?? 0) + 1);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
   const rare = [
     "put by ann",

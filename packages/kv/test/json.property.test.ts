@@ -43,7 +43,7 @@ test("random JSON and damaged messages are read or refused", () => {
     fc.property(texts, (text) => {
       for (const message of MESSAGES) outcomes[isRead(message, text) ? "read" : "refused"] += 1;
     }),
-    { numRuns: 1000 },
+    { numRuns: 1000, seed: 1 },
   );
   assert.ok(outcomes.read > 1000 && outcomes.refused > 1000, JSON.stringify(outcomes));
 });

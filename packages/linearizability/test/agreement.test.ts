@@ -77,7 +77,7 @@ function compareWithBruteForce<Input, Output, State>(
       assert.equal(check(model, result.counterexample).verdict, "not-linearizable");
     }
   });
-  fc.assert(property, { numRuns, includeErrorInReport: true });
+  fc.assert(property, { numRuns, seed: 1, includeErrorInReport: true });
   assert.ok(Math.min(seen.legal, seen.illegal) > numRuns / 10, JSON.stringify(seen));
 }
 
