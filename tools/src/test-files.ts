@@ -2,18 +2,15 @@
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
+import { isComputing, type TestFile } from "./test-processes.ts";
 
 const SLOW_LIST = "tools/slow-tests.txt";
 
-/** `npm test` runs the quick tests, `npm run test:slow` the others. */
-export type Tier = "quick" | "slow";
-
-export interface TestFile {
-  /** Relative to the root, with forward slashes. Users select tests by it. */
-  readonly source: string;
-  /** Absolute path of the compiled file. */
-  readonly built: string;
-}
+/**
+ * `npm test` runs the quick tests, `npm run test:slow` the others. CI runs those in two parts: the
+ * ones in `real` time, and the `simulated` ones.
+ */
+export type Tier = "quick" | "slow" | "real" | "simulated";
 
 /**
  * Returns all `*.test.ts` files in the folder `test` of each package, and of `bench`, `examples`
@@ -56,7 +53,12 @@ export function tiersOf(
     if (file === undefined) throw new Error(`${SLOW_LIST} names ${line}, which isn't a test file`);
     return file;
   });
-  return { quick: alternating(files.filter(({ source }) => !listed.has(source))), slow };
+  return {
+    quick: alternating(files.filter(({ source }) => !listed.has(source))),
+    slow,
+    real: slow.filter((file) => !isComputing([file])),
+    simulated: slow.filter((file) => isComputing([file])),
+  };
 }
 
 /** Returns the files whose path contains one of the fragments; without fragments, all files. */

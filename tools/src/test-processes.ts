@@ -6,7 +6,13 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
-import type { TestFile } from "./test-files.ts";
+
+export interface TestFile {
+  /** Relative to the root, with forward slashes. Users select tests by it. */
+  readonly source: string;
+  /** Absolute path of the compiled file. */
+  readonly built: string;
+}
 
 /**
  * The files of a shared process. They run the same code, leave the process as they found it, and
@@ -31,6 +37,7 @@ const COMPUTING: readonly Group[] = [
   ],
   [/campaign\/test\/(seeds|\w+-seeds|hashes)\./],
   [/campaign\/test\/planted-\w+\./],
+  [/playground\/test\/(runs|teaching)\./],
 ];
 const SHARING: readonly Group[] = [
   ...COMPUTING,
@@ -56,7 +63,6 @@ const SHARING: readonly Group[] = [
   [/cli\/test\/(serve-process|cluster-page|cluster-process|documents|kill-rounds|slow-names)\./],
   [/node\/test\/(samples|guide-programs|guide-recipes|seat-booking|packed-(builds|watchers))\./],
   [/node\/test\/(restart-leases|tls-company|tls-files|optional-options|undefined-options)\./],
-  [/playground\/test\/(runs|teaching)\./],
   [/web\/test\/(bytes|cluster|data-tables|judge|log-runs|machine-and-jobs|page-files)\./],
   [/^tools\/test\/(api-report|bug-catalogue|errors-doc|manual|pack|paper-map|site|tidy)\./],
 ];

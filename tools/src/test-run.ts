@@ -7,8 +7,7 @@ import path from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import type { Queue } from "./run-files.ts";
-import type { TestFile } from "./test-files.ts";
-import { isComputing, programOf, testProcesses } from "./test-processes.ts";
+import { isComputing, programOf, type TestFile, testProcesses } from "./test-processes.ts";
 import { PROGRESS_DIR, watchProgress } from "./test-progress.ts";
 import type { TestCounts } from "./test-reporter.ts";
 
@@ -38,9 +37,10 @@ const PRELOADED = [
 const HANG_MS = 10 * 60_000;
 /**
  * Test processes that run at once on each core. Those that compute have a queue of their own, so
- * that they use the time in which the others wait for programs, sockets and timers.
+ * that they use the time in which the others wait for programs, sockets and timers. If none
+ * computes, the others get all places.
  */
-const PER_CORE = { waiting: 2, computing: 1 };
+const PER_CORE = { all: 3, computing: 1 };
 /**
  * Most test code runs too briefly for much inlining to pay off, and no core is free for parallel
  * garbage collection.
@@ -97,18 +97,20 @@ function untested(
 }
 
 function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string): readonly Queue[] {
+  const computing = processes.some(isComputing) ? PER_CORE.computing : 0;
   const queues = [false, true].map((computes) => ({
     files: processes
       .filter((files) => isComputing(files) === computes)
       .map((files) => programOf(files, scratch)),
-    concurrency: PER_CORE[computes ? "computing" : "waiting"] * os.availableParallelism(),
+    concurrency: (computes ? computing : PER_CORE.all - computing) * os.availableParallelism(),
   }));
   return queues.filter(({ files }) => files.length > 0);
 }
 
 function nodeArguments(queues: readonly Queue[], report: string): readonly string[] {
   // Node passes its own options on to the processes of the test files.
-  const options = [...V8_FLAGS, ...PRELOADED.flatMap(({ href }) => ["--import", href])];
+  const flags = [...V8_FLAGS, ...(process.env["HOLDFAST_TEST_FLAGS"]?.match(/\S+/g) ?? [])];
+  const options = [...flags, ...PRELOADED.flatMap(({ href }) => ["--import", href])];
   return [...options, RUNNER, report, JSON.stringify(queues)];
 }
 

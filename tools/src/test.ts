@@ -16,6 +16,7 @@ import { runTestFiles, type TestRun } from "./test-run.ts";
 import { describeSkips, skipFault } from "./test-skips.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
+const SLOW_TIERS: readonly Tier[] = ["slow", "real", "simulated"];
 const IDLE_BEFORE_MS = idleMs();
 
 async function main(tier: Tier, words: readonly string[]): Promise<number> {
@@ -26,7 +27,7 @@ async function main(tier: Tier, words: readonly string[]): Promise<number> {
   }
   const tiers = tiersOf(ROOT, findTestFiles(ROOT));
   const isWhole = words.length === 0;
-  const searched = isWhole || tier === "slow" ? tiers[tier] : [...tiers.slow, ...tiers.quick];
+  const searched = isWhole || tier !== "quick" ? tiers[tier] : [...tiers.slow, ...tiers.quick];
   const files = selectTestFiles(searched, words);
   if (files.length === 0) {
     console.error(`None of ${searched.length} test files has ${words.join(" or ")} in its path`);
@@ -83,4 +84,4 @@ function seconds(ms: number): string {
 
 const [tier, ...words] = process.argv.slice(2);
 if (tier === "site") process.exitCode = await testSite();
-else process.exitCode = await main(tier === "slow" ? "slow" : "quick", words);
+else process.exitCode = await main(SLOW_TIERS.find((one) => one === tier) ?? "quick", words);

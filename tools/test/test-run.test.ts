@@ -8,8 +8,8 @@ import { afterEach, beforeEach, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { floorFault, readFloors } from "../src/floors.ts";
 import { withSourcePlaces } from "../src/source-places.ts";
-import { findTestFiles, selectTestFiles, type TestFile, tiersOf } from "../src/test-files.ts";
-import { testProcesses } from "../src/test-processes.ts";
+import { findTestFiles, selectTestFiles, tiersOf } from "../src/test-files.ts";
+import { type TestFile, testProcesses } from "../src/test-processes.ts";
 import { watchProgress } from "../src/test-progress.ts";
 import { runTestFiles, type TestRun } from "../src/test-run.ts";
 import { describeSkips, skipFault } from "../src/test-skips.ts";
@@ -71,6 +71,14 @@ describe("findTestFiles", () => {
     );
   });
 
+  test("tiersOf puts each slow file into one of the two parts that CI runs", () => {
+    const sources = ["packages/node/test/a", "packages/raft/test/b", "packages/raft/test/quick"];
+    const files = sources.map((source) => ({ source, built: "" }));
+    put("tools/slow-tests.txt", sources.slice(0, 2).join("\n"));
+    const { real, simulated } = tiersOf(root, files);
+    assert.deepEqual([real, simulated], [[files[0]], [files[1]]]);
+  });
+
   test("tiersOf throws if the list names a file that doesn't exist", () => {
     put("tools/slow-tests.txt", "a/gone.test.ts\n");
     assert.throws(() => tiersOf(root, []), /names a\/gone\.test\.ts, which isn't a test file/);
@@ -78,7 +86,12 @@ describe("findTestFiles", () => {
 });
 
 test("a tier that passes its floor fails once it has lost a twentieth", () => {
-  const floors = { ...readFloors(fileURLToPath(REPOSITORY)), quickTests: 950, slowTests: 10 };
+  const floors = {
+    ...readFloors(fileURLToPath(REPOSITORY)),
+    quickTests: 950,
+    realTests: 4,
+    simulatedTests: 6,
+  };
   assert.equal(
     floorFault(floors, "quick", 949, true),
     "949 quick tests ran, expected at least 950",
@@ -87,6 +100,8 @@ test("a tier that passes its floor fails once it has lost a twentieth", () => {
   assert.equal(floorFault(floors, "quick", 999, true), undefined);
   assert.match(floorFault(floors, "quick", 1000, true) ?? "", /raise quickTests in \S+ to 990$/);
   assert.equal(floorFault(floors, "slow", 10, true), undefined);
+  assert.match(floorFault(floors, "slow", 9, true) ?? "", /at least 10$/);
+  assert.match(floorFault(floors, "simulated", 5, true) ?? "", /at least 6$/);
   assert.equal(floorFault(floors, "quick", 1000, false), undefined);
 });
 
