@@ -32,6 +32,9 @@ test("the releases are pinned", () => {
   }
 });
 
+/** By the text of a program. Most are the same in several releases, and import only packages. */
+const outputs = new Map<string, string>();
+
 /** Each program has its output under its release beside it. */
 async function checkPrograms(t: TestContext, folder: string): Promise<void> {
   const dir = staged(t, folder);
@@ -39,7 +42,9 @@ async function checkPrograms(t: TestContext, folder: string): Promise<void> {
   assert.ok(programs.length > 5, `only ${programs.length} programs`);
   await compile(dir, programs);
   for (const name of programs) {
-    const output = await outputOf(dir, name.replace(/ts$/, "js"));
+    const text = textOf(dir, name);
+    const output = outputs.get(text) ?? (await outputOf(dir, name.replace(/ts$/, "js")));
+    outputs.set(text, output);
     assert.equal(output, textOf(dir, name.replace(/ts$/, "txt")), name);
   }
 }
