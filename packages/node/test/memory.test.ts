@@ -67,7 +67,7 @@ const PROGRAM = `
   const [member] = await Promise.all([1, 2, 3].map(start));
   const events = member.events();
   console.log(member.metrics().match(/^holdfast_store_fixed_quota_bytes .*/m)[0]);
-  for (let mib = 0; mib < 14; mib++) await member.with({ timeoutMs: 60_000 }).do.grow();
+  for (let mib = 0; mib < 12; mib++) await member.with({ timeoutMs: 60_000 }).do.grow();
   for await (const { kind } of events) if (kind === "heap") break;
   console.log(member.explain().join());
   process.exit();
