@@ -37,8 +37,8 @@ const PRELOADED = [
 const HANG_MS = 10 * 60_000;
 /**
  * Test processes that run at once on each core. Those that compute have a queue of their own, so
- * that they use the time in which the others wait for programs, sockets and timers. If none
- * computes, the others get all places.
+ * that they use the time in which the others wait for programs, sockets and timers. In a run
+ * without such processes, the others get their share.
  */
 const PER_CORE = { all: 3, computing: 1 };
 /**

@@ -16,10 +16,15 @@ import { runTestFiles, type TestRun } from "./test-run.ts";
 import { describeSkips, skipFault } from "./test-skips.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
-const SLOW_TIERS: readonly Tier[] = ["slow", "real", "simulated"];
+const TIERS: readonly Tier[] = ["quick", "slow", "real", "simulated"];
 const IDLE_BEFORE_MS = idleMs();
 
-async function main(tier: Tier, words: readonly string[]): Promise<number> {
+async function main(name: string | undefined, words: readonly string[]): Promise<number> {
+  const tier = TIERS.find((one) => one === name);
+  if (tier === undefined) {
+    console.error(`The first argument must be one of ${TIERS.join(", ")} or site`);
+    return 2;
+  }
   const flag = words.find((word) => word.startsWith("-"));
   if (flag !== undefined) {
     console.error(`Unknown option ${flag}, expected parts of the paths of test files`);
@@ -84,4 +89,4 @@ function seconds(ms: number): string {
 
 const [tier, ...words] = process.argv.slice(2);
 if (tier === "site") process.exitCode = await testSite();
-else process.exitCode = await main(SLOW_TIERS.find((one) => one === tier) ?? "quick", words);
+else process.exitCode = await main(tier, words);

@@ -120,7 +120,7 @@ test("a member with nothing but the store gets no command and no snapshot of a m
   t.after(() => Promise.all(servers.map((server) => server.close())));
   const client = await connect({ members: [one, two], machine: counter, log: QUIET });
   t.after(() => client.close());
-  // The third announces today's format but lacks a member's decoder for the library's own puts.
+  // Member 3 can't decode the short form in which the library logs a put, so these go over HTTP.
   const put = (key: string) => post(servers[0].address, "put", { key: base64(key) });
   await put("first");
   const { lastIndex } = founder.status();

@@ -32,7 +32,7 @@ test("the releases are pinned", () => {
   }
 });
 
-/** By the text of a program. Most are the same in several releases, and import only packages. */
+/** Outputs by source text, so that a program that several releases share runs only once. */
 const outputs = new Map<string, string>();
 
 /** Each program has its output under its release beside it. */
