@@ -9,7 +9,7 @@ import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
 /** The benchmarks by folder, in the order in which they run. */
 const FOLDERS: Readonly<Record<string, readonly string[]>> = {
-  parts: ["core", "values", "wal"],
+  parts: ["core", "values", "wal", "checksums"],
   replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
   cost: ["cost"],
