@@ -65,7 +65,7 @@ describe("crc32", () => {
         crc32Bitwise(bytes.subarray(0, 1 + length)),
       );
     }
-    assert.equal(calls, 6);
+    assert.equal(calls, 8);
   });
 
   it("takes steps of 16 bytes until fewer than 16 are left, also in ranges over 2 GiB", () => {

@@ -6,11 +6,8 @@ const TABLES: Int32Array = makeTables();
 const SHORT_BYTES = 64;
 /** A shorter input would take at most one step, which saves nothing. */
 const STEPPED_BYTES = 32;
-/** From here on, native code makes up for the cost of calling it. */
+/** From here on, native code makes up for the view that it needs of a part of an array. */
 const LONG_BYTES = 512;
-/** An input of medium length is copied here, which is faster than making a DataView of it. */
-const COPY = new Uint8Array(LONG_BYTES);
-const COPY_VIEW = new DataView(COPY.buffer);
 /** zlib takes a length of 32 bits. */
 const NATIVE_BYTES_MAX = 2 ** 31;
 
@@ -29,12 +26,9 @@ export function useNativeCrc32(checksum: Checksum): void {
  * before it, so `crc32(b, crc32(a))` is the checksum of `a` followed by `b`.
  */
 export function crc32(bytes: Uint8Array, seed = 0, from = 0, end: number = bytes.length): number {
-  if (from === 0 && end === bytes.length && end > SHORT_BYTES) {
-    if (end < LONG_BYTES) {
-      COPY.set(bytes);
-      return crc32Of(COPY_VIEW, seed, 0, end);
-    }
-    if (native !== undefined && end < NATIVE_BYTES_MAX) return native(bytes, seed >>> 0);
+  const isWhole = from === 0 && end === bytes.length;
+  if (native !== undefined && isWhole && end > SHORT_BYTES && end < NATIVE_BYTES_MAX) {
+    return native(bytes, seed >>> 0);
   }
   if (end - from > SHORT_BYTES || end > bytes.length) {
     return crc32Of(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), seed, from, end);

@@ -158,7 +158,7 @@ export function laterBatch(
 ): Frame | undefined {
   const view = viewOf(bytes);
   for (let { start } = part; ; start += 1) {
-    start = nextCandidate(view, start, part.end, key);
+    start = nextCandidate(view, start, part.end, key | 0);
     if (start >= part.end) return undefined;
     const candidate = uncheckedFrameAt(bytes, start, key);
     if (candidate === undefined || candidate.batchStart <= from) continue;
