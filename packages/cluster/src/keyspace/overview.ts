@@ -93,7 +93,8 @@ function countPage(
   let looked = 0;
   let last = key;
   let isItem = false;
-  const part = store.reads.part({ key, rangeEnd: TEXTS_END, revision: store.revision }, (kv) => {
+  const part = store.reads.part({ key, rangeEnd: TEXTS_END, revision: store.revision }, (view) => {
+    const kv = view();
     if (isOfJob(kv)) return true;
     const name = nameOf(kv);
     names.add(name);

@@ -8,6 +8,7 @@ import type { Interval } from "../storage/key-order.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE, type Versions } from "../storage/versions.ts";
 import type { ResponseBudget } from "./response-budget.ts";
+import { sharedCopier } from "./shared-copier.ts";
 
 const NO_BYTES = new Uint8Array(0);
 const UNREAD: RangeResponse = { kvs: [], more: false, count: 0 };
@@ -60,8 +61,7 @@ export function readRange(
   const more = limit > 0 && found.length > limit;
   const wanted = more ? found.slice(0, limit) : found;
   if (budget && !wanted.every((at) => budget.take(keys.versions, at, keysOnly))) return UNREAD;
-  const shared = new SharedBlocks(2 * wanted.length);
-  const copy = (bytes: Uint8Array): Uint8Array => shared.copy(bytes);
+  const copy = sharedCopier(2 * wanted.length);
   const late = budget?.late;
   const kvs = wanted.map((at) => keyValueOf(keys.versions, at, keysOnly === true, late, copy));
   return { kvs, more, count };
@@ -78,12 +78,10 @@ export function readPart(
   visit: (version: number) => boolean,
 ): Uint8Array | undefined {
   const { versions } = keys;
-  return keys.scanPart(
-    intervalOf(request),
-    revision,
-    PART_KEYS,
-    (version) => !passes(versions, version, request) || visit(version),
-  );
+  const filtered = hasFilter(request)
+    ? (version: number): boolean => !passes(versions, version, request) || visit(version)
+    : visit;
+  return keys.scanPart(intervalOf(request), revision, PART_KEYS, filtered);
 }
 
 function readKey(
@@ -126,35 +124,6 @@ export function keyValueOf(
 
 function copyAlone(bytes: Uint8Array): Uint8Array {
   return bytes.slice();
-}
-
-const BLOCK_BYTES = 1 << 16;
-
-/**
- * Makes many copies in a few blocks, because to allocate a buffer takes longer than to fill it. One
- * copy keeps its whole block in memory.
- */
-class SharedBlocks {
-  /** Copies that are still to come. */
-  #left: number;
-  #block: Uint8Array = NO_BYTES;
-  #used = 0;
-
-  constructor(copies: number) {
-    this.#left = copies;
-  }
-
-  copy(bytes: Uint8Array): Uint8Array {
-    const { length } = bytes;
-    if (this.#used + length > this.#block.length) {
-      this.#block = new Uint8Array(Math.max(length, Math.min(BLOCK_BYTES, this.#left * length)));
-      this.#used = 0;
-    }
-    this.#left--;
-    this.#block.set(bytes, this.#used);
-    this.#used += length;
-    return new Uint8Array(this.#block.buffer, this.#used - length, length);
-  }
 }
 
 /** The versions to return, of `count` in the range. Beyond the limit, at least one too many. */
@@ -227,12 +196,17 @@ function insert(
 }
 
 export function passes(versions: Versions, version: number, request: RangeRequest): boolean {
+  if (!hasFilter(request)) return true;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-  if (!(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)) return true;
   return (
     isBetween(versions.modRevision(version), minModRevision, maxModRevision) &&
     isBetween(versions.createRevision(version), minCreateRevision, maxCreateRevision)
   );
+}
+
+function hasFilter(request: RangeRequest): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  return Boolean(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision);
 }
 
 /** A limit of 0 is none. */

@@ -24,6 +24,7 @@ import { NONE } from "../storage/versions.ts";
 import { type Commands, refused } from "./commands.ts";
 import { readHistory } from "./read-history.ts";
 import { keyValueOf, readPart, readRange } from "./read-range.ts";
+import { sharedCopier } from "./shared-copier.ts";
 import { readAnyRange } from "./sort-by-value.ts";
 
 /** The store as it is now. A snapshot replaces all of it. */
@@ -120,13 +121,13 @@ export class StoreReads {
   }
 
   /**
-   * Like `Store.rangePart`, but a value that is on disk has only its length: see `isBlank`. `copy`
-   * returns the pair with its value, in bytes that stay valid. With `shared`, the caller reads the
-   * values from the disk, so the part has no `arrival`.
+   * Like `Store.rangePart`, but `visit` chooses how it gets each pair. In `view`, a value on
+   * disk has only its length: see `isBlank`. `copy` has the value, in bytes that stay valid. With
+   * `shared`, the caller reads the values from the disk, so the part has no `arrival`.
    */
   part(
     request: RangeRequest & { readonly revision: number },
-    visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
+    visit: (view: () => KeyValue, copy: () => KeyValue) => boolean,
     shared?: LateValues,
   ): RangePart | Refusal {
     const { keys } = this.#state;
@@ -136,12 +137,15 @@ export class StoreReads {
     const keysOnly = request.keysOnly === true;
     const late = shared ?? new LateValues(keys);
     let current = NONE;
-    const copy = (): KeyValue => keyValueOf(versions, current, keysOnly, late);
+    const copyBytes = late.isShortLived ? sharedCopier() : undefined;
+    const copy = (): KeyValue => keyValueOf(versions, current, keysOnly, late, copyBytes);
+    const view = (): KeyValue => {
+      if (!keysOnly && !versions.isOnDisk(current)) return versions.view(current);
+      return versions.view(current, blankOf(keysOnly ? 0 : versions.valueLength(current)));
+    };
     const next = readPart(keys, request, request.revision, (version) => {
       current = version;
-      const hasValue = !keysOnly && !versions.isOnDisk(version);
-      const blank = hasValue ? undefined : blankOf(keysOnly ? 0 : versions.valueLength(version));
-      return visit(versions.view(version, blank), copy);
+      return visit(view, copy);
     });
     return { next, arrival: shared === undefined ? late.arrive() : undefined };
   }

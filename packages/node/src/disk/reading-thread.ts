@@ -8,8 +8,8 @@
 
 import { type SpareThread, startSpareThread } from "./spare-thread.ts";
 
-/** The thread starts after this many reads, which cost the pool about as much as that start. */
-const READS_MIN = 1024;
+/** The thread starts after this many reads, which one large part of a range usually has. */
+const READS_MIN = 256;
 /** After this time without a request, the thread ends and the count begins again. */
 const IDLE_MS = 60_000;
 
