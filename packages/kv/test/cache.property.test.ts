@@ -379,3 +379,19 @@ test("a checkpoint that would have to copy a lost value fails, and keeps its pac
 
   assert.deepEqual(machine.store.reads.lost, []);
 });
+
+test("a restore keeps a short history in memory, but none that is long or exceeds the cache", async () => {
+  const restored = async (overwrites: number, bytesMax: number) => {
+    const source = new Source();
+    const [saved, machine] = [cached(source, 1e9), cached(source, bytesMax)];
+    for (let nth = 0; nth < 200 + overwrites; nth++) put(saved.store, nth % 200, 100_000);
+    await machine.restore(streamOf(await source.save(saved), 1 << 18));
+    return { machine, source };
+  };
+  assert((await restored(60, 1e9)).machine.store.onDiskBytes > 3e6);
+  assert((await restored(40, 21e6)).machine.store.onDiskBytes >= 3e6);
+  const { machine, source } = await restored(40, 1e9);
+  assert.equal(machine.store.onDiskBytes, 0);
+  await source.save(machine);
+  assert(machine.store.onDiskBytes > 1e6, "the next checkpoint evicts it");
+});

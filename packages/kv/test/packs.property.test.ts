@@ -122,3 +122,21 @@ test("packs-5 a store has packs only if it is large and all members read them", 
   store.clean(1000);
   assert.deepEqual(await saved(), [1, false]);
 });
+
+test("many restored keys are found, ordered and counted, also if some are deleted", async () => {
+  const [saved, restored] = [machineWith(1e6), machineWith(1e6)];
+  const keyOf = (nth: number) => Buffer.from(`key ${nth}`);
+  for (let nth = 0; nth < 40_000; nth++) put(saved.store, nth, 1);
+  for (const nth of [0, 5000, 39_999])
+    saved.store.apply({ kind: "delete-range", key: keyOf(nth) }, 0);
+
+  await restored.restore(streamOf(await new Files().save(saved), 1 << 16));
+
+  assert.deepEqual(await restored.hash(), await saved.hash());
+  for (let nth = 0; nth < 40_000; nth += 250) {
+    for (const rest of [{}, { rangeEnd: Uint8Array.of(0), limit: 2 }]) {
+      const request = { key: keyOf(nth), ...rest };
+      assert.deepEqual(restored.store.range(request), saved.store.range(request));
+    }
+  }
+});

@@ -29,6 +29,15 @@ export interface Saved {
   readonly isSound: (file: PackFile) => boolean;
 }
 
+/**
+ * If not, a restore leaves the eviction to the next checkpoint. A short history takes little memory
+ * beside the current values, and is often compacted by then.
+ */
+export function hasMuchToEvict({ cache, cachedBytes, dataBytes, obsolete }: KeySpace): boolean {
+  const freeBytes = (cache?.options.bytesMax ?? 0) - cachedBytes;
+  return obsolete.bytes > Math.min(freeBytes, dataBytes / 4);
+}
+
 /** Pauses with each `yield`. No version may be removed until the end. */
 export function* evict(keys: KeySpace, saved: Saved): Generator<undefined, void> {
   const { cache, layout } = keys;

@@ -73,11 +73,13 @@ export class PackLayout {
   readonly #places = new Int32List();
   #nextNumber = 0;
   /** Gets the new versions. */
-  #open = new PackRows();
-  #openNumber = this.#register(this.#open);
+  #open: PackRows;
+  #openNumber: number;
 
   constructor(versions: Versions) {
     this.#versions = versions;
+    this.#open = new PackRows();
+    this.#openNumber = this.#register(this.#open);
   }
 
   /** The size of the pack files, garbage included. */

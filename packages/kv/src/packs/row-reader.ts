@@ -3,7 +3,7 @@
  * each version, so this reader allocates nothing for a row until it is asked for the version.
  */
 
-import { LENGTH_DELIMITED, NO_BYTES } from "../protobuf/proto-reader.ts";
+import { joinHalves, LENGTH_DELIMITED, NO_BYTES } from "../protobuf/proto-reader.ts";
 import type { KeyValue } from "../response.ts";
 
 export interface ValuePlace {
@@ -104,9 +104,7 @@ export class RowReader {
   }
 
   #number(field: number): number {
-    const low = (this.#low[field] as number) >>> 0;
-    const high = this.#high[field] as number;
-    return high === 0 ? low : high * 2 ** 32 + low;
+    return joinHalves(this.#high[field] as number, this.#low[field] as number);
   }
 
   #span(field: number): Uint8Array {

@@ -166,3 +166,11 @@ export class ProtoReader {
     return 0;
   }
 }
+
+/**
+ * The integer with these two halves of 32 bits. V8 boxes the result of the multiplication even if
+ * it is small, and discards its optimized code for each class that first stores such a number.
+ */
+export function joinHalves(high: number, low: number): number {
+  return high === 0 ? low >>> 0 : high * 2 ** 32 + (low >>> 0);
+}

@@ -1,7 +1,13 @@
 /** The types of single values, and how our types correspond to them. */
 
 import type { JsonType } from "./json-reader.ts";
-import { LENGTH_DELIMITED, NO_BYTES, type ProtoReader, VARINT } from "./proto-reader.ts";
+import {
+  joinHalves,
+  LENGTH_DELIMITED,
+  NO_BYTES,
+  type ProtoReader,
+  VARINT,
+} from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
@@ -38,7 +44,7 @@ export const INT64: Scalar<number> = {
   isZero: (value) => value === 0,
   read(reader) {
     reader.varint();
-    return reader.high * TWO_32 + (reader.low >>> 0);
+    return joinHalves(reader.high, reader.low);
   },
   write(writer, value) {
     // The maximum is rounded to 2^63 when it is read, which would be written as a negative number.
@@ -55,7 +61,7 @@ export const UINT64: Scalar<number> = {
   name: "uint64",
   read(reader) {
     reader.varint();
-    return (reader.high >>> 0) * TWO_32 + (reader.low >>> 0);
+    return joinHalves(reader.high >>> 0, reader.low);
   },
   write(writer, value) {
     if (value >= UINT64_MAX) writer.varint(-1, -1);

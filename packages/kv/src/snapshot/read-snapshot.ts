@@ -1,7 +1,7 @@
 /** Builds a store's content from a snapshot. */
 
 import { Auth } from "../auth/auth.ts";
-import { evict, loadCurrent } from "../cache/eviction.ts";
+import { evict, hasMuchToEvict, loadCurrent } from "../cache/eviction.ts";
 import { damaged } from "../packs/pack-block.ts";
 import type { PackFile, PackReading, PackSource } from "../packs/pack-files.ts";
 import { PackLayout } from "../packs/pack-layout.ts";
@@ -45,6 +45,7 @@ export async function readSnapshot(
       const { id, length, crc } = frame.pack;
       const file = { id, length, crc };
       await finish(keys.beginCounting(), pause);
+      keys.expectUnordered(frame.pack.rows);
       const bytes = addRows(file, frames, { keys, leases });
       await (source ? readRows(file, bytes, source) : adoptPack(file, bytes, keys, pause));
     }
@@ -95,7 +96,7 @@ async function adoptPack(
   await source?.adopt(file, bytes);
   // A full disk leaves the rest unread.
   for await (const _chunk of bytes);
-  if (source === undefined) return;
+  if (source === undefined || !hasMuchToEvict(keys)) return;
   const revision = keys.layout?.packs.at(-1)?.lastRevision ?? 0;
   await finish(evict(keys, { revision, isSound: (one) => source.has(one) }), pause);
 }
@@ -107,7 +108,6 @@ async function* addRows(
   target: Target,
 ): AsyncGenerator<Uint8Array, void> {
   const { keys } = target;
-  keys.isOrdered = false;
   // A store that knows the packs of its versions need not write them again.
   keys.layout ??= new PackLayout(keys.versions);
   const { layout } = keys;

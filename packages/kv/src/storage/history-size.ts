@@ -11,9 +11,10 @@ interface Mark {
 
 export class HistorySize {
   /** In the order of their revisions, from the compaction on. */
-  #marks: Mark[] = [];
+  readonly #marks: Mark[] = [];
   /** Bytes written since the start. */
   #written = 0;
+  #nextMarkAt = 0;
   /** The last revision that was added to. */
   #revision = 0;
 
@@ -29,10 +30,9 @@ export class HistorySize {
   }
 
   add(revision: number, bytes: number): void {
-    const last = this.#marks.at(-1);
-    const isMarkDue = last === undefined || this.#written >= last.before + STEP_BYTES;
-    if (isMarkDue && revision !== this.#revision) {
+    if (revision !== this.#revision && this.#written >= this.#nextMarkAt) {
       this.#marks.push({ revision, before: this.#written });
+      this.#nextMarkAt = this.#written + STEP_BYTES;
     }
     this.#revision = revision;
     this.#written += bytes;
@@ -41,7 +41,7 @@ export class HistorySize {
   /** Versions up to this revision are compacted. */
   compact(revision: number): void {
     const first = this.#marks.findLastIndex((mark) => mark.revision <= revision);
-    if (first > 0) this.#marks = this.#marks.slice(first);
+    if (first > 0) this.#marks.splice(0, first);
   }
 
   /** The revision to compact to, so that at most `bytes` of later versions are left. */

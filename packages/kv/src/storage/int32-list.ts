@@ -5,11 +5,17 @@ const PAGE_SIZE = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_SIZE - 1;
 
 export class Int32List {
-  #pages: Int32Array[] = [];
+  readonly #pages: Int32Array[] = [];
   /** Entries of the first page that were dropped. */
-  #start = 0;
+  #start: number;
   /** Only the list changes it. */
   length = 0;
+
+  constructor() {
+    // With an initializer, V8 would assume a constant. The first compaction would then discard the
+    // optimized code of the whole store.
+    this.#start = 0;
+  }
 
   get(index: number): number {
     const at = this.#start + index;
@@ -37,7 +43,7 @@ export class Int32List {
     this.length -= count;
     const pages = this.#start >>> PAGE_BITS;
     if (pages === 0) return;
-    this.#pages = this.#pages.slice(pages);
+    this.#pages.splice(0, pages);
     this.#start -= pages * PAGE_SIZE;
   }
 }

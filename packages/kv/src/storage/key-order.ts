@@ -58,6 +58,25 @@ export class KeyOrder {
 
   /** Like `add`, for a key that comes after all others. Then no leaf is left half empty. */
   append(keyNumber: number, revision: number): void {
+    const leaf = this.#lastLeafFor(keyNumber);
+    leaf.keys[leaf.size++] = keyNumber;
+    noteChange(leaf, 1, revision);
+  }
+
+  /** Like `append` for each of these keys. */
+  appendAll(sorted: Int32Array, revision: number): void {
+    for (let at = 0; at < sorted.length; ) {
+      const leaf = this.#lastLeafFor(sorted[at] as number);
+      const part = sorted.subarray(at, at + LEAF_KEYS_MAX - leaf.size);
+      leaf.keys.set(part, leaf.size);
+      leaf.size += part.length;
+      noteChange(leaf, part.length, revision);
+      at += part.length;
+    }
+  }
+
+  /** The last leaf, or a new one that begins with this key if that is full. */
+  #lastLeafFor(keyNumber: number): Leaf {
     let branch = this.#branches.at(-1) as Branch;
     let leaf = branch.leaves.at(-1) as Leaf;
     if (leaf.size === LEAF_KEYS_MAX) {
@@ -69,8 +88,7 @@ export class KeyOrder {
       branch.starts.push(this.#keys.keyText(keyNumber));
       branch.leaves.push(leaf);
     }
-    leaf.keys[leaf.size++] = keyNumber;
-    noteChange(leaf, 1, revision);
+    return leaf;
   }
 
   /** A key that is in the order was created again or deleted. */

@@ -22,7 +22,7 @@ type Range = readonly [from: number, to: number, depth: number];
 export function* sortKeyNumbers(
   count: number,
   placeOf: (keyNumber: number) => Place,
-): Generator<undefined, Float64Array> {
+): Generator<undefined, Int32Array> {
   assert(count <= NUMBERS, "sort: too many keys");
   // The items are numbers, so the platform's sort does the work.
   const items = new Float64Array(count);
@@ -51,7 +51,8 @@ export function* sortKeyNumbers(
     items.subarray(from, to).sort();
     addTies(ranges, items, [from, to, common + DIGITS]);
   }
-  return items.map((item) => item & (NUMBERS - 1));
+  // The conversion keeps the lowest 32 bits, which have the number of the key.
+  return new Int32Array(items).map((item) => item & (NUMBERS - 1));
 }
 
 /** The loops over the keys. They are outside of the generator, which V8 is slow to optimize. */

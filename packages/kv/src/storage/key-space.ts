@@ -202,7 +202,7 @@ export class KeySpace {
    */
   restore(kv: KeyValue, isChange: boolean, address?: Address): number {
     const { key, modRevision, value } = kv;
-    const hash = this.#table.hashOf(key);
+    const hash = this.#table.sipHash(key);
     const known = this.#table.find(key, hash);
     const before = known === NONE ? NONE : this.#newest.get(known);
     const existed = before === NONE || this.versions.count(before) > 0;
@@ -215,21 +215,28 @@ export class KeySpace {
     return keyNumber;
   }
 
+  /** This many versions will be restored next, with their keys in any order. */
+  expectUnordered(versions: number): void {
+    this.isOrdered = false;
+    this.#table.reserve(versions);
+  }
+
   /** Orders the keys that were restored up to `revision`. Pauses with each `yield`. */
   *order(revision: number): Generator<undefined, void> {
     const { versions } = this;
     const newest = this.#newest;
     const sorted = yield* sortKeyNumbers(newest.length, (key) => versions.place(newest.get(key)));
-    for (let at = 0; at < sorted.length; at++) {
-      this.#order.append(sorted[at] as number, revision);
-      if (at % ORDERED_PER_PART === 0) yield;
+    for (let at = 0; at < sorted.length; at += ORDERED_PER_PART) {
+      this.#order.appendAll(sorted.subarray(at, at + ORDERED_PER_PART), revision);
+      yield;
     }
     // In a loop of its own, because reading the rows in the order of the keys misses the cache.
-    for (let keyNumber = 0; keyNumber < newest.length; keyNumber++) {
-      const version = newest.get(keyNumber);
-      if (versions.count(version) === 0)
-        this.#order.changed(versions.key(version), false, revision);
+    for (let keyNumber = 0, deleted = newest.length - this.keyCount; deleted > 0; keyNumber++) {
       if (keyNumber % ORDERED_PER_PART === 0) yield;
+      const version = newest.get(keyNumber);
+      if (versions.count(version) > 0) continue;
+      this.#order.changed(versions.key(version), false, revision);
+      deleted--;
     }
     this.isOrdered = true;
   }

@@ -50,6 +50,11 @@ export class KeyTable {
     }
   }
 
+  /** Prepares for at least this many keys, which saves moving the first ones. */
+  reserve(keys: number): void {
+    if (this.#tables.length === 1 && keys > ONE_TABLE_KEYS_MAX / 2) this.#split();
+  }
+
   /** Adds a key that isn't in the table. */
   add(keyNumber: number, hash: number): void {
     if (this.#tables.length === 1 && this.#tables[0]?.used === ONE_TABLE_KEYS_MAX) this.#split();
@@ -80,26 +85,26 @@ export class KeyTable {
     slots[free * 2 + 1] = 0;
   }
 
-  /** A signed hash of 32 bits. */
+  /** Like `sipHash`, but faster for the same key again. */
   hashOf(key: Uint8Array): number {
     const { length } = key;
-    if (length > REMEMBERED_BYTES_MAX) return this.#sipHash(key);
+    if (length > REMEMBERED_BYTES_MAX) return this.sipHash(key);
     const last = this.#lastKey;
     let same = 0;
     while (same < length && last[same] === key[same]) same++;
     if (same < length || length !== this.#lastLength) {
       last.set(key);
       this.#lastLength = length;
-      this.#lastHash = this.#sipHash(key);
+      this.#lastHash = this.sipHash(key);
     }
     return this.#lastHash;
   }
 
   /**
-   * HalfSipHash-1-3. With simpler hashes, clients can make keys that have the same one whatever
-   * the seed is, and a search then looks at all of them.
+   * HalfSipHash-1-3, as a signed number. With simpler hashes, clients can make keys that have the
+   * same one whatever the seed is, and a search then looks at all of them.
    */
-  #sipHash(key: Uint8Array): number {
+  sipHash(key: Uint8Array): number {
     const { length } = key;
     const tailAt = length & ~3;
     let v0 = this.#seed;
@@ -132,7 +137,7 @@ export class KeyTable {
   }
 
   #split(): void {
-    const { slots } = this.#tables[0] as Table;
+    const slots = this.#tables[0]?.slots ?? [];
     this.#tables = new Array(TABLES).fill(undefined);
     for (let at = 0; at < slots.length; at += 2) {
       const stored = slots[at + 1] as number;

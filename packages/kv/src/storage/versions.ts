@@ -284,7 +284,8 @@ export class Versions {
 
   #double(version: number, column: number): number {
     const page = this.#doubles[version >>> PAGE_BITS] as Float64Array;
-    return page[(version & PAGE_MASK) * DOUBLES + column] as number;
+    // Otherwise V8 boxes the integer, and then every field that it is stored in.
+    return Math.trunc(page[(version & PAGE_MASK) * DOUBLES + column] as number);
   }
 
   #word(version: number, column: number): number {
