@@ -524,7 +524,7 @@ class StoreReads {
     newLateValues(): LateValues;
     part(request: RangeRequest & {
         readonly revision: number;
-    }, visit: (view: () => KeyValue, copy: () => KeyValue) => boolean, shared?: LateValues): RangePart | Refusal;
+    }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean, shared?: LateValues): RangePart | Refusal;
     lastChanges<T>(key: Uint8Array, countMax: number, summarize: (kv: KeyValue) => T): Promise<readonly T[]>;
     hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;
     valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]>;

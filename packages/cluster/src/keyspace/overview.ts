@@ -93,8 +93,7 @@ function countPage(
   let looked = 0;
   let last = key;
   let isItem = false;
-  const part = store.reads.part({ key, rangeEnd: TEXTS_END, revision: store.revision }, (view) => {
-    const kv = view();
+  const part = store.reads.part({ key, rangeEnd: TEXTS_END, revision: store.revision }, (kv) => {
     if (isOfJob(kv)) return true;
     const name = nameOf(kv);
     names.add(name);

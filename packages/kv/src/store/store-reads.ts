@@ -121,13 +121,13 @@ export class StoreReads {
   }
 
   /**
-   * Like `Store.rangePart`, but `visit` chooses how it gets each pair. In `view`, a value on
-   * disk has only its length: see `isBlank`. `copy` has the value, in bytes that stay valid. With
-   * `shared`, the caller reads the values from the disk, so the part has no `arrival`.
+   * Like `Store.rangePart`, but a value that is on disk has only its length: see `isBlank`. `copy`
+   * returns the pair with its value, in bytes that stay valid. With `shared`, the caller reads the
+   * values from the disk, so the part has no `arrival`.
    */
   part(
     request: RangeRequest & { readonly revision: number },
-    visit: (view: () => KeyValue, copy: () => KeyValue) => boolean,
+    visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
     shared?: LateValues,
   ): RangePart | Refusal {
     const { keys } = this.#state;
@@ -139,13 +139,11 @@ export class StoreReads {
     let current = NONE;
     const copyBytes = late.isShortLived ? sharedCopier() : undefined;
     const copy = (): KeyValue => keyValueOf(versions, current, keysOnly, late, copyBytes);
-    const view = (): KeyValue => {
-      if (!keysOnly && !versions.isOnDisk(current)) return versions.view(current);
-      return versions.view(current, blankOf(keysOnly ? 0 : versions.valueLength(current)));
-    };
     const next = readPart(keys, request, request.revision, (version) => {
       current = version;
-      return visit(view, copy);
+      const hasValue = !keysOnly && !versions.isOnDisk(version);
+      const blank = hasValue ? undefined : blankOf(keysOnly ? 0 : versions.valueLength(version));
+      return visit(versions.view(version, blank), copy);
     });
     return { next, arrival: shared === undefined ? late.arrive() : undefined };
   }

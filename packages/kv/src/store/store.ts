@@ -285,7 +285,7 @@ export class Store {
     visit: (kv: KeyValue) => boolean,
   ): { readonly next: Uint8Array | undefined } | Refusal {
     assert(this.onDiskBytes === 0 || request.keysOnly === true, "rangePart: values are on disk");
-    const part = this.reads.part(request, (view) => visit(view()));
+    const part = this.reads.part(request, (kv) => visit(kv));
     return "error" in part ? part : { next: part.next };
   }
 

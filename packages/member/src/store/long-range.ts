@@ -182,10 +182,9 @@ export async function streamRange(
   let left = limitOf(request) - first.kvs.length;
   let largest = 0;
   const measure = (key: Uint8Array): Uint8Array | undefined => {
-    const part = store.reads.part({ ...request, key }, (view) => {
+    const part = store.reads.part({ ...request, key }, (kv) => {
       more = left-- === 0;
       if (more) return false;
-      const kv = view();
       bytes += sizeOf(kv);
       largest = Math.max(largest, kv.value.length);
       return true;
@@ -347,12 +346,11 @@ function readPart(
   const kvs: KeyValue[] = [];
   let bytes = 0;
   let more = false;
-  const visit = (view: () => KeyValue, copy: () => KeyValue): boolean => {
-    if (request.onlyLeased === true && view().lease <= 0n) return true;
+  const visit = (kv: KeyValue, copy: () => KeyValue): boolean => {
+    if (request.onlyLeased === true && kv.lease <= 0n) return true;
     more = kvs.length === left;
     if (more) return false;
-    const kv = copy();
-    kvs.push(kv);
+    kvs.push(copy());
     bytes += jsonBytes(kv);
     return bytes < partBytes;
   };
