@@ -36,6 +36,7 @@ const skip = process.platform !== "linux" && "needs Linux";
 for (const [name, command, instances] of [
   ["a process on x64 makes one instance", '"$0"', Number(process.arch === "x64")],
   ["without WebAssembly, zlib does the work", '"$0" --jitless', 0],
+  ["Bun keeps its own zlib", '"$0" --import "data:text/javascript,process.versions.bun=1"', 0],
   ["a limited address space is left to the application", 'ulimit -v 30000000; "$0"', 0],
 ]) {
   test(`${name}`, { skip }, () => {

@@ -72,8 +72,9 @@ export function longCrc32(bytes: Uint8Array, seed: number): number {
 }
 
 function makeDivider(): Divider | null {
-  // Other processors may have an instruction for CRC-32, which zlib uses.
-  if (process.arch !== "x64") return null;
+  // Deno and Bun have a faster zlib, and other processors may have an instruction for CRC-32.
+  const { arch, versions } = process;
+  if (arch !== "x64" || "deno" in versions || "bun" in versions) return null;
   // V8 reserves 10 GB of addresses for even the smallest memory, and the application may need them.
   if (softLimit("address space") !== undefined) return null;
   try {
