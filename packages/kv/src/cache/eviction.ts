@@ -30,8 +30,8 @@ export interface Saved {
 }
 
 /**
- * If not, a restore leaves the eviction to the next checkpoint. A short history takes little memory
- * beside the current values, and is often compacted by then.
+ * Whether a restore should evict values now, instead of leaving that to the next checkpoint. A
+ * short history takes little memory beside the current values, and is often compacted by then.
  */
 export function hasMuchToEvict({ cache, cachedBytes, dataBytes, obsolete }: KeySpace): boolean {
   const freeBytes = (cache?.options.bytesMax ?? 0) - cachedBytes;

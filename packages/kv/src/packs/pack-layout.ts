@@ -78,6 +78,7 @@ export class PackLayout {
 
   constructor(versions: Versions) {
     this.#versions = versions;
+    // V8 would treat fields with initializers as constants, and recompile after the first `seal`.
     this.#open = new PackRows();
     this.#openNumber = this.#register(this.#open);
   }

@@ -50,7 +50,7 @@ export class KeyTable {
     }
   }
 
-  /** Prepares for at least this many keys, which saves moving the first ones. */
+  /** Splits the table before a large batch of keys is added, because more usually follow. */
   reserve(keys: number): void {
     if (this.#tables.length === 1 && keys > ONE_TABLE_KEYS_MAX / 2) this.#split();
   }

@@ -284,7 +284,7 @@ export class Versions {
 
   #double(version: number, column: number): number {
     const page = this.#doubles[version >>> PAGE_BITS] as Float64Array;
-    // Otherwise V8 boxes the integer, and then every field that it is stored in.
+    // Without `trunc`, V8 would box this integer, and then every field that it is stored in.
     return Math.trunc(page[(version & PAGE_MASK) * DOUBLES + column] as number);
   }
 

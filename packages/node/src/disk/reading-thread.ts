@@ -8,7 +8,7 @@
 
 import { type SpareThread, startSpareThread } from "./spare-thread.ts";
 
-/** The thread starts after this many reads, which one large part of a range usually has. */
+/** The thread starts after this many reads. A long range usually has more in a single batch. */
 const READS_MIN = 256;
 /** After this time without a request, the thread ends and the count begins again. */
 const IDLE_MS = 60_000;

@@ -6,7 +6,7 @@ const TABLES: Int32Array = makeTables();
 const SHORT_BYTES = 64;
 /** A shorter input would take at most one step, which saves nothing. */
 const STEPPED_BYTES = 32;
-/** From here on, native code makes up for the view that it needs of a part of an array. */
+/** Native code needs a new view for a part of an array, which pays off from this length on. */
 const LONG_BYTES = 512;
 /** zlib takes a length of 32 bits. */
 const NATIVE_BYTES_MAX = 2 ** 31;

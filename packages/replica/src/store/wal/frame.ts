@@ -158,6 +158,7 @@ export function laterBatch(
 ): Frame | undefined {
   const view = viewOf(bytes);
   for (let { start } = part; ; start += 1) {
+    // The key is passed as a signed number, because V8 boxes integers from 2^31 on.
     start = nextCandidate(view, start, part.end, key | 0);
     if (start >= part.end) return undefined;
     const candidate = uncheckedFrameAt(bytes, start, key);
