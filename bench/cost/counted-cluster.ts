@@ -13,7 +13,7 @@ await startMeter();
 const { machine, open } = await import("holdfast");
 const { serve } = await import("@holdfast/server");
 const { PUT, RANGE } = await import("@holdfast/server/internal");
-const { LoadClient } = await import("../server/load-client.ts");
+const { LoadClient } = await import("@holdfast/testkit");
 
 /** The log is packed in groups of this size, so each round pays for one group. */
 const ROUND_CALLS = 128;

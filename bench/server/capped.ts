@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { RANGE } from "@holdfast/server/internal";
-import { ProgramGroup } from "@holdfast/testkit";
+import { LoadClient, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { installPacked } from "../harness/packed.ts";
 import { anonymousBytes } from "../harness/process-usage.ts";
@@ -17,7 +17,6 @@ import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { addLearner, placeOf, QUOTA, untilRead } from "./growth-costs.ts";
 import { keyOf } from "./growth-writes.ts";
-import { LoadClient } from "./load-client.ts";
 import { requireMetric, WrittenKeys } from "./written-keys.ts";
 
 const KEYS = scaled(1_000_000);

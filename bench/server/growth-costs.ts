@@ -4,12 +4,11 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GrpcClient, RANGE } from "@holdfast/server/internal";
-import { freeAddresses, ProgramGroup } from "@holdfast/testkit";
+import { freeAddresses, LoadClient, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { anonymousBytes, residentBytes, usedUs } from "../harness/process-usage.ts";
 import { scaled } from "../harness/scale.ts";
 import { GrowthWrites, keyAfter, keyOf, type Size } from "./growth-writes.ts";
-import { LoadClient } from "./load-client.ts";
 
 export interface Costs {
   readonly writtenPerByte: number;

@@ -1,9 +1,9 @@
 /** The writes of the benchmark `growth`: a fill, puts of many callers, and compactions. */
 
 import { COMPACT, type GrpcClient, PUT, TXN } from "@holdfast/server/internal";
+import type { LoadClient } from "@holdfast/testkit";
 import { Random } from "@holdfast/virtual";
 import { scaled } from "../harness/scale.ts";
-import type { LoadClient } from "./load-client.ts";
 
 export interface Size {
   readonly keys: number;

@@ -1,8 +1,8 @@
 /** The loads of the benchmark `grpc`. Callers take turns among one connection to each server. */
 
 import { PUT, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import type { LoadClient } from "@holdfast/testkit";
 import { jsonPuts, jsonRanges } from "./json-loads.ts";
-import type { LoadClient } from "./load-client.ts";
 
 export interface LoadOptions {
   readonly clients: readonly LoadClient[];

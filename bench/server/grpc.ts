@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import { CLI } from "@holdfast/testkit";
+import { CLI, LoadClient } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { installPacked, SERVERS, serverCommand } from "../harness/packed.ts";
 import { processorMs } from "../harness/processor-time.ts";
@@ -13,7 +13,6 @@ import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";
 import { LOADS, type Load, type Loaded } from "./grpc-loads.ts";
-import { LoadClient } from "./load-client.ts";
 
 /** With one caller, as many rounds for each server: where the leader is makes a difference. */
 const ROUNDS = 6;

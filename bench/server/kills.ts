@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { ProgramGroup } from "@holdfast/testkit";
+import { LoadClient, ProgramGroup } from "@holdfast/testkit";
 import { Random } from "@holdfast/virtual";
 import { flagsOf } from "../harness/etcd-servers.ts";
 import { serverCommand } from "../harness/packed.ts";
@@ -12,7 +12,6 @@ import { grouped, handOver } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { placeOf, untilRead } from "./growth-costs.ts";
-import { LoadClient } from "./load-client.ts";
 import { requireMetric, WrittenKeys } from "./written-keys.ts";
 
 const KILLS = scaled(100);

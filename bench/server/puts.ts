@@ -7,13 +7,13 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { PUT } from "@holdfast/server/internal";
+import { LoadClient } from "@holdfast/testkit";
 import { type EtcdServers, startServers } from "../harness/etcd-servers.ts";
 import { SERVERS, serverCommand } from "../harness/packed.ts";
 import { handOver, printComparison } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { keyOf } from "./growth-writes.ts";
-import { LoadClient } from "./load-client.ts";
 
 /** The program `benchmark` of etcd, which calls through etcd's client for Go. */
 const GO_CLIENT = process.env["GO_CLIENT"] ?? "";

@@ -1,9 +1,9 @@
 /** Writes values that say which put they are from, and checks that a server has lost none. */
 
 import { COMPACT, PUT, RANGE } from "@holdfast/server/internal";
+import { LoadClient } from "@holdfast/testkit";
 import type { Place } from "../harness/etcd-servers.ts";
 import { keyOf } from "./growth-writes.ts";
-import { LoadClient } from "./load-client.ts";
 
 const CALLERS = 16;
 const COMPACTION_REVISIONS = 4000;

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Operation } from "@holdfast/kv";
 import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv/internal";
-import { codeKib, nodeEval, Program, tmpDir } from "@holdfast/testkit";
-import { GrpcClient, type GrpcStatusError, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
+import { codeKib, installedUrl, LoadClient, nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import { GrpcClient, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
 import { bytes } from "./text.ts";
 
 const PROGRAM = `
@@ -22,12 +22,12 @@ const USER_ADD = [
   AUTH_COMMAND_RESPONSE,
 ] as const;
 
-type Flood = (client: GrpcClient, nth: number) => Promise<unknown>;
+type Client = GrpcClient | LoadClient;
+type Flood = (client: Client, nth: number) => Promise<unknown>;
 
 const put = (key: string, valueBytes: number) =>
   ({ kind: "put", key: bytes(key), value: new Uint8Array(valueBytes), lease: LEASE }) as const;
-const write = (client: GrpcClient, success: Operation[]) =>
-  client.call(TXN, { kind: "txn", success });
+const write = (client: Client, success: Operation[]) => client.call(TXN, { kind: "txn", success });
 
 /** With the number of callers. */
 const FLOODS: Record<string, readonly [number, Flood]> = {
@@ -54,26 +54,27 @@ const FLOODS: Record<string, readonly [number, Flood]> = {
 };
 
 /** Of 512 MB, which gives a quota of 64 MB. */
-async function cappedServer(t: TestContext): Promise<GrpcClient> {
+async function cappedServer(t: TestContext): Promise<{ client: Client; address: string }> {
   const dir = tmpDir(t);
-  const urls = ["../../../node/dist/src/index.js", "../src/index.js"].map(
-    (path) => new URL(path, import.meta.url).href,
-  );
+  const urls = ["holdfast", "holdfast/server"].map(installedUrl);
   const capped = ["sh", "-c", `ulimit -d ${500_000 + codeKib()} && exec "$@"`, "sh"];
   const server = new Program([...capped, ...nodeEval(PROGRAM, ...urls, dir)], { t });
-  const [, address] = await server.prints(/^(\S+)\n/);
+  const [, address = ""] = await server.prints(/^(\S+)\n/);
   const client = new GrpcClient(`http://${address}`);
   t.after(() => client.close());
   await client.call(LEASE_GRANT, { kind: "lease-grant", id: LEASE, ttl: 600 });
-  return client;
+  return { client, address };
 }
 
 for (const [name, [callers, flood]] of Object.entries(FLOODS)) {
   test(`${name} are refused before the memory is full`, LINUX, async (t) => {
-    const client = await cappedServer(t);
+    const { client, address } = await cappedServer(t);
+    // Only leases take so many calls that the cost of the client matters.
+    const flooder = name === "leases" ? new LoadClient(address) : client;
+    t.after(() => flooder.close());
     let nth = 0;
     const caller = async (): Promise<void> => {
-      for (;;) await flood(client, nth++).catch(unlessLate);
+      for (;;) await flood(flooder, nth++).catch(unlessLate);
     };
 
     const ends = Array.from({ length: callers }, () => assert.rejects(caller(), /space exceeded/));
@@ -85,7 +86,7 @@ for (const [name, [callers, flood]] of Object.entries(FLOODS)) {
 }
 
 test("puts that keep a large value don't fill the memory with history", LINUX, async (t) => {
-  const client = await cappedServer(t);
+  const { client } = await cappedServer(t);
   await write(client, [put("large", 1e6)]);
   const touch = { ...put("large", 0), ignoreValue: true };
 
@@ -96,6 +97,6 @@ test("puts that keep a large value don't fill the memory with history", LINUX, a
 });
 
 /** On a busy machine, a call may time out. */
-function unlessLate(error: GrpcStatusError): void {
+function unlessLate(error: Error): void {
   if (!/timed out/.test(error.message)) throw error;
 }

@@ -19,7 +19,8 @@ export {
   stepsOf,
 } from "./guide-page.ts";
 export { firstEvent, httpCall } from "./http.ts";
-export { CLI, INSTALLED } from "./installed.ts";
+export { CLI, INSTALLED, installedUrl } from "./installed.ts";
+export { LoadClient } from "./load-client.ts";
 export { missing, missingOnWindows, missingOpenssl } from "./missing.ts";
 export { holdNetwork, inNetworkOf, isolated, whyNoNamespaces } from "./namespaces.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";

@@ -1,8 +1,9 @@
 /** Where the programs that tests start get their packages from. */
 
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 
 /**
  * Has `node_modules` and `examples/dist`. `npm test` makes such a folder with the packages as they
@@ -13,3 +14,8 @@ export const INSTALLED: string =
 
 /** The `holdfast` program. */
 export const CLI: string = join(INSTALLED, "node_modules/@holdfast/cli/dist/src/main.js");
+
+/** The URL from which a program imports an installed package, such as `holdfast`. */
+export function installedUrl(specifier: string): string {
+  return pathToFileURL(createRequire(join(INSTALLED, "node_modules/")).resolve(specifier)).href;
+}

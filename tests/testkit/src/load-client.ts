@@ -4,7 +4,7 @@
  */
 
 import { connect, type Socket } from "node:net";
-import type { Remote } from "@holdfast/server/internal";
+import type { Message } from "@holdfast/kv/internal";
 
 const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8];
 const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
@@ -22,9 +22,15 @@ const NEWEST = 62;
 
 const NO_BYTES = Buffer.alloc(0);
 
+type Remote<Q extends object, R extends object> = readonly [
+  name: string,
+  request: Pick<Message<Q>, "encode">,
+  response: Pick<Message<R>, "decode">,
+];
+
 interface Stream {
   readonly onMessage: (bytes: Uint8Array) => void;
-  readonly onEnd: () => void;
+  readonly onEnd: (trailers: string) => void;
   /** The start of a message. */
   partial: Buffer;
 }
@@ -36,7 +42,10 @@ interface Request {
   readonly flags: number;
 }
 
-/** It doesn't read headers: a failed call is one that ends without a message. */
+/**
+ * It doesn't decode headers: a failed call is one that ends without a message. Its error quotes the
+ * raw trailers, which are legible unless the server has compressed them.
+ */
 export class LoadClient {
   readonly #socket: Socket;
   readonly #authority: string;
@@ -77,7 +86,8 @@ export class LoadClient {
         onMessage: (bytes) => {
           response = remote[2].decode(bytes);
         },
-        onEnd: () => (response ? resolve(response) : reject(new Error(`${remote[0]} has failed`))),
+        onEnd: (trailers) =>
+          response ? resolve(response) : reject(new Error(`${remote[0]} has failed: ${trailers}`)),
         partial: NO_BYTES,
       });
     });
@@ -172,7 +182,8 @@ export class LoadClient {
     const id = bytes.readInt32BE(at + 5);
     const from = at + HEAD_BYTES;
     if (type === DATA) this.#onContent(id, bytes.subarray(from, end));
-    else if (type === RST_STREAM || (type === HEADERS && hasFlag)) this.#end(id);
+    else if (type === RST_STREAM) this.#end(id);
+    else if (type === HEADERS && hasFlag) this.#end(id, bytes.toString("latin1", from, end));
     else if (type === SETTINGS && !hasFlag) this.#frame(SETTINGS, ACK, 0, NO_BYTES);
     else if (type === PING && !hasFlag) this.#frame(PING, ACK, 0, bytes.subarray(from, end));
     else if (type === GOAWAY) this.close();
@@ -201,8 +212,8 @@ export class LoadClient {
     stream.partial = at === bytes.length ? NO_BYTES : bytes.subarray(at);
   }
 
-  #end(id: number): void {
-    this.#streams.get(id)?.onEnd();
+  #end(id: number, trailers = ""): void {
+    this.#streams.get(id)?.onEnd(trailers);
     this.#streams.delete(id);
   }
 
