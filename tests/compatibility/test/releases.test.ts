@@ -1,7 +1,7 @@
 /** The data, the public names and the programs of each release work with the code of today. */
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { INSTALLED, tmpDir } from "@holdfast/testkit";
@@ -16,6 +16,7 @@ import {
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
 import { compile } from "../src/pin/pin.ts";
 import { programThatUses } from "./declared-names.ts";
+import { outputHere } from "./reader-in-process.ts";
 
 function staged(t: TestContext, programs: string): string {
   return stage(programs, INSTALLED, tmpDir(t));
@@ -56,7 +57,11 @@ for (const release of pinnedReleases()) {
     test(`the ${name} data of ${release} opens whole`, async (t) => {
       const dir = staged(t, join(pinned, "readers"));
       expandFolder(join(pinned, "stored", name), join(dir, name));
-      assert.equal(await outputOf(dir, `read-${name}.js`), textOf(dir, `read-${name}.txt`));
+      const reader = `read-${name}.js`;
+      // These readers change more of their process than `outputHere` puts back.
+      const isAlone = release === FIRST_RELEASE || name === "large" || name === "discovery";
+      const output = await (isAlone ? outputOf(dir, reader) : outputHere(t, dir, reader));
+      assert.equal(output, textOf(dir, `read-${name}.txt`));
     });
   }
 
@@ -67,8 +72,7 @@ for (const release of pinnedReleases()) {
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
     const dir = staged(t, join(pinned, "readers"));
-    const cli = new URL("cli-in-process.js", import.meta.url);
-    write(join(dir, "surroundings.js"), `export * from ${JSON.stringify(cli)};`);
+    cpSync(new URL("cli-in-process.js", import.meta.url), join(dir, "surroundings.js"));
     const names = await outputOf(dir, "list-names.js");
     const present = new Set(names.split("\n"));
     const released = textOf(pinned, "names.txt").split("\n");
