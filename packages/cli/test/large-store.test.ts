@@ -20,7 +20,7 @@ const KEYS = 70;
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 
 const MARKED = "a value that is easy to find".padEnd(200, ".");
-const valueAt = (nth: number) => `${nth % 10}`.repeat(1_000_000);
+const valueAt = (nth: number) => Buffer.alloc(1_000_000, `${nth % 10}`);
 const packsIn = (dir: string) => readdirSync(dir).filter((name) => name.endsWith(".pack"));
 
 /** Flips a bit in the file with this ending that has `mark`. */
@@ -41,7 +41,8 @@ async function valueIn(dir: string, key: string) {
 async function assertWhole(dir: string, keys: number) {
   await using member = await open({ dir, log });
   for (let nth = 0; nth < keys; nth++) {
-    assert.ok((await member.kv.get(`key/${nth}`))?.value === valueAt(nth), `${dir}: key ${nth}`);
+    const found = await member.kv.get(`key/${nth}`);
+    assert.ok(found !== undefined && valueAt(nth).equals(found.bytes), `${dir}: key ${nth}`);
   }
 }
 
@@ -105,7 +106,7 @@ test("a store with packs is backed up, restored, recovered and mended", async (t
 
       assert.deepEqual([verified.code, /can still be used/.test(verified.stderr)], [1, true]);
       assert.ok(readFileSync(at("rows.snap")).equals(readFileSync(at("offline.snap"))));
-      assert.ok((await valueIn(at("rows"), "key/33")) === valueAt(33));
+      assert.ok((await valueIn(at("rows"), "key/33")) === valueAt(33).toString());
     },
   );
 

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import { eventually, installedUrl, nodeEval, Program, tmpDir } from "@holdfast/testkit";
 
 /** The command waits instead of spinning, to spare the CPU. */
 const PROGRAM = `
-import { machine, open } from ${JSON.stringify(new URL("../src/index.js", import.meta.url))};
+import { machine, open } from ${JSON.stringify(installedUrl("holdfast"))};
 const hang = (_state, _input, at) => {
   console.log(at.index);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);

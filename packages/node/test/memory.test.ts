@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { quotaBytesFor } from "@holdfast/member/internal";
-import { codeKib, freeAddresses, tmpDir } from "@holdfast/testkit";
+import { codeKib, freeAddresses, installedUrl, tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
 import { quotaWarning, usableBytes } from "../src/member/memory.ts";
 import { EventLog } from "../src/observing/event-log.ts";
@@ -78,12 +78,7 @@ test("members follow ulimit -d, and warn of a state near the heap limit", {
 }, async (t) => {
   const dir = tmpDir(t);
   const node = [process.execPath, "--max-old-space-size=64", "--input-type=module", "-e", PROGRAM];
-  const args = [
-    ...node,
-    new URL("../src/index.js", import.meta.url).href,
-    dir,
-    ...(await freeAddresses(3)),
-  ];
+  const args = [...node, installedUrl("holdfast"), dir, ...(await freeAddresses(3))];
 
   const { stdout } = await promisify(execFile)(
     "sh",

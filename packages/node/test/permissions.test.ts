@@ -16,6 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
+import { installedUrl } from "@holdfast/testkit";
 import { nodeFileSystem } from "../src/disk/file-system.ts";
 import { namingOwner } from "../src/disk/permissions.ts";
 import { type Logger, open } from "../src/index.ts";
@@ -79,7 +80,7 @@ test("only a denied access to what another user owns names that user", { skip: i
 /** The error of a start by a process that isn't root. */
 async function startAsNobody(dir: string): Promise<string> {
   const program = `
-    const { open } = await import(${JSON.stringify(import.meta.resolve("../src/index.js"))});
+    const { open } = await import(${JSON.stringify(installedUrl("holdfast"))});
     process.setgid(${NOBODY});
     process.setuid(${NOBODY});
     await open({ dir: process.argv[1] }).then((one) => one.close(), (error) => console.log(error.message));`;

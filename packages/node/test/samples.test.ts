@@ -6,7 +6,15 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,11 +22,11 @@ import { execPath } from "node:process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { INSTALLED } from "@holdfast/testkit";
 import * as holdfast from "holdfast";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const SCENE = fileURLToPath(new URL("sample-scene.js", import.meta.url));
-const RUNNER = fileURLToPath(new URL("sample-runner.js", import.meta.url));
+const HELPERS = ["sample-scene.js", "sample-scene.d.ts", "sample-runner.js"];
 const SOURCES = ["cluster", "member", "node"].flatMap((name) =>
   filesIn(`packages/${name}/src`, ".ts"),
 );
@@ -64,7 +72,7 @@ function moduleOf({ code }: Sample, given: readonly string[]): string {
       .join(", ");
   return [
     ...imports,
-    `import { ${missing(given)} } from ${JSON.stringify(SCENE)};`,
+    `import { ${missing(given)} } from "../sample-scene.js";`,
     isWhole ? "" : `import { ${missing(Object.keys(holdfast))} } from "holdfast";`,
     `export async function run(): Promise<void> {{\n${body}\n}}`,
   ].join("\n");
@@ -73,7 +81,9 @@ function moduleOf({ code }: Sample, given: readonly string[]): string {
 test("the samples in comments, READMEs and guides compile and run", async (context) => {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-samples-"));
   context.after(() => rmSync(dir, { recursive: true, force: true }));
-  symlinkSync(join(ROOT, "node_modules"), join(dir, "node_modules"));
+  symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"));
+  for (const name of HELPERS) cpSync(new URL(name, import.meta.url), join(dir, name));
+  const [scene, runner] = [join(dir, "sample-scene.js"), join(dir, "sample-runner.js")];
   writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
   const all = [...SOURCES, ...PAGES, ...RELEASED].flatMap(samplesIn);
   const samples = all.filter(({ code }, at) => all.findIndex((one) => one.code === code) === at);
@@ -82,7 +92,7 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   const rank = ({ code }: Sample): number => (/\b(simulate|testCluster)\(/.test(code) ? 0 : 1);
   samples.sort((a, b) => rank(a) - rank(b));
 
-  const [, exported = ""] = /^export \{(.*?)\}/ms.exec(readFileSync(SCENE, "utf8")) ?? [];
+  const [, exported = ""] = /^export \{(.*?)\}/ms.exec(readFileSync(scene, "utf8")) ?? [];
   const given = exported.split(",").flatMap((name) => name.match(/\w+(?=\s*$)/) ?? []);
   const names = samples.map(({ place }) => place.replaceAll(/\W+/g, "-"));
   for (const [at, sample] of samples.entries()) {
@@ -97,7 +107,7 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   }).catch(({ stdout }) => assert.fail(stdout));
 
   const programs = names.map((name) => join(dir, "src", `${name}.js`));
-  const { stdout } = await run(execPath, [RUNNER, ...programs]).catch((failure) =>
+  const { stdout } = await run(execPath, [runner, ...programs]).catch((failure) =>
     assert.fail(`After ${failure.stdout}${failure.stderr}`),
   );
   assert.deepEqual(stdout.trim().split("\n"), programs);
@@ -110,7 +120,7 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   assert.ok(leaders.length >= 4, `only ${leaders.length} samples of lead`);
   const env = { ...process.env, FIRST_POLL_FAILS: "1" };
   for (const program of leaders) {
-    assert.match((await run(execPath, [RUNNER, program], { env })).stdout, /^It polls again$/m);
+    assert.match((await run(execPath, [runner, program], { env })).stdout, /^It polls again$/m);
   }
 });
 

@@ -5,6 +5,7 @@ import { describe, test } from "node:test";
 import {
   eventually,
   freeMembers,
+  installedUrl,
   missingOnWindows,
   nodeEval,
   Program,
@@ -16,7 +17,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Its first task works until it gets SIGUSR2. Its second never ends, and waits for nothing. */
 const PROGRAM = `
-import { connect, open } from ${JSON.stringify(import.meta.resolve("holdfast"))};
+import { connect, open } from ${JSON.stringify(installedUrl("holdfast"))};
 const { members, dir } = JSON.parse(process.argv.at(-1));
 const cluster = await (dir ? open({ id: 3, dir, members }) : connect({ members: [members[1]] }));
 const begun = (name, task) => new Promise(function ask(resolve) {

@@ -134,4 +134,9 @@ function replaceAll(): () => void {
   };
 }
 
-const hook = createHook({ init: (_id, type) => watch(type) });
+// Nearly all resources are promises, which `watch` ignores. Node 20 can't leave them out.
+const hookOptions = {
+  init: (_id: number, type: string): void => watch(type),
+  trackPromises: false,
+};
+const hook = createHook(hookOptions);

@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { GrpcClient, PUT } from "@holdfast/server/internal";
-import { missing } from "@holdfast/testkit";
+import { INSTALLED, missing } from "@holdfast/testkit";
 import { Comparison } from "../src/etcd/comparison.ts";
 import { Pair } from "../src/etcd/pair.ts";
 import { bytes, watchOf } from "../src/etcd/request.ts";
 import { type Endpoint, startHoldfast } from "../src/etcd/servers.ts";
 
-const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
+const MAIN = join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/main.js");
 const key = bytes("a");
 
 /** Writes to one server of a pair, without the other. */
