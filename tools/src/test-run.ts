@@ -1,7 +1,7 @@
 /** Runs test files in a process of their own, and reports how that went. */
 
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import process from "node:process";
@@ -37,13 +37,12 @@ const PRELOADED = [
 const HANG_MS = 10 * 60_000;
 /**
  * Test processes that run at once on each core. Those that compute have a queue of their own, so
- * that they use the time in which the others wait for programs, sockets and timers. In a run
- * without such processes, the others get their share.
+ * that they use the time in which the others wait for programs, sockets and timers.
  */
-const PER_CORE = { all: 3, computing: 1 };
+const PER_CORE = { waiting: 2, computing: 1 };
 /**
- * Most test code runs too briefly for much inlining to pay off, and no core is free for parallel
- * garbage collection.
+ * Most test code runs too briefly for early optimization or much inlining to pay off. No core is
+ * free for parallel garbage collection, or for collections that only give memory back.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
@@ -51,6 +50,9 @@ const V8_FLAGS = [
   "--initial-old-space-size=256",
   "--max-inlined-bytecode-size=100",
   "--max-inlined-bytecode-size-cumulative=200",
+  "--no-memory-reducer",
+  // Later versions of Node don't know this flag.
+  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=1000000"] : []),
 ];
 const NOTHING: TestCounts = {
   passed: 0,
@@ -74,7 +76,9 @@ export async function runTestFiles(
     const began = performance.now();
     const env = { ...options.env, ...(await options.prepare?.(path.join(scratch, "prepared"))) };
     const progress = mkdtempSync(path.join(scratch, "progress-"));
-    const end = await runNode(nodeArguments(queues, report), progress, { ...options, env });
+    const isBackground = processes.every(isComputing);
+    const args = nodeArguments(queues, report);
+    const end = await runNode(args, progress, { ...options, env, isBackground });
     const counts = readCounts(report);
     const ms = performance.now() - began;
     const emptyFiles = [...counts.emptyFiles, ...untested(processes, counts)];
@@ -97,12 +101,11 @@ function untested(
 }
 
 function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string): readonly Queue[] {
-  const computing = processes.some(isComputing) ? PER_CORE.computing : 0;
   const queues = [false, true].map((computes) => ({
     files: processes
       .filter((files) => isComputing(files) === computes)
       .map((files) => programOf(files, scratch)),
-    concurrency: (computes ? computing : PER_CORE.all - computing) * os.availableParallelism(),
+    concurrency: (computes ? PER_CORE.computing : PER_CORE.waiting) * os.availableParallelism(),
   }));
   return queues.filter(({ files }) => files.length > 0);
 }
@@ -124,7 +127,7 @@ interface End {
 async function runNode(
   args: readonly string[],
   progress: string,
-  options: TestRunOptions,
+  options: TestRunOptions & { readonly isBackground: boolean },
 ): Promise<End> {
   const stdout = options.live ? "inherit" : "pipe";
   // In a new process group, so that processes started by tests can be killed too.
@@ -133,6 +136,7 @@ async function runNode(
     detached: process.platform !== "win32",
     env: { ...childEnv(options), [PROGRESS_DIR]: progress },
   });
+  if (options.isBackground) lowerSessionPriority(child.pid);
   const output: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => output.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => output.push(chunk));
@@ -166,6 +170,18 @@ function childEnv(options: TestRunOptions): NodeJS.ProcessEnv {
   // No test needs the machine's certificates, and reading them triples the time of Node's start.
   delete env["NODE_EXTRA_CA_CERTS"];
   return env;
+}
+
+/**
+ * Linux may divide the processors among sessions first, and each run has a session of its own. So
+ * the low priority of its processes doesn't make it give way to another run.
+ */
+function lowerSessionPriority(pid: number | undefined): void {
+  try {
+    writeFileSync(`/proc/${pid}/autogroup`, "7");
+  } catch {
+    // This system has no such groups, and goes by the priorities of the processes.
+  }
 }
 
 function killGroup(pid: number | undefined): void {
