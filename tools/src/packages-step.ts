@@ -156,7 +156,8 @@ function compile(
 function compilerCall(root: string, home: string): readonly string[] {
   const compiler = path.join(root, home, "node_modules/typescript/bin/tsc");
   const types = ["--typeRoots", path.join(root, "node_modules/@types"), "--types", "node"];
-  return [compiler, "--strict", "--module", "nodenext", "--target", "es2022", ...types];
+  const checks = ["--strict", "--skipDefaultLibCheck"];
+  return [compiler, ...checks, "--module", "nodenext", "--target", "es2022", ...types];
 }
 
 /** Compares the declarations in the package with those that the compiler finds from its entries. */
