@@ -16,7 +16,7 @@ export interface TestFile {
 
 /**
  * The files of a shared process. They run the same code, leave the process as they found it, and
- * have no hooks outside of a `describe` except to clean up, so they can't disturb each other.
+ * have no hooks outside of a `describe`, so they can't disturb each other.
  */
 type Group = readonly RegExp[];
 
@@ -61,16 +61,14 @@ const SHARING: readonly Group[] = [
   ],
   [
     /cli\/test\/(application-guide|etcd-(flags|guide|moves|start)|hardened-tls|plain-text)\./,
-    /cli\/test\/(large-store|restore)\./,
-    /compatibility\/test\/conversion\./,
+    /cli\/test\/large-store\./,
   ],
   [/cli\/test\/(serve-process|cluster-page|cluster-process|documents|kill-rounds|slow-names)\./],
   [/node\/test\/(samples|guide-programs|guide-recipes|seat-booking|packed-(builds|watchers))\./],
   [
-    /node\/test\/(restart-leases|optional-options|undefined-options|rolling-restart|handles)\./,
-    /node\/test\/tls-(company|files|revocations|strangers|certificate|rules)\./,
-    /node\/test\/(discovery|disk-crash|descriptor-reserve|memory|packed-(copies|tracing))\./,
-    /node\/test\/(command-watchdog|stand-in|standard-error|disk|dry-disk|outline)\./,
+    /node\/test\/(restart-leases|tls-company|tls-files|optional-options|undefined-options)\./,
+    /node\/test\/(discovery|handles|memory|packed-tracing)\./,
+    /node\/test\/(command-watchdog|stand-in|standard-error|outline)\./,
   ],
   [/web\/test\/(bytes|cluster|data-tables|judge|log-runs|machine-and-jobs|page-files)\./],
   [/^tools\/test\/(api-report|bug-catalogue|errors-doc|manual|pack|paper-map|site|tidy)\./],

@@ -3,9 +3,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 
-// As published, `@holdfast/cli/main` only imports the program, so it couldn't run it again.
-const isPublished = process.env["HOLDFAST_TEST_INSTALLED"] !== undefined;
-const CLI = import.meta.resolve(isPublished ? "holdfast/packages/cli/main" : "@holdfast/cli/main");
+const CLI = import.meta.resolve("@holdfast/cli/main");
 let runs = 0;
 // Each run adds listeners.
 for (const stream of [process.stdout, process.stderr]) stream.setMaxListeners(0);

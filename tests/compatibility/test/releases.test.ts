@@ -1,7 +1,7 @@
 /** The data, the public names and the programs of each release work with the code of today. */
 
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { INSTALLED, tmpDir } from "@holdfast/testkit";
@@ -72,7 +72,8 @@ for (const release of pinnedReleases()) {
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
     const dir = staged(t, join(pinned, "readers"));
-    cpSync(new URL("cli-in-process.js", import.meta.url), join(dir, "surroundings.js"));
+    const cli = new URL("cli-in-process.js", import.meta.url);
+    write(join(dir, "surroundings.js"), `export * from ${JSON.stringify(cli)};`);
     const names = await outputOf(dir, "list-names.js");
     const present = new Set(names.split("\n"));
     const released = textOf(pinned, "names.txt").split("\n");
