@@ -31,7 +31,7 @@ test("backups, comparisons of states and the cleaning of packs leave nothing beh
   skip,
 }, async (t) => {
   const peers = await freeMembers(2);
-  const backup = { dir: tmpDir(t), everyMs: 100, keep: 2 };
+  const backup = { dir: tmpDir(t), everyMs: 1, keep: 2 };
   const dir = tmpDir(t);
   const [one, two] = await Promise.all([
     openMember({ ...optionsOf(dir, 1, peers), backup }),
@@ -49,7 +49,7 @@ test("backups, comparisons of states and the cleaning of packs leave nothing beh
     await one.kv.compact();
     // Each backup waits for a comparison of both states, and takes a checkpoint.
     const before = one.status().backup?.file;
-    await eventually("it has backed up", () => one.status().backup?.file !== before, 50);
+    await eventually("it has backed up", () => one.status().backup?.file !== before, 10);
     for (const name of packsIn(dir)) packs.add(name);
   });
 
