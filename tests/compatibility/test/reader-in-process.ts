@@ -12,7 +12,7 @@ import { format } from "node:util";
 
 /** Resolves with the output of the reader. Only one can run at a time. */
 export async function outputHere(t: TestContext, dir: string, reader: string): Promise<string> {
-  // Readers pretend another date and host name.
+  // Readers fake the date and the host name, so both are restored afterwards.
   const [{ now }, { hostname }, cwd] = [Date, os, process.cwd()];
   const log = t.mock.method(console, "log", () => {});
   process.chdir(dir);

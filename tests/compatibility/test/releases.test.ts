@@ -58,7 +58,7 @@ for (const release of pinnedReleases()) {
       const dir = staged(t, join(pinned, "readers"));
       expandFolder(join(pinned, "stored", name), join(dir, name));
       const reader = `read-${name}.js`;
-      // These readers change more of their process than `outputHere` puts back.
+      // These readers may exit, or fake DNS or the memory limit, so each needs its own process.
       const isAlone = release === FIRST_RELEASE || name === "large" || name === "discovery";
       const output = await (isAlone ? outputOf(dir, reader) : outputHere(t, dir, reader));
       assert.equal(output, textOf(dir, `read-${name}.txt`));
