@@ -6,9 +6,19 @@
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
+import { after, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import { format } from "node:util";
+
+/** How long the test runner gets to pass on its results before the process is ended. */
+const REPORT_MS = 5000;
+
+let hasFailed = false;
+
+// A reader that throws may leave its members open, and they would keep the process alive.
+after(() => {
+  if (hasFailed) setTimeout(() => process.exit(1), REPORT_MS).unref();
+});
 
 /** Resolves with the output of the reader. Only one can run at a time. */
 export async function outputHere(t: TestContext, dir: string, reader: string): Promise<string> {
@@ -18,6 +28,9 @@ export async function outputHere(t: TestContext, dir: string, reader: string): P
   process.chdir(dir);
   try {
     await import(pathToFileURL(join(dir, reader)).href);
+  } catch (error) {
+    hasFailed = true;
+    throw error;
   } finally {
     process.chdir(cwd);
     Date.now = now;
