@@ -4,23 +4,18 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { INSTALLED, tmpDir } from "@holdfast/testkit";
 import {
   FIRST_RELEASE,
   FIXTURES,
   outputOf,
   pinnedReleases,
-  stage,
   WORKING_TREE,
 } from "../src/checkout.ts";
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
 import { compile } from "../src/pin/pin.ts";
 import { programThatUses } from "./declared-names.ts";
 import { outputHere } from "./reader-in-process.ts";
-
-function staged(t: TestContext, programs: string): string {
-  return stage(programs, INSTALLED, tmpDir(t));
-}
+import { staged, stagedReaders } from "./staged.ts";
 
 function textOf(...path: readonly string[]): string {
   return readFileSync(join(...path), "utf8");
@@ -55,7 +50,7 @@ for (const release of pinnedReleases()) {
 
   for (const name of readdirSync(join(pinned, "stored"))) {
     test(`the ${name} data of ${release} opens whole`, async (t) => {
-      const dir = staged(t, join(pinned, "readers"));
+      const dir = stagedReaders(t, pinned);
       expandFolder(join(pinned, "stored", name), join(dir, name));
       const reader = `read-${name}.js`;
       // These readers may exit, or fake DNS or the memory limit, so each needs its own process.
@@ -71,7 +66,7 @@ for (const release of pinnedReleases()) {
   if (release === FIRST_RELEASE) continue;
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
-    const dir = staged(t, join(pinned, "readers"));
+    const dir = stagedReaders(t, pinned);
     const cli = new URL("cli-in-process.js", import.meta.url);
     write(join(dir, "surroundings.js"), `export * from ${JSON.stringify(cli)};`);
     const names = await outputOf(dir, "list-names.js");
@@ -107,7 +102,7 @@ test("the frozen parts of fc882c7 are not in the entry of holdfast", async () =>
 
 test("each name of fc882c7 exists", async (t) => {
   const pinned = join(FIXTURES, FIRST_RELEASE);
-  const dir = staged(t, join(pinned, "readers"));
+  const dir = stagedReaders(t, pinned);
   const linesOf = (file: string) => textOf(pinned, file).trim().split("\n");
   const [names, types] = [linesOf("names.txt"), linesOf("types.txt")];
   assert.ok(names.length > 200 && types.length > 200, `${names.length} and ${types.length} names`);
