@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
-import { eventually } from "@holdfast/testkit";
+import { eventually, freePorts } from "@holdfast/testkit";
 import { openApi } from "../src/open-api.ts";
 import { PageServer, type PageServerOptions } from "../src/page/page-server.ts";
 import type { ClusterEvent, ClusterView } from "../src/page/view.ts";
@@ -40,10 +40,7 @@ export async function openScripted(t: TestContext, listener: RequestListener): P
 
 /** An address at which nothing listens. */
 export async function unusedAddress(): Promise<string> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
+  const [port] = await freePorts(1);
   return `127.0.0.1:${port}`;
 }
 
