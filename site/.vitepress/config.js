@@ -8,6 +8,7 @@ const { srcDir, outDir, base, version, repository, sidebar } = JSON.parse(
   process.env.SITE_SETTINGS,
 );
 const listed = new Set(sidebar.flatMap(({ items }) => items.map(({ link }) => link)));
+const highlighted = new Map();
 
 export default defineConfig({
   title: "Holdfast",
@@ -27,6 +28,7 @@ export default defineConfig({
     emoji: { shortcuts: {} },
     theme: { light: "github-light-default", dark: "github-dark-default" },
     config(markdown) {
+      cacheHighlighting(markdown);
       // Vue would evaluate text between double braces.
       for (const rule of ["text", "code_inline"]) {
         rewrite(markdown, rule, (html) => html.replaceAll("{{", "&#123;&#123;"));
@@ -76,6 +78,16 @@ export default defineConfig({
     notFound: { quote: "This page may have moved. The search finds it by a word of its text." },
   },
 });
+
+/** The search index renders every page a second time, and highlighting is most of that work. */
+function cacheHighlighting({ options }) {
+  const { highlight } = options;
+  options.highlight = (...args) => {
+    const key = JSON.stringify(args);
+    if (!highlighted.has(key)) highlighted.set(key, highlight(...args));
+    return highlighted.get(key);
+  };
+}
 
 function rewrite({ renderer }, rule, change) {
   const render = renderer.rules[rule];

@@ -64,6 +64,8 @@ function isErrorTest(file: ProjectFile): boolean {
 }
 
 function codesIn(file: ProjectFile, faults: string[]): readonly ErrorCode[] {
+  // Few files declare an error, and parsing all the others would take seconds.
+  if (!/extends\s+(\w*Error|Refused)\b/.test(file.text)) return [];
   const found: ErrorCode[] = [];
   walk(syntaxOf(file).program, (node, parents) => {
     const isError = /Error$|^Refused$/.test(nameOf(node["superClass"]) ?? "");

@@ -47,7 +47,8 @@ export function paperMap(project: Project, sections: Sections, citationsMin: num
 
 function isCited(file: ProjectFile): boolean {
   const folder = packageOf(file);
-  return isCode(file) && folder !== undefined && folder !== "testkit";
+  // Most files cite nothing, and parsing them would take seconds.
+  return isCode(file) && folder !== undefined && folder !== "testkit" && /§|Fig/.test(file.text);
 }
 
 function mentionsIn(file: ProjectFile): readonly Mention[] {
