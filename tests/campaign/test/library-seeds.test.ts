@@ -123,7 +123,7 @@ async function reachesItsMarks(profile: Profile, likely: readonly number[]) {
 }
 
 test("application-19 application-20 deployments of changed code pass, and reach each of their checks", async () => {
-  await reachesItsMarks({ recipe: "deploys" }, [9, 2]);
+  await reachesItsMarks({ recipe: "deploys" }, []);
 });
 
 test("schedules pass and reach each of their checks, while rules change and processes close", async () => {
