@@ -33,6 +33,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.3", "75df9679"],
   ["0.4", "bd16e3ea"],
   ["0.5", "2e185e05"],
+  ["0.6", "1427bb3e"],
 ]);
 
 /** The releases that have fixtures. */

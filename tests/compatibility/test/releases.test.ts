@@ -9,6 +9,7 @@ import {
   FIXTURES,
   outputOf,
   pinnedReleases,
+  RELEASES,
   WORKING_TREE,
 } from "../src/checkout.ts";
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
@@ -22,10 +23,8 @@ function textOf(...path: readonly string[]): string {
 }
 
 test("the releases are pinned", () => {
-  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4, bd16e3ea: 6, "2e185e05": 9 };
-  for (const [release, count] of Object.entries(sets)) {
-    assert.equal(readdirSync(join(FIXTURES, release, "stored")).length, count, release);
-  }
+  const setsOf = (commit: string) => readdirSync(join(FIXTURES, commit, "stored")).length;
+  assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10]);
 });
 
 /** Outputs by source text, so that a program that several releases share runs only once. */
