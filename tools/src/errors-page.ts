@@ -17,7 +17,7 @@ const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
   ["Options and addresses", /^packages\/(member|node\/src\/(disk|errors|network\/errors))|config/],
   ["The data directory", /^packages\/replica\/src\/(identity|store)\//],
   ["A running member", /^packages\/(replica\/src\/errors|raft\/)/],
-  ["Tests and simulations", /^packages\/(sim|virtual|linearizability|trace)\/|^tests\//],
+  ["Tests and simulations", /^packages\/(sim|virtual|linearizability|trace)\/|^(tests|learn)\//],
   ["Other errors", /./],
 ];
 

@@ -53,11 +53,11 @@ export function isCode(file: ProjectFile): boolean {
 
 /** The package's folder, such as `raft` for `packages/raft/src/log.ts`; undefined elsewhere. */
 export function packageOf(file: ProjectFile): string | undefined {
-  return /^(?:packages|tests)\/([^/]+)\//.exec(file.path)?.[1];
+  return /^(?:packages|tests|learn)\/([^/]+)\//.exec(file.path)?.[1];
 }
 
 export function isTest(file: ProjectFile): boolean {
-  return /^((packages|tests)\/[^/]+|examples|tools)\/test\//.test(file.path);
+  return /^((packages|tests|learn)\/[^/]+|examples|tools)\/test\//.test(file.path);
 }
 
 /** The line number at an offset, from 1. */

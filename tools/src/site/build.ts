@@ -24,7 +24,7 @@ export interface SiteOptions {
 
 const GENERATOR = fileURLToPath(new URL("../../../../site", import.meta.url));
 const VITEPRESS = path.join(GENERATOR, "node_modules/vitepress/bin/vitepress.js");
-const PLAY = path.join(GENERATOR, "../tests/playground/dist/src/main.js");
+const PLAY = path.join(GENERATOR, "../learn/playground/dist/src/main.js");
 
 /** Rejects if a link is dead, with a line for each. */
 export async function buildSite(options: SiteOptions): Promise<void> {

@@ -18,7 +18,7 @@ function layersOf(project: Project): Layers {
 }
 
 function isManifest(file: ProjectFile): boolean {
-  return /^(packages|tests)\/[^/]+\/package\.json$/.test(file.path);
+  return /^(packages|tests|learn)\/[^/]+\/package\.json$/.test(file.path);
 }
 
 /**

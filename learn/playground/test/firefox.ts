@@ -1,6 +1,6 @@
 /**
  * Plays each lesson in Firefox, with its rule off and on, and compares the hashes with Node's.
- * Usage: node tests/playground/dist/test/firefox.js [PROGRAM], by default firefox-esr.
+ * Usage: node learn/playground/dist/test/firefox.js [PROGRAM], by default firefox-esr.
  */
 
 import process from "node:process";

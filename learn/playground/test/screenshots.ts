@@ -1,6 +1,6 @@
 /**
  * Takes pictures of the first screen, and of each lesson at its questions, their answers and its
- * ends. Usage: `node tests/playground/dist/test/screenshots.js FOLDER [PATTERN-OF-NAMES]`.
+ * ends. Usage: `node learn/playground/dist/test/screenshots.js FOLDER [PATTERN-OF-NAMES]`.
  */
 
 import path from "node:path";
