@@ -115,7 +115,6 @@ export {
 } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
-export { longCrc32 } from "./system/long-crc32.ts";
 export { softLimit } from "./system/soft-limit.ts";
 export { claimPool } from "./system/thread-pool.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";

@@ -4,6 +4,7 @@
  */
 
 import type { Socket } from "node:net";
+import { crc32 } from "node:zlib";
 import type { Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
 import { EMPTY } from "@holdfast/raft/internal";
@@ -18,7 +19,6 @@ import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
 import type { MemberCheck, Transport } from "../network/transport.ts";
-import { longCrc32 } from "../system/long-crc32.ts";
 import { commonNameOf } from "../tls/certificate.ts";
 
 /** Largest packet, in either direction. */
@@ -78,7 +78,7 @@ export class ClientDialer implements Dialer {
   constructor(transport: Transport, options: { readonly isBackground?: boolean } = {}) {
     this.#transport = transport;
     this.#isBackground = options.isBackground === true;
-    useNativeCrc32(longCrc32);
+    useNativeCrc32(crc32);
   }
 
   dial(address: string, events: LineEvents): Line {

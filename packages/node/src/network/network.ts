@@ -5,6 +5,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
+import { crc32 } from "node:zlib";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
@@ -13,7 +14,6 @@ import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import { serveClient } from "../clients/client-lane.ts";
 import { systemClock } from "../system/clock.ts";
-import { longCrc32 } from "../system/long-crc32.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -76,7 +76,7 @@ const HANDSHAKES_MAX = 64;
  */
 export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNetwork> {
   // Also for the log and the snapshots, which a node opens after its network.
-  useNativeCrc32(longCrc32);
+  useNativeCrc32(crc32);
   const address = parseAddress(options.listen);
   const peers = new Map<NodeId, Address>();
   for (const [id, peerAddress] of Object.entries(options.peers)) {

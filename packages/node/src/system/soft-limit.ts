@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 
 /** A limit of `ulimit`, by its name in Linux. Undefined if it is unlimited or unknown. */
-export function softLimit(name: "address space" | "data size" | "open files"): number | undefined {
+export function softLimit(name: "data size" | "open files"): number | undefined {
   try {
     const limits = readFileSync("/proc/self/limits", "utf8");
     const digits = new RegExp(`^Max ${name} +(\\d+)`, "m").exec(limits)?.[1];
