@@ -123,7 +123,7 @@ export class ReplicaParts<R> {
     });
     this.sessions = sessions;
     this.pauses = new Pauses(clock);
-    this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.format);
+    this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.peers.format);
     this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, {
       retention: this.retention,
       window: this.window,
@@ -270,7 +270,7 @@ export class ReplicaParts<R> {
       core: this.driver,
       store: this.#store.snapshots,
       clock,
-      takesPacks: (peer) => this.handshakes.formatOf(peer) >= ANNOUNCED_PACKS_FORMAT,
+      takesPacks: (peer) => this.handshakes.peers.formatOf(peer) >= ANNOUNCED_PACKS_FORMAT,
       inspect: (meta) =>
         checkSnapshot(this.driver, meta, this.#store.snapshots.streamReceived(meta)),
       // The peer would notice damage too, but only at the end, and it can't say whose it is.

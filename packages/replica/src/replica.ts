@@ -266,7 +266,7 @@ export class Replica<R> {
 
   /** The option `release` of each other member; undefined for those that were not heard yet. */
   get releases(): ReadonlyMap<NodeId, Uint8Array | undefined> {
-    return this.#parts.handshakes.releases;
+    return this.#parts.handshakes.peers.releases;
   }
 
   /** @internal Replaces the option `release`. Other nodes get it when they next connect. */
@@ -276,7 +276,7 @@ export class Replica<R> {
 
   /** @internal The number of a node's start, as far as it was heard. */
   startOf(id: NodeId): number | undefined {
-    return this.#parts.handshakes.startOf(id);
+    return this.#parts.handshakes.peers.startOf(id);
   }
 
   /** @internal Whether the connection to this node works. True if the network can't tell. */
@@ -306,7 +306,7 @@ export class Replica<R> {
 
   /** @internal Quicker than `status`. */
   formatStatus(): { readonly id: NodeId; readonly format: number } {
-    return { id: this.#parts.driver.raft.config.id, format: this.#parts.handshakes.format };
+    return { id: this.#parts.driver.raft.config.id, format: this.#parts.handshakes.peers.format };
   }
 
   /** @internal Quicker than `status`. */

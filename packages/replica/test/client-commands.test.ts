@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Replica } from "@holdfast/replica";
-import { Handshakes } from "../src/identity/handshakes.ts";
+import { KnownPeers } from "../src/identity/known-peers.ts";
 import { ClientCommands } from "../src/requests/client-commands.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { fakeCore } from "./fake-core.ts";
@@ -166,7 +166,7 @@ test("sessions-14 a new leader doesn't append a command that it has inherited", 
 });
 
 test("sessions-14 a follower of 0.4 gets a copy of an entry that it may be past", async (t) => {
-  const formatOf = t.mock.method(Handshakes.prototype, "formatOf");
+  const formatOf = t.mock.method(KnownPeers.prototype, "formatOf");
   await inCluster({}, async (cluster) => {
     await cluster.startAll();
     const [to, from] = [await cluster.leader(), await cluster.follower()];

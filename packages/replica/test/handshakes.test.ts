@@ -242,27 +242,27 @@ test("a log that is shorter than what its node acknowledged is refused", async (
 test("a new format is used once all members can read it", async () => {
   const newer = { oldest: 1, newest: 2 };
   const one = await start(1, { formats: newer });
-  assert.equal(one.handshakes.format, 1, "member 2 hasn't said what it can read");
+  assert.equal(one.handshakes.peers.format, 1, "member 2 hasn't said what it can read");
 
   call(one, await start(2, { formats: { oldest: 1, newest: 1 } }), [1, 2]);
-  assert.equal(one.handshakes.format, 1, "member 2 runs the older release");
+  assert.equal(one.handshakes.peers.format, 1, "member 2 runs the older release");
 
   call(one, await start(2, { formats: newer }), [1, 2]);
-  assert.equal(one.handshakes.format, 2);
+  assert.equal(one.handshakes.peers.format, 2);
   assert.equal(lowestFormat(newer, undefined), 1);
 });
 
 test("members learn from each other what their programs can do", async () => {
   const one = await start(1, { release: Uint8Array.of(1) });
   const two = await start(2, { release: Uint8Array.of(2) });
-  assert.deepEqual(one.handshakes.releases, new Map([[2, undefined]]));
+  assert.deepEqual(one.handshakes.peers.releases, new Map([[2, undefined]]));
 
   call(one, two, [1, 2]);
-  assert.deepEqual(one.handshakes.releases, new Map([[2, Uint8Array.of(2)]]));
-  assert.deepEqual(two.handshakes.releases, new Map([[1, Uint8Array.of(1)]]));
+  assert.deepEqual(one.handshakes.peers.releases, new Map([[2, Uint8Array.of(2)]]));
+  assert.deepEqual(two.handshakes.peers.releases, new Map([[1, Uint8Array.of(1)]]));
 
   call(one, await start(2, { disk: two.disk }), [1, 2]);
-  assert.deepEqual(one.handshakes.releases, new Map([[2, undefined]]), "an older program");
+  assert.deepEqual(one.handshakes.peers.releases, new Map([[2, undefined]]), "an older program");
 });
 
 test("releases without a common format don't connect", async () => {

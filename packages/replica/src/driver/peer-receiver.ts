@@ -112,7 +112,7 @@ export class PeerReceiver implements Receiver {
     const { proposer, clients, reads, readIndex, handshakes } = this.#parts;
     switch (packet.kind) {
       case "forward-request":
-        appendForwarded(this.#driver, this.#parts, packet, handshakes.formatOf(packet.from));
+        appendForwarded(this.#driver, this.#parts, packet, handshakes.peers.formatOf(packet.from));
         return true;
       case "forward-response":
         proposer.refused(packet);

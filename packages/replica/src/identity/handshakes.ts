@@ -4,25 +4,17 @@
  * directory is refused, so it neither votes nor counts, and the core never sees its messages.
  */
 
-import {
-  type Index,
-  type Members,
-  type Message,
-  NO_NODE,
-  type NodeId,
-  type Term,
-} from "@holdfast/raft";
-import { isVoter, receiversOf } from "@holdfast/raft/internal";
+import { type Message, NO_NODE, type NodeId } from "@holdfast/raft";
+import { isVoter } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { Greeting, Network, Receiver } from "../ports.ts";
-import type { FormatsFile } from "../store/formats-file.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { Entrance } from "./entrance.ts";
-import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
+import { FORMATS, type Formats, isCompatible } from "./formats.ts";
 import { isFounder } from "./founding.ts";
 import { markedList } from "./founding-mark.ts";
-import { FoundingMeeting, type PeerProgram } from "./founding-meeting.ts";
+import { FoundingMeeting } from "./founding-meeting.ts";
 import {
   type Answer,
   decodeAnswer,
@@ -31,9 +23,9 @@ import {
   encodeHello,
   type Hello,
 } from "./hello.ts";
-import type { Start } from "./identity.ts";
 import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining, type JoiningOptions } from "./joining.ts";
+import { KnownPeers, type KnownPeersOptions, NO_START } from "./known-peers.ts";
 import { Listening } from "./listening.ts";
 import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
@@ -45,41 +37,20 @@ import type { Verdict } from "./verdict.ts";
 import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
-export interface HandshakeOptions extends JoiningOptions, ContactOptions {
+export interface HandshakeOptions extends JoiningOptions, ContactOptions, KnownPeersOptions {
   readonly network: ContactOptions["network"] & Pick<Network, "isHeard">;
-  /** After a start, how long to wait for the hellos of all peers, in milliseconds. */
-  readonly peerWaitMs: number;
   /** See `ReplicaOptions`. */
   readonly replaceAfterMs: number;
   /** See `listeningMs`. Default 0. */
   readonly listenMs?: number;
   /** What this node can read. Default: the formats of this release. */
   readonly formats?: Formats;
-  readonly formatsFile?: Pick<FormatsFile, "newestOf" | "note">;
   /** See `ReplicaOptions`. */
   readonly release?: Uint8Array | undefined;
 }
 
 /** The parts of the core that handshakes use. */
 export type HandshakeCore = Pick<Core, "raft" | "now" | "step" | "fail" | "diskFailed" | "broken">;
-
-/** What this node remembers of a peer, updated with each message. */
-interface KnownPeer {
-  readonly storeId: number;
-  formats: Formats;
-  release: Uint8Array | undefined;
-  start: Start;
-  term: Term;
-  index: Index;
-  /**
-   * The start in its last hello. It is copied to `start` with the first packet. By then the peer
-   * has seen what this node remembers, so an outdated one has found out.
-   */
-  announced: Start;
-}
-
-/** Not a real start: every directory can confirm it. */
-const NO_START: Start = { number: 0, word: 0 };
 
 /** Verdicts for nodes that have shown that they belong to the cluster. Only they learn its id. */
 const TRUSTED: readonly Verdict[] = [
@@ -97,12 +68,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly sightings: Sightings;
   readonly entrance: Entrance;
   readonly meeting: FoundingMeeting;
+  readonly peers: KnownPeers;
   readonly #options: HandshakeOptions;
   readonly #formats: Formats;
   readonly #core: HandshakeCore;
-  readonly #peers = new Map<NodeId, KnownPeer>();
-  /** Each command of an application asks for them. */
-  #releases: { readonly members: Members; readonly byId: Handshakes["releases"] } | undefined;
   readonly #listening: Listening;
   readonly #listings: Listings;
   readonly #joining: Joining;
@@ -111,8 +80,6 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #records: MemberRecords;
   readonly #withdrawals: Withdrawals;
   readonly #places = new Places();
-  /** Peers that have not yet said what they remember of this node. */
-  readonly #unheard: Set<NodeId>;
   readonly #startedAt: number;
 
   /** Fails the core only after the current event, never from within a method. */
@@ -137,8 +104,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#restored = new RestoredFounder(options, core, entrance);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
     this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
-    const members = receiversOf(core.raft.log.members);
-    this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
+    this.peers = new KnownPeers({ ...options, formats }, core, this.meeting);
     this.#startedAt = clock.now();
     const parts = { contacts: this.#contacts, records: this.#records, entrance };
     const fail = (error: Error): void => this.#refuse(error);
@@ -163,7 +129,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** See `Listings.own`. It is `pending` while peers have yet to answer after a start. */
   get listing(): Listing["record"] | "pending" | undefined {
-    return this.#hasHeardPeers ? this.#listings.own : "pending";
+    return this.peers.hasHeardAll ? this.#listings.own : "pending";
   }
 
   /** Whether this directory has joined a cluster that others have founded, or waits to. */
@@ -186,38 +152,6 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     // A founder that leaves must not open in the moment before it stops.
     const { kind } = this.entrance.phase;
     return !this.#listening.isOver && ["new", "listening", "leaving"].includes(kind);
-  }
-
-  /** The newest version of the formats that all members can read, as far as this node knows. */
-  get format(): number {
-    const { log, config } = this.#core.raft;
-    const others = receiversOf(log.members).filter((id) => id !== config.id);
-    // A peer that runs may have gone back to an earlier release, so its hello is awaited first.
-    const file = this.#hasHeardPeers ? this.#options.formatsFile : undefined;
-    const newest = others.map((id) => file?.newestOf(id) ?? this.formatOf(id));
-    return Math.min(this.#formats.newest, ...newest);
-  }
-
-  /** The same for one peer, by its hello alone. */
-  formatOf(peer: NodeId): number {
-    return lowestFormat(this.#formats, this.#programOf(peer)?.formats);
-  }
-
-  /** The releases of the other members; undefined for those that have not said theirs. */
-  get releases(): ReadonlyMap<NodeId, Uint8Array | undefined> {
-    const { log, config } = this.#core.raft;
-    if (this.#releases?.members !== log.members) {
-      const others = receiversOf(log.members).filter((id) => id !== config.id);
-      const byId = new Map(others.map((id) => [id, this.#programOf(id)?.release]));
-      this.#releases = { members: log.members, byId };
-    }
-    return this.#releases.byId;
-  }
-
-  /** The number of the start in which a node has sent its last hello; undefined without one. */
-  startOf(id: NodeId): number | undefined {
-    const { nodeId, start } = this.#options.identity;
-    return (id === nodeId ? start : this.#peers.get(id)?.announced)?.number;
   }
 
   /** Where the node has said that it is; empty if it wasn't heard. */
@@ -276,51 +210,25 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (!(error instanceof CodecError)) throw error;
       return "unreadable";
     }
-    this.#unheard.delete(peer);
+    this.peers.stopAwaiting(peer);
     this.#joining.unasked.delete(peer);
     return this.#judgeAnswer(answer, peer);
   }
 
   /** The peer can't be reached now: don't wait for its hello. */
   unreachable(peer: NodeId): void {
-    this.#unheard.delete(peer);
+    this.peers.stopAwaiting(peer);
     this.#joining.unasked.delete(peer);
     this.#contacts.lost(peer);
   }
 
-  /**
-   * Notes what this message proves about the sender's disk: a later start of that node must still
-   * have it.
-   */
+  /** Call this for each message from a peer. */
   heard(message: Message): void {
     this.#contacts.needsAnswer(message.from);
     this.#withdrawals.heard(message.from);
     if (message.kind === "append-request")
       this.#listings.leaderCommit = Math.max(this.#listings.leaderCommit, message.commit);
-    const peer = this.#peers.get(message.from);
-    if (peer === undefined) return;
-    peer.start = peer.announced;
-    if (message.term > peer.term) {
-      peer.term = message.term;
-      peer.index = 0;
-    }
-    const index = durableIndexIn(message);
-    if (message.term === peer.term && index > peer.index) peer.index = index;
-  }
-
-  /**
-   * After a start, a node first learns from every reachable peer what that peer remembers of it.
-   * Otherwise an outdated directory could vote before it is recognized.
-   */
-  get #hasHeardPeers(): boolean {
-    const { clock, peerWaitMs } = this.#options;
-    return this.#unheard.size === 0 || clock.now() >= this.#startedAt + peerWaitMs;
-  }
-
-  #programOf(id: NodeId): PeerProgram | undefined {
-    const known = this.#peers.get(id) ?? this.meeting.programs.get(id);
-    if (known === undefined || this.#peers.has(id)) return known;
-    return this.#hasOtherStore({ from: id, storeId: known.storeId }) ? undefined : known;
+    this.peers.heard(message);
   }
 
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
@@ -337,7 +245,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       address: this.#contacts.ownAddress,
       members: founding === undefined ? markedList(members, foundingMark) : [],
       // The meeting may have had another directory under this number than the founding record.
-      memory: founding === undefined ? this.#joining.memoryOf(to) : this.#peers.get(to),
+      memory: founding === undefined ? this.#joining.memoryOf(to) : this.peers.memoryOf(to),
       release: this.release,
     };
     if (isTrusted || founding === undefined) return hello;
@@ -395,11 +303,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** Both nodes belong to this cluster. */
   #judgeMember(hello: Hello, isHeard: (from: NodeId) => boolean): Verdict {
     const { from, start } = hello;
-    if (this.#hasOtherStore(hello)) return "other-store";
-    this.#unheard.delete(from);
+    if (this.peers.hasOtherStore(hello)) return "other-store";
+    this.peers.stopAwaiting(from);
     this.#withdrawals.heard(from);
     if (!this.#confirms(hello)) return "outdated";
-    const known = this.#peers.get(from);
+    const known = this.peers.memoryOf(from);
     if (known !== undefined) {
       // The connections of a process end with it. If one of them is still alive, this is a second
       // process.
@@ -407,7 +315,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (known.start.word !== start.word && known.start.number >= start.number) return "outdated";
     }
     this.#remember(hello);
-    return this.#hasHeardPeers ? "welcome" : "starting";
+    return this.peers.hasHeardAll ? "welcome" : "starting";
   }
 
   #judgeAnswer(answer: Answer, peer: NodeId): Verdict {
@@ -424,21 +332,12 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     // This node has got its id in the meantime. The answer is still about its number.
     if (hello.to !== nodeId) return "founding";
     if (founding.clusterId !== hello.founding.clusterId) return "other-cluster";
-    if (this.#hasOtherStore(hello)) return "other-store";
+    if (this.peers.hasOtherStore(hello)) return "other-store";
     if (!this.#confirms(hello)) return "outdated";
     this.#remember(hello);
     if (answer.listing !== undefined) this.#listings.told(answer.listing);
     if (answer.ips !== undefined) this.sightings.reported(answer.ips);
     return verdict;
-  }
-
-  /**
-   * Whether the newest configuration has another directory for this node. One that it doesn't know
-   * may be newer than the local log, or may not know yet that it was removed (identity-3).
-   */
-  #hasOtherStore({ from, storeId }: Pick<Hello, "from" | "storeId">): boolean {
-    const record = this.#core.raft.log.members.nodes.find(({ id }) => id === from);
-    return record !== undefined && record.storeId !== storeId;
   }
 
   /** Whether this directory has everything that the peer remembers of it. */
@@ -455,37 +354,13 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return false;
   }
 
-  #remember({ from, storeId, start, formats, address, release }: Hello): void {
-    const known = this.#peers.get(from);
-    const isNewStart = known?.announced.word !== start.word;
-    this.#releases = undefined;
-    this.#options.formatsFile?.note(from, formats.newest);
-    if (known === undefined) {
-      const nothing = { start: NO_START, term: 0, index: 0 };
-      this.#peers.set(from, { storeId, formats, release, ...nothing, announced: start });
-    } else {
-      known.announced = start;
-      known.formats = formats;
-      known.release = release;
-    }
+  #remember(hello: Hello): void {
+    const { from, address } = hello;
+    const isNewStart = this.peers.remember(hello);
     if (this.#contacts.heard(from, address) || isNewStart) this.#records.recheck(from);
   }
 
   #refuse(error: Error): void {
     this.#options.clock.soon(() => this.#core.fail(error));
-  }
-}
-
-/** The last index that the sender reports as durable; 0 if the message says nothing about it. */
-function durableIndexIn(message: Message): Index {
-  switch (message.kind) {
-    case "append-request":
-      return message.durable;
-    case "append-response":
-      return message.accepted ? message.index : 0;
-    case "snapshot-response":
-      return message.matchIndex;
-    default:
-      return 0;
   }
 }

@@ -67,7 +67,7 @@ const OWN: readonly PlantedBug[] = [
   bug(
     ["restart-forgets-formats", "identity-17", "An absent member counts as the oldest release"],
     ["deploy", "format:"],
-    ["replica/identity/handshakes.js", "file?.newestOf(id) ?? ", ""],
+    ["replica/identity/known-peers.js", "file?.newestOf(id) ?? ", ""],
   ),
   bug(
     ["release-ignores-learners", "application-2", "A release doesn't wait for the learners"],

@@ -4,6 +4,7 @@ import type { PlantedBug } from "./bug.ts";
 import { STORE, STUCK, WRONG } from "./checks.ts";
 
 const HANDSHAKES = "replica/identity/handshakes.js";
+const PEERS = "replica/identity/known-peers.js";
 const IDENTITY = "replica/identity/identity.js";
 const RECORDS = "replica/identity/member-records.js";
 const MEETING = "replica/identity/founding-meeting.js";
@@ -28,7 +29,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
         put: "namesakes.length > 0",
       },
       {
-        file: HANDSHAKES,
+        file: PEERS,
         find: "record !== undefined && record.storeId !== storeId",
         put: "false",
       },
@@ -134,7 +135,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     name: "acknowledgements-not-remembered",
     title: "Peers remember the term of a follower, but not the entries that it acknowledged",
     cites: ["fault:directory-outdated", "D7"],
-    changes: [{ file: HANDSHAKES, find: "message.accepted ? message.index : 0", put: "0" }],
+    changes: [{ file: PEERS, find: "message.accepted ? message.index : 0", put: "0" }],
     expect: ALL,
     recipe: "older-copy",
     seedsMax: 50,
@@ -143,7 +144,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     name: "leader-not-remembered",
     title: "Peers don't remember how much of a leader's log was on disk",
     cites: ["fault:directory-outdated", "D7"],
-    changes: [{ file: HANDSHAKES, find: "return message.durable;", put: "return 0;" }],
+    changes: [{ file: PEERS, find: "return message.durable;", put: "return 0;" }],
     expect: ALL,
     recipe: "older-copy",
     seedsMax: 100,

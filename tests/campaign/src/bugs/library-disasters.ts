@@ -110,7 +110,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
         put: "if (false)\n",
       },
       {
-        file: "replica/identity/handshakes.js",
+        file: "replica/identity/known-peers.js",
         find: "record !== undefined && record.storeId !== storeId",
         put: "false",
       },
