@@ -41,7 +41,7 @@ test("cache-11 each kind of read stops when its caller has given up", (t) =>
     const each = (read: (key: string) => Promise<unknown>) =>
       Promise.all(Array.from({ length: 5 }, (_, nth) => read(keyAt(nth))));
     const stream = (request: typeof LARGE, signal: JoinedSignal) =>
-      store.stream(request, store.contextOf({ signal }), { bytesMax: 1e9 });
+      store.reads.stream(request, store.contextOf({ signal }), { bytesMax: 1e9 });
     const reads: Record<string, (signal: JoinedSignal) => Promise<unknown>> = {
       list: (signal) => cluster.kv.list(PREFIX, { signal }),
       timeout: () => cluster.kv.list(PREFIX, { timeoutMs: 250 }),
@@ -49,9 +49,10 @@ test("cache-11 each kind of read stops when its caller has given up", (t) =>
       watches: (signal) => each(() => cluster.kv.watch(PREFIX, { revision, signal }).next()),
       ranges: (signal) => each(() => stream(LARGE, signal)),
       sort: (signal) => stream(SORT, signal),
-      query: (signal) => store.query({ compare: [COMPARE] }, store.contextOf({ signal }), false),
+      query: (signal) =>
+        store.reads.query({ compare: [COMPARE] }, store.contextOf({ signal }), false),
       write: (signal) => store.execute({ kind: "txn", success: [PUT, SORT] }, { signal }),
-      hash: (signal) => store.hash(0, signal),
+      hash: (signal) => store.reads.hash(0, signal),
     };
 
     for (const [name, read] of Object.entries(reads)) {
@@ -91,7 +92,7 @@ test("cache-11 a large read waits until earlier responses are sent, but only for
     const read = async (ranges: number, signal = new JoinedSignal()): Promise<number> => {
       const began = clock.now();
       const success = Array(ranges).fill({ kind: "range", ...LARGE });
-      await store.query({ success }, store.contextOf({ signal }), true);
+      await store.reads.query({ success }, store.contextOf({ signal }), true);
       return Math.round((clock.now() - began) / 100) * 100;
     };
     const sent = new JoinedSignal();
@@ -277,7 +278,9 @@ test("cache-11 watches hold one copy of a large value, until a reader uses its b
     const { cluster, port } = all.at(1);
     const revision = port.store.local.revision - 4;
     const request = { ...LARGE, startRevision: revision };
-    const watches = Array.from({ length: 12 }, () => port.store.openWatch(request));
+    const watches = Array.from({ length: 12 }, () =>
+      port.store.reads.openWatch(request, port.store.root),
+    );
     const values = new Set<unknown>();
     for (const watch of watches) {
       await watch.read();

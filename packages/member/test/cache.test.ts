@@ -403,9 +403,9 @@ test("large responses that need the disk take turns, which neither small ones no
     const keys = { key: bytes("key/"), rangeEnd: bytes("key0") };
     const contextOf = (timeoutMs: number) => port.store.contextOf({ timeoutMs });
     const range = (request: RangeRequest, timeoutMs = 60_000) =>
-      port.store.stream(request, contextOf(timeoutMs), { bytesMax: 1e9 });
+      port.store.reads.stream(request, contextOf(timeoutMs), { bytesMax: 1e9 });
     const query = () =>
-      port.store.query({ success: [{ kind: "range", ...large }] }, contextOf(60_000), false);
+      port.store.reads.query({ success: [{ kind: "range", ...large }] }, contextOf(60_000), false);
 
     const ranges = [1, 2, 3].flatMap(() => [
       range(large),

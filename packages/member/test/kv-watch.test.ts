@@ -49,7 +49,7 @@ test("a follower hears of each commit at once while it has a watch or local read
     stop.abort();
     assert.deepEqual(await haveNextPut(), [false, false]);
 
-    followers[1]?.port.store.peek(() => {});
+    followers[1]?.port.store.reads.peek(() => {});
     assert.deepEqual(await haveNextPut(), [false, true]);
     await sleep(60_000);
     assert.deepEqual(await haveNextPut(), [false, false]);

@@ -75,6 +75,6 @@ test("a member that has no state to show opens no map without a majority", () =>
     // After a power failure, it doesn't know how much of its log it had applied.
     for (const id of [1, 2, 3]) await stage.crash(id);
     const { cluster, port } = await stage.start(1);
-    assert.equal(port.store.hasState, false);
+    assert.equal(port.store.reads.hasState, false);
     await assert.rejects(cluster.map("flags"), { reason: "no-leader" });
   }));

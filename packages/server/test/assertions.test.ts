@@ -17,9 +17,9 @@ function fail(): never {
 
 test("an assertion that fails in a unary call stops the member, and other errors don't", () =>
   withApi(async ({ node, service, post }) => {
-    service.store.stream = () => Promise.reject(new TypeError("not an assertion"));
+    service.store.reads.stream = () => Promise.reject(new TypeError("not an assertion"));
     assert.deepEqual([(await post("/v3/kv/range", KEY)).status, node.failure], [500, undefined]);
-    service.store.stream = fail;
+    service.store.reads.stream = fail;
     assert.deepEqual([(await post("/v3/kv/range", KEY)).status, node.failure], [500, BUG]);
   }));
 

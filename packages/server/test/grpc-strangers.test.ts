@@ -189,7 +189,7 @@ test("many ranges of large values aren't all copied in one turn", async () => {
   let answered = 0;
   const inFirstTurn = new Promise((resolve) => setImmediate(() => resolve(answered)));
   const read = async () => {
-    const { count } = await store.stream({ key }, store.contextOf({}), { bytesMax: 2 << 20 });
+    const { count } = await store.reads.stream({ key }, store.contextOf({}), { bytesMax: 2 << 20 });
     answered += count;
   };
   await Promise.all(Array.from({ length: 12 }, read));

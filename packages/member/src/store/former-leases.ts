@@ -26,7 +26,7 @@ export async function freeFormerLeases(
 
 function revokeAll(store: MemberStore, owners: readonly LeaseOwner[]): Promise<void> {
   return retry(store.turns.clock, store.stopped, async (options) => {
-    const ids = await store.look((local) => leasesOf(local, owners), options);
+    const ids = await store.reads.look((local) => leasesOf(local, owners), options);
     for (let at = 0; at < ids.length; at += REVOKES_MAX) {
       const some = ids.slice(at, at + REVOKES_MAX);
       await Promise.all(some.map((id) => store.execute({ kind: "lease-revoke", id }, options)));

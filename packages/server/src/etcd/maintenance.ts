@@ -148,7 +148,7 @@ async function hashOf(
   { signal }: Call,
 ): Promise<WithHeader & HistoryHash> {
   const header = service.peek((store) => service.headerAt(store.revision));
-  const hash = await service.store.hash(revision, signal);
+  const hash = await service.store.reads.hash(revision, signal);
   if ("error" in hash) throw storeError(hash.error);
   // The store may have moved on while the call waited for its turn.
   return { header: revision > 0 ? header : service.headerAt(hash.revision), ...hash };

@@ -71,7 +71,10 @@ export class Feed {
   constructor(service: KvService, request: WatchRequest, onEnd: () => void) {
     this.#service = service;
     this.#onEnd = onEnd;
-    this.#watch = service.store.openWatch({ ...request, startRevision: 0 });
+    this.#watch = service.store.reads.openWatch(
+      { ...request, startRevision: 0 },
+      service.store.root,
+    );
     this.#watch.onWake = () => service.store.turns.schedule(this.#turn);
   }
 

@@ -85,7 +85,7 @@ export class WatchStream implements WatcherStream {
 
   /** Resolves when there are no more requests and no more watches, or the call is over. */
   async serve(requests: AsyncIterable<WatchStreamRequest>): Promise<void> {
-    if (!this.#service.store.hasState) await this.#service.ask(() => {});
+    if (!this.#service.store.reads.hasState) await this.#service.ask(() => {});
     if (this.#call.signal.aborted) return;
     await new Promise<void>((resolve) => {
       this.#end = resolve;

@@ -125,7 +125,7 @@ export class KvService {
     // Unlike in etcd, conditions alone are linearizable: nothing has asked for less.
     const isLocal = ranges.length > 0 && ranges.every(({ serializable }) => serializable);
     const context = this.store.contextOf({ timeoutMs: this.limits.requestTimeoutMs }, call);
-    const answer = this.store.query(txn, context, isLocal, call.signal);
+    const answer = this.store.reads.query(txn, context, isLocal, call.signal);
     return this.#accepted("txn", await answer.catch(isLocal ? rejectLocal : reject), call);
   }
 
@@ -135,7 +135,12 @@ export class KvService {
     // No spreads here and below: they take a noticeable share of the time of a call.
     this.#check({ kind: "range", key, sortOrder, sortTarget });
     try {
-      const answer = await this.store.stream(request, this.#contextOf(call), limit, call.signal);
+      const answer = await this.store.reads.stream(
+        request,
+        this.#contextOf(call),
+        limit,
+        call.signal,
+      );
       const { revision, kvs, bytes, heldBytes, isLarge, more, count } = answer;
       this.hold(call, heldBytes);
       return {
@@ -170,13 +175,13 @@ export class KvService {
 
   /** A linearizable read of anything in the store. Rejects with `RpcError`. */
   ask<T>(look: (store: Store) => T): Promise<T> {
-    return this.store.look(look, { timeoutMs: this.limits.requestTimeoutMs }).catch(reject);
+    return this.store.reads.look(look, { timeoutMs: this.limits.requestTimeoutMs }).catch(reject);
   }
 
   /** A read of the local copy, which may be old. Throws `RpcError`. */
   peek<T>(look: (store: Store) => T): T {
     try {
-      return this.store.peek(look);
+      return this.store.reads.peek(look);
     } catch (error) {
       return rejectLocal(error);
     }
@@ -185,7 +190,7 @@ export class KvService {
   /** Throws like `peek`. */
   checkState(): undefined {
     try {
-      this.store.checkState();
+      this.store.reads.checkState();
     } catch (error) {
       rejectLocal(error);
     }
@@ -193,7 +198,7 @@ export class KvService {
 
   /** Call `closeWatch` at the end. */
   openWatch(request: WatchRequest, call: Call): OpenWatch {
-    const watch = this.store.openWatch(request, call);
+    const watch = this.store.reads.openWatch(request, call);
     this.inspector.watchers.set(watch, call.peer.address);
     return watch;
   }

@@ -121,7 +121,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/keys.md"],
     changes: [
       {
-        file: "member/store/member-store.js",
+        file: "member/store/store-reads.js",
         find: "request.orLocal === true",
         put: "false",
       },

@@ -77,7 +77,7 @@ export class MapCalls {
     const { port, replica } = member.parts;
     const { leader, leaderHeardMsAgo = Number.POSITIVE_INFINITY, applied } = replica.status();
     const isCutOff = leader === 0 && leaderHeardMsAgo > LEADERLESS_MS;
-    const hasCopy = applied > 0 && !member.isHalted && port.store.hasState;
+    const hasCopy = applied > 0 && !member.isHalted && port.store.reads.hasState;
     if (isFirst && isCutOff && hasCopy && program.steadySince <= beganAt) {
       const isLate = opened.kind !== "ok" && (opened.error as NotDone).reason === "no-leader";
       judge.expect("map: opens without a majority", !isLate, program, () => name);
