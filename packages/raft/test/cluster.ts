@@ -4,7 +4,14 @@
  */
 
 import assert from "node:assert/strict";
-import { CORE, type Core, type Disk, entryAt } from "@holdfast/explorer/internal";
+import {
+  ClusterInvariants,
+  CORE,
+  type Core,
+  type Disk,
+  type DurableState,
+  entryAt,
+} from "@holdfast/explorer/internal";
 import type {
   Effects,
   Index,
@@ -17,7 +24,6 @@ import type {
 } from "@holdfast/raft";
 import { deadlineOf } from "@holdfast/raft";
 import { type ChunkRequest, EMPTY } from "@holdfast/raft/internal";
-import { ClusterInvariants, type DurableState } from "@holdfast/sim/internal";
 import { Bench, membersUpTo, type Past } from "./kit.ts";
 
 /** A server of a {@link Cluster}. While it is down, it can't be stepped. */

@@ -2,7 +2,6 @@
 
 export type { Application, Run, SimulatedMachine } from "./application.ts";
 export { CheckFailed } from "./check-failed.ts";
-export { ClusterInvariants, type DurableState } from "./checks/cluster-invariants.ts";
 export { DurableLog, LACKS_SNAPSHOT } from "./checks/durable-log.ts";
 export type { Operation, Workload } from "./clients/clients.ts";
 export type { Answer } from "./clients/cluster.ts";

@@ -3,6 +3,7 @@
  * is read from the simulated device, and doesn't rely on what the store reports.
  */
 
+import type { DurableState } from "@holdfast/explorer/internal";
 import {
   type Entry,
   type HardState,
@@ -31,7 +32,6 @@ import {
   type SegmentFile,
   SegmentNames,
 } from "@holdfast/virtual/internal";
-import type { DurableState } from "./cluster-invariants.ts";
 import { DurableFold } from "./durable-fold.ts";
 import { hasWholePacks } from "./durable-packs.ts";
 

@@ -1,9 +1,9 @@
 /** The definition of a kind of fault: its fields, description, effect, and how it is drawn. */
 
+import type { DurableState } from "@holdfast/explorer/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Random, Scheduler, Shape, SimNetwork, Who } from "@holdfast/virtual";
 import type { CheckFailed } from "../check-failed.ts";
-import type { DurableState } from "../checks/cluster-invariants.ts";
 import type { Dice } from "../plan/dice.ts";
 import type { Check } from "../plan/fields.ts";
 import type { Operator } from "../world/operator.ts";

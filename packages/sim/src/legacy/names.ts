@@ -20,6 +20,12 @@ export {
   type Violation,
 } from "@holdfast/explorer";
 export {
+  /** @deprecated */
+  ClusterInvariants,
+  /** @deprecated */
+  type DurableState,
+} from "@holdfast/explorer/internal";
+export {
   /** @deprecated Import it from `@holdfast/virtual`. */
   type AfterFailedSync,
   /** @deprecated Import it from `@holdfast/virtual`. */
@@ -133,12 +139,6 @@ export {
   /** @deprecated */
   TimedEvent,
 } from "@holdfast/virtual/internal";
-export {
-  /** @deprecated */
-  ClusterInvariants,
-  /** @deprecated */
-  type DurableState,
-} from "../checks/cluster-invariants.ts";
 export type {
   /** @deprecated */
   Ending,

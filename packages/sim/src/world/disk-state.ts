@@ -1,7 +1,7 @@
 /** Changes to a stopped server's disk, and what it holds durably afterwards. */
 
+import type { DurableState } from "@holdfast/explorer/internal";
 import type { DiskArea } from "@holdfast/virtual";
-import type { DurableState } from "../checks/cluster-invariants.ts";
 
 /** After these a server must not take part as before. */
 export type DiskChange = "copy" | "older" | "loss of all" | `${"damage" | "loss"} of ${DiskArea}`;

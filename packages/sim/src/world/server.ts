@@ -1,5 +1,6 @@
 /** A simulated server: its disk, and the processes of the production replica that run on it. */
 
+import type { DurableState } from "@holdfast/explorer/internal";
 import { makeConfig, type NodeId, type Raft } from "@holdfast/raft";
 import { assert, membersOf } from "@holdfast/raft/internal";
 import {
@@ -16,7 +17,6 @@ import type { Keep, Random, Scheduler, SimDisk, SimNetwork } from "@holdfast/vir
 import { NodeClock, Process } from "@holdfast/virtual";
 import type { SimulatedMachine } from "../application.ts";
 import { CheckFailed } from "../check-failed.ts";
-import type { DurableState } from "../checks/cluster-invariants.ts";
 import { DurableLog } from "../checks/durable-log.ts";
 import { DurablePacks } from "../checks/durable-packs.ts";
 import type { Answer, Look } from "../clients/cluster.ts";

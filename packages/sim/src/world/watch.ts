@@ -1,5 +1,6 @@
 /** Applies the checks that concern the whole cluster, and keeps the first failure. */
 
+import { ClusterInvariants, type DurableState } from "@holdfast/explorer/internal";
 import {
   type Entry,
   type Index,
@@ -13,7 +14,6 @@ import {
 import type { Scheduler } from "@holdfast/virtual";
 import type { SimulatedMachine } from "../application.ts";
 import { CheckFailed } from "../check-failed.ts";
-import { ClusterInvariants, type DurableState } from "../checks/cluster-invariants.ts";
 import { GivenCommands } from "../checks/given-commands.ts";
 import { FirstSeen } from "../clients/first-seen.ts";
 import type { Failure } from "../outcome.ts";

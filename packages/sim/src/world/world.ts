@@ -1,5 +1,6 @@
 /** The simulated world of a run: servers, network, time, and the checks. */
 
+import type { DurableState } from "@holdfast/explorer/internal";
 import { NO_NODE, type NodeId, type Raft } from "@holdfast/raft";
 import type { Disk, Founding } from "@holdfast/replica";
 import type { TraceSink } from "@holdfast/trace";
@@ -7,7 +8,6 @@ import type { Process, Scheduler, TraceHash, Who } from "@holdfast/virtual";
 import { type NetworkObserver, Random, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { Application, Run, SimulatedMachine } from "../application.ts";
 import type { CheckFailed } from "../check-failed.ts";
-import type { DurableState } from "../checks/cluster-invariants.ts";
 import type { Answer, Cluster, Look } from "../clients/cluster.ts";
 import type { Target } from "../faults/fault-type.ts";
 import { describeFault, type Fault, type FaultKind } from "../faults/faults.ts";

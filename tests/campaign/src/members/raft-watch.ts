@@ -6,6 +6,7 @@
  * from the identity in the member's directory.
  */
 
+import { ClusterInvariants } from "@holdfast/explorer/internal";
 import { InvariantError, type NodeId, type Raft, type RaftEvent } from "@holdfast/raft";
 import type { Founding } from "@holdfast/replica";
 import {
@@ -15,7 +16,7 @@ import {
   isMessage,
   type Probe,
 } from "@holdfast/replica/internal";
-import { ClusterInvariants, DurableLog, LACKS_SNAPSHOT } from "@holdfast/sim/internal";
+import { DurableLog, LACKS_SNAPSHOT } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
 
 /** Options for the replica of one process. */

@@ -15,7 +15,7 @@ import {
   type VoteResponse,
 } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { ClusterInvariants, type DurableState } from "@holdfast/sim/internal";
+import { ClusterInvariants, type DurableState } from "../src/cluster-invariants.ts";
 
 /** A log with these terms; the payload of each entry is the node's mark. */
 function entriesOf(terms: readonly number[], mark = 0): readonly Entry[] {
