@@ -1,7 +1,7 @@
 /** Runs a campaign from the command line: shows progress, writes results, prints a summary. */
 
-import { existsSync } from "node:fs";
-import { basename } from "node:path";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
 import { type CampaignOptions, runCampaign } from "./campaign.ts";
 import type { CommandContext } from "./command-context.ts";
 import type { Engine } from "./engine.ts";
@@ -9,7 +9,6 @@ import type { RunResult } from "./job.ts";
 import { counted } from "./number-text.ts";
 import { Progress } from "./progress.ts";
 import { ResultsFile } from "./results-file.ts";
-import { appendSeeds, seedLine } from "./seeds-file.ts";
 import { shrinkCommand } from "./shrink-command.ts";
 import { replayCommand } from "./source.ts";
 import { failedSeedLines, isPassed, type SummaryOptions, summaryText } from "./summary.ts";
@@ -23,7 +22,7 @@ export interface CampaignRequest
   readonly jsonPath: string | undefined;
   /** Skips the seeds that have passed according to that file. */
   readonly resumes?: boolean;
-  /** Adds failing seeds to the list of those that once failed. */
+  /** Saves the plans of failing seeds as regression tests. */
   readonly remembers: boolean;
   /** Shrinks the first failing seed. */
   readonly shrinks: boolean;
@@ -87,32 +86,28 @@ export async function campaignCommand(
     replay,
   };
   context.write(summaryText(tally, summary));
-  await keepFailures(tally, request, context);
+  await keepFailures(tally, request, context, engine);
   return end !== "stopped" && isPassed(tally, summary) ? 0 : 1;
 }
 
-/** Records the failing seeds, or prints lines to record. Shrinks the first one on request. */
+/** Saves the plans of the failing seeds, and shrinks the first one, each on request. */
 async function keepFailures(
   { failed }: Tally,
   { remembers, shrinks, profile, workers, limitMs }: CampaignRequest,
   context: CommandContext,
+  engine: Engine,
 ): Promise<void> {
   const [first] = failed;
   if (first === undefined) return;
-  const lines = failed.map(({ seed, failure }) => seedLine({ seed, profile }, failure));
-  const { seedsFile } = context;
-  const name = `tests/campaign/${basename(seedsFile.pathname)}`;
-  if (remembers && existsSync(seedsFile)) {
-    await appendSeeds(lines, seedsFile);
-    context.write(`${counted(lines.length, "line")} added to ${name}\n`);
-  } else {
-    const text = lines.slice(0, LINES_SHOWN).join("\n");
-    context.write(`\nto test them again, add to ${name}:\n${text}\n`);
+  for (const { seed } of remembers ? failed : []) {
+    const name = profile.recipe === undefined ? seed : `${seed}-${profile.recipe}`;
+    const path = join(context.regressions, `${name}.plan.json`);
+    await mkdir(context.regressions, { recursive: true });
+    await writeFile(path, engine.toJson(engine.plan(seed, profile)));
+    context.write(`saved for the tests: ${relative(".", path)}\n`);
   }
   if (!shrinks || context.signal.aborted) return;
   const source = { kind: "seed", seed: first.seed } as const;
   const request = { source, profile, workers, limitMs, runsMax: 1000, out: undefined };
   await shrinkCommand(request, context);
 }
-
-const LINES_SHOWN = 10;

@@ -9,8 +9,8 @@ export interface CommandContext {
   readonly screen: Screen;
   /** URL of the module that exports the engine. */
   readonly engine: string;
-  /** The list of seeds that once failed with this engine. */
-  readonly seedsFile: URL;
+  /** The folder with the plans that once failed with this engine. */
+  readonly regressions: string;
   /** The command line of this program: `npm run sim --`, and the flag that selects the engine. */
   readonly command: string;
   /** Stops a campaign or a shrinking early. */

@@ -11,7 +11,6 @@ import { type CampaignRequest, campaignCommand } from "../src/campaign-command.t
 import type { CommandContext } from "../src/command-context.ts";
 import { SIM_ENGINE } from "../src/engine.ts";
 import { type ReplayRequest, replay } from "../src/replay-command.ts";
-import { appendSeeds, parseSeeds, seedLine } from "../src/seeds-file.ts";
 import { type ShrinkRequest, shrinkCommand } from "../src/shrink-command.ts";
 import { BAD, ENGINE } from "./fake-engine.ts";
 import { somePlan } from "./some-plan.ts";
@@ -27,7 +26,7 @@ function setUp(t: TestContext) {
     write: (text) => void printed.push(text),
     screen: { isTerminal: false, width: 100, write: (text) => void shown.push(text) },
     engine: ENGINE,
-    seedsFile: new URL(`file://${join(directory, "seeds.txt")}`),
+    regressions: join(directory, "regressions"),
     command: "npm run sim --",
     signal: stop.signal,
   };
@@ -84,9 +83,8 @@ test("a resumed campaign runs only the seeds that have failed or have no result"
   await assert.rejects(campaignCommand(other, context), /is from another campaign \(.*--seed 2\)/);
 });
 
-test("--all goes on after a world has failed, keeps its seed, and counts lines that ran", async (t) => {
+test("--all goes on after a world has failed, keeps its plan, and counts lines that ran", async (t) => {
   const { context, output } = setUp(t);
-  writeFileSync(context.seedsFile, "");
   const request = { ...CAMPAIGN, from: BAD.fails, to: BAD.fails, workers: 1, remembers: true };
   const real = { ...context, engine: SIM_ENGINE };
   const profile = { nodes: 3, safetyMs: 1000, faults: "none" } as const;
@@ -95,8 +93,11 @@ test("--all goes on after a world has failed, keeps its seed, and counts lines t
     1,
   );
   assert.match(output(), /1 of 2 campaigns passed\n$/);
-  const kept = parseSeeds(readFileSync(context.seedsFile, "utf8"));
-  assert.deepEqual(kept, [{ seed: BAD.fails, profile }]);
+  const source = {
+    kind: "file",
+    path: join(context.regressions, `${BAD.fails}.plan.json`),
+  } as const;
+  assert.equal(await replay({ ...REPLAY, source, isBrief: true }, setUp(t).context), 1);
   const percentOf = (name: string): number =>
     Number(new RegExp(` ${name} +([\\d.]+) % of`).exec(output())?.[1]);
   // One calm run of bare replicas uses much of the core, and only loads the store.
@@ -226,25 +227,4 @@ test("a run that passes can't be shrunk", async (t) => {
   assert.equal(await shrinkCommand({ ...SHRINK, source, out }, context), 1);
   assert.match(output(), /^nothing to shrink, the run passes: npm run sim -- --seed 1$/m);
   assert.ok(!existsSync(out));
-});
-
-test("seeds.txt is read as it was written", async (t) => {
-  const { file } = setUp(t);
-  const failure = { check: "log: gap", message: "at\n7 #", at: 1, node: 1, stack: "" };
-  const lines = [
-    seedLine({ seed: 17, profile: {} }, failure),
-    seedLine({ seed: 18, profile: { nodes: 5, faults: ["crash"] } }, failure),
-  ];
-  assert.deepEqual(lines, [
-    "17 # log: gap: at 7",
-    '18 {"nodes":5,"faults":["crash"]} # log: gap: at 7',
-  ]);
-  const path = file("seeds.txt");
-  writeFileSync(path, "# a word before\n\n");
-  await appendSeeds(lines, new URL(`file://${path}`));
-  assert.deepEqual(parseSeeds(readFileSync(path, "utf8")), [
-    { seed: 17, profile: {} },
-    { seed: 18, profile: { nodes: 5, faults: ["crash"] } },
-  ]);
-  assert.throws(() => parseSeeds("17 nodes=5 # why"), /^SyntaxError: Not a seed and a profile/);
 });

@@ -1,57 +1,35 @@
-/** Members and clients in simulated clusters: runs that failed in the past, and random seeds. */
+/** Members and clients in simulated clusters, under a few seeds of each kind. */
 
 import assert from "node:assert/strict";
-import { randomInt } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { assert as invariant } from "@holdfast/raft/internal";
 import type { Profile } from "@holdfast/sim/internal";
 import { hostPump } from "@holdfast/virtual";
 import type { RunResult } from "../src/job.ts";
 import { CHECKS, RECIPE_MARKS } from "../src/library/checks/checks.ts";
-import type { LibraryPlan } from "../src/library/plan.ts";
 import { runLibrary } from "../src/library/run.ts";
 import { engine } from "../src/library-engine.ts";
-import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
-import { replayCommand, type Source } from "../src/source.ts";
+import { replayCommand } from "../src/source.ts";
 import { Tally } from "../src/tally.ts";
 import { runOnThread } from "./shared-thread.ts";
 
-const REGRESSIONS = new URL("../../regressions/library/", import.meta.url);
-
-async function passes(plan: LibraryPlan, from: Source, profile: Profile = {}): Promise<RunResult> {
+async function passes(seed: number, profile: Profile = {}): Promise<RunResult> {
+  const plan = engine.plan(seed, profile);
   const twice = plan.seed.endsWith("3");
   const result = await runOnThread("library", plan, { twice, isWatched: twice });
-  const replay = replayCommand("npm run sim -- --library", from, profile);
+  const replay = replayCommand("npm run sim -- --library", { kind: "seed", seed }, profile);
   assert.equal(result.failure, undefined, `${result.failure?.message}\nreplay: ${replay}`);
   return result;
 }
 
-test("plans and seeds of the library that failed in the past pass", async (t) => {
-  const names = readdirSync(REGRESSIONS);
-  assert.ok(names.length > 0, "regressions/library has no plans");
-  for (const name of names) {
-    const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
-    const path = `tests/campaign/regressions/library/${name}`;
-    await t.test(name, async () => void (await passes(plan, { kind: "file", path })));
-  }
-  for (const { seed, profile } of parseSeeds(readFileSync(LIBRARY_SEEDS_FILE, "utf8"))) {
-    await t.test(`seed ${seed}`, async () => {
-      await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
-    });
-  }
-});
-
-test("random seeds of the library pass, and the checks look at something", async () => {
-  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 6);
+test("seeds of the library pass, and the checks look at something", async () => {
   const tally = new Tally();
   const isEnough = (): boolean =>
-    tally.seeds >= count && (tally.checked.size >= 30 || tally.seeds >= 24);
-  for (let seed = from; !isEnough(); seed++) {
-    tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
+    tally.seeds >= 6 && (tally.checked.size >= 30 || tally.seeds >= 24);
+  for (let seed = 1; !isEnough(); seed++) {
+    tally.add(seed, await passes(seed));
   }
-  assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
+  assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran`);
 });
 
 for (const [recipe, check] of [
@@ -61,7 +39,7 @@ for (const [recipe, check] of [
 ] as const) {
   test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {
     const [seed, profile] = [4, { recipe }];
-    const { outcome } = await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    const { outcome } = await passes(seed, profile);
     assert.ok(outcome?.marks.includes(check));
   });
 }
@@ -115,7 +93,7 @@ test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and 
 async function reachesItsMarks(profile: Profile, likely: readonly number[]) {
   let missing = RECIPE_MARKS[profile.recipe ?? ""] ?? assert.fail();
   for (const seed of new Set([...likely, ...Array.from({ length: 100 }, (_, at) => at + 1)])) {
-    const { outcome } = await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    const { outcome } = await passes(seed, profile);
     missing = missing.filter((mark) => !outcome?.marks.includes(mark));
     if (missing.length === 0) break;
   }
@@ -132,27 +110,23 @@ test("schedules pass and reach each of their checks, while rules change and proc
 
 test("operators change the members, adopt a file, read large values and import keys", async () => {
   const profile = { recipe: "operators" };
-  for (const seed of [21, 22, 23, 25])
-    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  for (const seed of [21, 22, 23, 25]) await passes(seed, profile);
 });
 
 test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
   const profile = { recipe: "runs" };
-  for (const seed of [4, 5, 6, 7, 8])
-    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  for (const seed of [4, 5, 6, 7, 8]) await passes(seed, profile);
 });
 
 test("all kinds of values, bad input, bad releases and large maps pass while members crash", async () => {
   const profile = { recipe: "api" };
   // One seed for each episode except the slowest. Seed 12 once ran out of planned disk space.
-  for (const seed of [12, 19, 14, 15, 16])
-    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  for (const seed of [12, 19, 14, 15, 16]) await passes(seed, profile);
 });
 
 test("four versions, an inherited migration and new builds pass while members crash", async () => {
   const profile = { recipe: "versions" };
-  for (const seed of [1, 2])
-    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  for (const seed of [1, 2]) await passes(seed, profile);
 });
 
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {

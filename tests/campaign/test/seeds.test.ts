@@ -1,65 +1,44 @@
-/** Simulated clusters: seeds and plans that failed in the past, and new random seeds. */
+/** Simulated clusters: the plans that failed in the past, and some seeds of bare replicas. */
 
 import assert from "node:assert/strict";
-import { randomInt } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
 import { test } from "node:test";
-import type { Plan } from "@holdfast/sim";
-import type { RunResult } from "../src/job.ts";
-import { parseSeeds, SEEDS_FILE } from "../src/seeds-file.ts";
 import { engine } from "../src/sim-engine.ts";
-import { replayCommand } from "../src/source.ts";
+import { WORLDS } from "../src/worlds.ts";
+import type { AnyPlan } from "./any-engine.ts";
 import { runOnThread } from "./shared-thread.ts";
 
-const REGRESSIONS = new URL("../../regressions/", import.meta.url);
-
-async function passes(
-  plan: Plan,
-  replay: string,
-  how = { twice: false, isWatched: true },
-): Promise<RunResult> {
-  const result = await runOnThread("sim", plan, how);
-  if (result.failure === undefined) return result;
-  const { check, message, at, node, stack } = result.failure;
-  return assert.fail(`${check} at ${at} ms, node ${node}: ${message}\nreplay: ${replay}\n${stack}`);
-}
-
-test("seeds that failed in the past pass", async (t) => {
-  const known = parseSeeds(readFileSync(SEEDS_FILE, "utf8"));
-  assert.ok(known.length >= 3, "seeds.txt has too few seeds");
-  for (const { seed, profile } of known) {
-    const replay = replayCommand("npm run sim --", { kind: "seed", seed }, profile);
-    await t.test(replay, async () => {
-      await passes(engine.plan(seed, profile), replay);
-    });
-  }
-});
-
 test("plans that failed in the past pass", async (t) => {
-  const names = readdirSync(REGRESSIONS).filter((name) => name.endsWith(".plan.json"));
-  assert.ok(names.length > 0, "regressions has no plans");
-  for (const name of names) {
-    await t.test(name, async () => {
-      const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
-      const replay = `npm run sim -- --plan tests/campaign/regressions/${name}`;
-      await passes(plan, replay);
-    });
+  let plans = 0;
+  for (const { flag = "sim", engine: url, regressions } of WORLDS) {
+    const { fromJson } = (await import(url)).engine;
+    const names = existsSync(regressions) ? readdirSync(regressions) : [];
+    for (const name of names.filter((one) => one.endsWith(".plan.json"))) {
+      plans++;
+      await t.test(name, async () => {
+        const path = join(regressions, name);
+        const plan = fromJson(readFileSync(path, "utf8"));
+        const twice = flag !== "sim" && plan.seed.endsWith("3");
+        const how = { twice, isWatched: twice || flag === "sim" };
+        const { failure, outcome } = await runOnThread(flag as AnyPlan["workload"], plan, how);
+        const command = flag === "sim" ? "npm run sim --" : `npm run sim -- --${flag}`;
+        const replay = `replay: ${command} --plan ${relative(".", path)}`;
+        assert.equal(failure, undefined, `${failure?.message}\n${replay}\n${failure?.stack}`);
+        if (flag === "store") assert.ok(outcome?.figures.operations.ok, `No answers\n${replay}`);
+      });
+    }
   }
+  assert.ok(plans >= 26, `only ${plans} plans`);
 });
 
-test("random seeds pass", async (t) => {
-  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 20);
-  t.diagnostic(
-    `first seed ${from}; to replay: HOLDFAST_SEED=${from} npm test -- campaign/test/seeds`,
-  );
-  for (let seed = from; seed < from + count; seed++) {
-    const replay = replayCommand("npm run sim --", { kind: "seed", seed }, {});
-    const nth = seed - from;
-    const how = { twice: nth % 20 === 9, isWatched: nth % 10 === 0 };
-    await t.test(`seed ${seed}`, async () => {
-      const { outcome } = await passes(engine.plan(seed, {}), replay, how);
-      assert.ok((outcome?.figures.events ?? 0) > 100, `seed ${seed} did nothing; ${replay}`);
+test("seeds of bare replicas pass", async (t) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    await t.test(`npm run sim -- --seed ${seed}`, async () => {
+      const how = { twice: seed === 10, isWatched: seed % 10 === 1 };
+      const { failure, outcome } = await runOnThread("sim", engine.plan(seed, {}), how);
+      assert.equal(failure, undefined, `${failure?.message}\n${failure?.stack}`);
+      assert.ok((outcome?.figures.events ?? 0) > 100, "the run did nothing");
     });
   }
 });

@@ -155,6 +155,15 @@ test("the steps have every planted bug once, and all the seeds", () => {
   assert.throws(() => selectRows(rows, ["sok"]), /PART is one of .*soak, got sok/);
 });
 
+test("each kept seed is a step of its own, and the step of a seed runs it", async (t) => {
+  const { dir, run, table } = setUp(t);
+  const [kept = assert.fail()] = selectRows(releaseRows({ from: 1, count: 1, dir }), ["kept"]);
+  assert.equal(new Set(kept.steps.map(({ name }) => name)).size, 158);
+  const row = { ...kept, steps: kept.steps.slice(-1) };
+  await run(row);
+  assert.match(table(row), /\| seeds\/kept \| 1 seeds \| 0 .* passed \|$/);
+});
+
 test("a real campaign is counted", async (t) => {
   const { dir, run, table } = setUp(t);
   const [row = assert.fail()] = releaseRows({ from: 1, count: 1, dir });

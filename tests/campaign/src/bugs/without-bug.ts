@@ -3,7 +3,7 @@
  * each engine, because loading and compiling the code takes several times as long as a run.
  */
 
-import type { KnownSeed } from "../seeds-file.ts";
+import type { Job } from "../job.ts";
 import type { WorkerThread } from "../worker-thread.ts";
 import { withPlantedBuild } from "./planted-build.ts";
 
@@ -20,7 +20,7 @@ let previous: Promise<unknown> = Promise.resolve();
  */
 export function passesWithoutBug(
   engine: string,
-  source: KnownSeed,
+  source: Job["source"],
   original?: URL,
 ): Promise<boolean> {
   const name = `${original ?? ""}${engine}`;

@@ -8,6 +8,7 @@ import type { CommandContext } from "../command-context.ts";
 import * as guard from "../guard.ts";
 import { type ReplayRequest, replay as runReplay } from "../replay-command.ts";
 import { shrinkCommand as runShrink, type ShrinkRequest } from "../shrink-command.ts";
+import { REPLICAS } from "../worlds.ts";
 
 export {
   /** @deprecated */
@@ -77,7 +78,7 @@ export type {
 } from "../worker-thread.ts";
 
 /** @deprecated */
-export type Surroundings = Omit<CommandContext, "seedsFile">;
+export type Surroundings = Omit<CommandContext, "regressions">;
 
 /** @deprecated */
 export type Intrusion = Pick<Error, "name"> & { readonly stack: string };
@@ -97,17 +98,17 @@ export async function guarded<T>(
 type OldCommand<R> = (request: R, surroundings: Surroundings) => Promise<number>;
 
 /** @deprecated */
-export const campaignCommand: OldCommand<CampaignRequest> = withSeedsFile(runCampaignCommand);
+export const campaignCommand: OldCommand<CampaignRequest> = withRegressions(runCampaignCommand);
 
 /** @deprecated */
-export const replay: OldCommand<ReplayRequest> = withSeedsFile(runReplay);
+export const replay: OldCommand<ReplayRequest> = withRegressions(runReplay);
 
 /** @deprecated */
-export const shrinkCommand: OldCommand<ShrinkRequest> = withSeedsFile(runShrink);
+export const shrinkCommand: OldCommand<ShrinkRequest> = withRegressions(runShrink);
 
-function withSeedsFile<R>(
+function withRegressions<R>(
   run: (request: R, context: CommandContext) => Promise<number>,
 ): OldCommand<R> {
-  const seedsFile = new URL("../../../seeds.txt", import.meta.url);
-  return (request, surroundings) => run(request, { ...surroundings, seedsFile });
+  const { regressions } = REPLICAS;
+  return (request, surroundings) => run(request, { ...surroundings, regressions });
 }

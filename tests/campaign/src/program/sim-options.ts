@@ -68,7 +68,7 @@ export const SIM_FLAGS: readonly Flag[] = [
   },
   {
     name: "remember",
-    help: "Keep the seeds that fail, or that find planted bugs, in tests/campaign",
+    help: "Keep the plans that fail, or the seeds that find planted bugs, in tests/campaign",
   },
   { name: "nodes", value: "N", help: "Nodes per cluster (default: random)" },
   { name: "faults", value: "KIND,...|all|none", help: "Only these faults (default: random)" },

@@ -65,6 +65,7 @@ export function releaseRows(seeds: Seeds): readonly Row[] {
   return [
     ...WORLDS.map((world) => seedRow(world, seeds)),
     recipeRow(seeds),
+    keptRow(),
     courseRow(seeds),
     ...WORLDS.map(bugRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
@@ -118,6 +119,20 @@ function seedRow(world: World, seeds: Seeds): Row {
     steps,
     demandsMarks: all >= MARKS_FROM,
   };
+}
+
+function keptRow(): Row {
+  const text = readFileSync(join(WORKING_TREE, "tests/campaign/kept-seeds.txt"), "utf8");
+  const lines = text.split("\n").map((line) => line.replace(/#.*/, "").trim());
+  const steps = lines
+    .filter((line) => line !== "")
+    .map((line) => {
+      const [, command, flags = ""] = /^(sim|lab) (.*)/.exec(line) ?? assert.fail(line);
+      return command === "lab"
+        ? stepOf("lab", flags)
+        : stepOf("sim", `${flags} --brief --limit 900`);
+    });
+  return { name: "seeds/kept", unit: "seeds", lane: "simulated", steps };
 }
 
 function courseRow({ from }: Seeds): Row {
