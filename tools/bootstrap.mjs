@@ -39,11 +39,11 @@ const PUBLISHED = ["packages/cli", "packages/web", "packages/sim", "tools"];
  */
 const COMMANDS = {
   start: { file: "packages/cli/dist/src/main.js", before: ["cluster", "--write-test"] },
-  play: { file: "tests/playground/dist/src/main.js", before: [], projects: ["tests/playground"] },
+  play: { file: "learn/playground/dist/src/main.js", before: [], projects: ["learn/playground"] },
   docs: {
     file: "tools/dist/src/site.js",
     before: [],
-    projects: ["tests/playground", "tools"],
+    projects: ["learn/playground", "tools"],
     alsoInstall: "site",
   },
   sim: { file: "tests/campaign/dist/src/main.js", before: ["sim"] },
@@ -57,8 +57,9 @@ const COMMANDS = {
   consumers: { file: "tests/compatibility/dist/src/main.js", before: ["consumers"] },
   lab: { file: "tests/lab/dist/src/main.js", before: [] },
   bench: { file: "bench/dist/main.js", before: [] },
-  test: { file: "tools/dist/src/test.js", before: ["quick"] },
-  "test:slow": { file: "tools/dist/src/test.js", before: ["slow"] },
+  // The test runner chooses the other projects, and passes them to the command `build`.
+  test: { file: "tools/dist/src/test.js", before: ["quick"], projects: ["tools"] },
+  "test:slow": { file: "tools/dist/src/test.js", before: ["slow"], projects: ["tools"] },
   "test:site": { file: "tools/dist/src/test.js", before: ["site"], alsoInstall: "site" },
   check: { file: "tools/dist/src/verify.js", before: ["check"] },
   verify: { file: "tools/dist/src/verify.js", before: ["verify"] },
@@ -69,6 +70,7 @@ const COMMANDS = {
 /** Installs and builds what is missing, then runs the command in this process. */
 export async function run(name, args, compilerFlags = []) {
   refuseOldNode();
+  if (name === "build") return await build(args);
   const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (command === undefined) {
     fail(

@@ -6,8 +6,7 @@ import type { Tier } from "./test-files.ts";
 
 export interface Floors {
   readonly quickTests: number;
-  readonly realTests: number;
-  readonly simulatedTests: number;
+  readonly slowTests: number;
   readonly tidyFiles: number;
   readonly citations: number;
   readonly errorCodes: number;
@@ -29,8 +28,8 @@ export function floorFault(
   count: number,
   isCi: boolean,
 ): string | undefined {
-  const name = tier === "slow" ? "the sum of realTests and simulatedTests" : `${tier}Tests`;
-  const floor = tier === "slow" ? floors.realTests + floors.simulatedTests : floors[`${tier}Tests`];
+  const name = `${tier}Tests` as const;
+  const floor = floors[name];
   if (count < floor) return `${count} ${tier} tests ran, expected at least ${floor}`;
   if (!isCi || count - count / 20 < floor) return undefined;
   const raised = Math.floor(0.99 * count);

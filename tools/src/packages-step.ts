@@ -39,9 +39,6 @@ export function packagesStep(root: string): Step {
       const dir = mkdtempSync(path.join(tmpdir(), "holdfast-packages-"));
       try {
         const [product = "", ...aliases] = await packAll(root, path.join(dir, "packs"));
-        // CI runs the same tarball on other runtimes.
-        const kept = process.env["HOLDFAST_TEST_TARBALL"];
-        if (kept !== undefined) cpSync(product, kept);
         const faults = [
           ...wrongLicenses(root),
           ...lint(root, product),

@@ -1,39 +1,30 @@
-/** Finds the test files by their sources: old files in `dist` don't run, and unbuilt tests fail. */
+/** Finds the test files by their sources, so that old files in `dist` don't run. */
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
-import { isComputing, type TestFile } from "./test-processes.ts";
+import type { TestFile } from "./test-processes.ts";
 
 const SLOW_LIST = "tools/slow-tests.txt";
 
-/**
- * `npm test` runs the quick tests, `npm run test:slow` the others. CI runs those in two parts: the
- * ones in `real` time, and the `simulated` ones.
- */
-export type Tier = "quick" | "slow" | "real" | "simulated";
+/** `npm test` runs the quick tests, `npm run test:slow` the others. */
+export type Tier = "quick" | "slow";
 
-/**
- * Returns all `*.test.ts` files in the folder `test` of each package, and of `bench`, `examples`
- * and `tools`, sorted. Throws if one isn't compiled.
- */
+/** The folders that have code, and its tests in a folder `test`. */
+export function homesOf(root: string): readonly string[] {
+  const packages = ["packages", "tests", "learn"].flatMap((folder) => subfolders(root, folder));
+  return [...packages, "bench", "examples", "tools"];
+}
+
+/** Returns all `*.test.ts` files, sorted, whether or not they are compiled yet. */
 export function findTestFiles(root: string): readonly TestFile[] {
-  const homes = [
-    ...subfolders(root, "packages"),
-    ...subfolders(root, "tests"),
-    "bench",
-    "examples",
-    "tools",
-  ];
-  const files: TestFile[] = [];
-  for (const home of homes) {
-    for (const name of walk(path.join(root, home, "test"))) {
-      if (!name.endsWith(".test.ts")) continue;
-      const source = `${home}/test/${name}`;
-      const built = path.join(root, home, "dist", "test", name.replace(/\.ts$/, ".js"));
-      if (!existsSync(built)) throw new Error(`${source} was not built, expected ${built}`);
-      files.push({ source, built });
-    }
-  }
+  const files = homesOf(root).flatMap((home) =>
+    walk(path.join(root, home, "test"))
+      .filter((name) => name.endsWith(".test.ts"))
+      .map((name) => ({
+        source: `${home}/test/${name}`,
+        built: path.join(root, home, "dist", "test", name.replace(/\.ts$/, ".js")),
+      })),
+  );
   return files.sort((a, b) => (a.source < b.source ? -1 : 1));
 }
 
@@ -53,12 +44,7 @@ export function tiersOf(
     if (file === undefined) throw new Error(`${SLOW_LIST} names ${line}, which isn't a test file`);
     return file;
   });
-  return {
-    quick: alternating(files.filter(({ source }) => !listed.has(source))),
-    slow,
-    real: slow.filter((file) => !isComputing([file])),
-    simulated: slow.filter((file) => isComputing([file])),
-  };
+  return { quick: alternating(files.filter(({ source }) => !listed.has(source))), slow };
 }
 
 /** Returns the files whose path contains one of the fragments; without fragments, all files. */

@@ -55,21 +55,6 @@ const SHARING: readonly Group[] = [
     /node\/test\/(progress-log|revoked-serials|roster|schedule-page|windows-disk|write-frames)\./,
     /cli\/test\/(backup-flags|etcd-settings|legacy-kv|server-process|stop-signal)\./,
   ],
-  [
-    /cli\/test\/(guides|activate|jobs|live-backup|old-cluster|recovery|restore-all|wal-commands)\./,
-    /cli\/test\/(differences|priorities)-guide\./,
-  ],
-  [
-    /cli\/test\/(application-guide|etcd-(flags|guide|moves|start)|hardened-tls|plain-text)\./,
-    /cli\/test\/large-store\./,
-  ],
-  [/cli\/test\/(serve-process|cluster-page|cluster-process|documents|kill-rounds|slow-names)\./],
-  [/node\/test\/(samples|guide-programs|guide-recipes|seat-booking|packed-(builds|watchers))\./],
-  [
-    /node\/test\/(restart-leases|tls-company|tls-files|optional-options|undefined-options)\./,
-    /node\/test\/(discovery|handles|memory|packed-tracing)\./,
-    /node\/test\/(command-watchdog|stand-in|standard-error|outline)\./,
-  ],
   [/web\/test\/(bytes|cluster|data-tables|judge|log-runs|machine-and-jobs|page-files)\./],
   [/^tools\/test\/(api-report|bug-catalogue|errors-doc|manual|pack|paper-map|site|tidy)\./],
 ];

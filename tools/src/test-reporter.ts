@@ -12,27 +12,18 @@ export interface TestCounts {
   readonly emptyFiles: readonly string[];
   /** The files that the tests which ran are in. */
   readonly testedFiles: readonly string[];
-  /** The programs of the processes that took longest. */
-  readonly slowest: readonly FileTime[];
-  /** The files whose tests took longest, whether or not they shared a process. */
-  readonly slowestFiles: readonly FileTime[];
+  readonly slowest: readonly { readonly file: string; readonly ms: number }[];
 }
 
-export interface FileTime {
-  readonly file: string;
-  readonly ms: number;
-}
-
-const SLOWEST = { processes: 10, files: 30 };
+const SLOWEST = 12;
 
 interface Tally {
   passed: number;
   failed: number;
   readonly skips: string[];
   readonly emptyFiles: string[];
-  /** Milliseconds by test file, and by the program of a process. */
-  readonly testedFiles: Map<string, number>;
-  readonly times: Map<string, number>;
+  readonly testedFiles: Set<string>;
+  readonly times: { file: string; ms: number }[];
 }
 
 type TestEnd = Extract<TestEvent, { type: "test:pass" | "test:fail" | "test:complete" }>;
@@ -45,8 +36,8 @@ export default async function* reportCounts(
     failed: 0,
     skips: [],
     emptyFiles: [],
-    testedFiles: new Map(),
-    times: new Map(),
+    testedFiles: new Set(),
+    times: [],
   };
   for await (const event of source) {
     switch (event.type) {
@@ -59,12 +50,9 @@ export default async function* reportCounts(
     }
   }
   const { times, testedFiles, ...counts } = tally;
-  const result: TestCounts = {
-    ...counts,
-    testedFiles: [...testedFiles.keys()],
-    slowest: longest(times, SLOWEST.processes),
-    slowestFiles: longest(testedFiles, SLOWEST.files),
-  };
+  times.sort((a, b) => b.ms - a.ms);
+  const slowest = times.slice(0, SLOWEST);
+  const result: TestCounts = { ...counts, testedFiles: [...testedFiles], slowest };
   yield JSON.stringify(result);
 }
 
@@ -74,8 +62,9 @@ function count(tally: Tally, event: TestEnd): void {
   const skip = skipReason(event);
   // Node reports a file without tests, and the end of any other file, as a test named after it.
   const isFile = data.nesting === 0 && path.basename(data.name) === path.basename(file);
+  if (!isFile) tally.testedFiles.add(file);
   if (event.type === "test:complete") {
-    addTime(isFile ? tally.times : tally.testedFiles, event);
+    if (isFile) tally.times.push({ file, ms: data.details.duration_ms });
   } else if (skip !== undefined) {
     tally.skips.push(skip);
   } else if (data.details.type === "suite") {
@@ -87,16 +76,6 @@ function count(tally: Tally, event: TestEnd): void {
   } else {
     tally.passed += 1;
   }
-}
-
-function addTime(times: Map<string, number>, { data }: TestEnd): void {
-  const { file = "", nesting, details } = data;
-  times.set(file, (times.get(file) ?? 0) + (nesting === 0 ? details.duration_ms : 0));
-}
-
-function longest(times: ReadonlyMap<string, number>, count: number): readonly FileTime[] {
-  const all = Array.from(times, ([file, ms]) => ({ file, ms }));
-  return all.sort((a, b) => b.ms - a.ms).slice(0, count);
 }
 
 function skipReason({ type, data }: TestEnd): string | undefined {

@@ -1,7 +1,7 @@
 /** Runs test files in a process of their own, and reports how that went. */
 
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import process from "node:process";
@@ -30,10 +30,7 @@ export interface TestRunOptions {
 }
 
 const RUNNER = fileURLToPath(new URL("./run-files.js", import.meta.url));
-const PRELOADED = [
-  new URL("./quick-imports.js", import.meta.url),
-  new URL("./without-promise-hooks.js", import.meta.url),
-];
+const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
 const HANG_MS = 10 * 60_000;
 /**
  * Test processes that run at once on each core. Those that compute have a queue of their own, so
@@ -41,8 +38,8 @@ const HANG_MS = 10 * 60_000;
  */
 const PER_CORE = { waiting: 2, computing: 1 };
 /**
- * Most test code runs too briefly for early optimization or much inlining to pay off. No core is
- * free for parallel garbage collection, or for collections that only give memory back.
+ * Most test code runs too briefly for much inlining to pay off, and no core is free for parallel
+ * garbage collection. These flags help `npm test` to stay at about two minutes.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
@@ -50,9 +47,6 @@ const V8_FLAGS = [
   "--initial-old-space-size=256",
   "--max-inlined-bytecode-size=100",
   "--max-inlined-bytecode-size-cumulative=200",
-  "--no-memory-reducer",
-  // Later versions of Node don't know this flag.
-  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=1000000"] : []),
 ];
 const NOTHING: TestCounts = {
   passed: 0,
@@ -61,13 +55,16 @@ const NOTHING: TestCounts = {
   emptyFiles: [],
   testedFiles: [],
   slowest: [],
-  slowestFiles: [],
 };
 
+/** Rejects if a file isn't compiled. */
 export async function runTestFiles(
   files: readonly TestFile[],
   options: TestRunOptions,
 ): Promise<TestRun> {
+  for (const { source, built } of files) {
+    if (!existsSync(built)) throw new Error(`${source} was not built, expected ${built}`);
+  }
   const scratch = mkdtempSync(path.join(os.tmpdir(), "holdfast-test-"));
   try {
     const report = path.join(scratch, "counts.json");
@@ -76,9 +73,7 @@ export async function runTestFiles(
     const began = performance.now();
     const env = { ...options.env, ...(await options.prepare?.(path.join(scratch, "prepared"))) };
     const progress = mkdtempSync(path.join(scratch, "progress-"));
-    const isBackground = processes.every(isComputing);
-    const args = nodeArguments(queues, report);
-    const end = await runNode(args, progress, { ...options, env, isBackground });
+    const end = await runNode(nodeArguments(queues, report), progress, { ...options, env });
     const counts = readCounts(report);
     const ms = performance.now() - began;
     const emptyFiles = [...counts.emptyFiles, ...untested(processes, counts)];
@@ -112,9 +107,7 @@ function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string):
 
 function nodeArguments(queues: readonly Queue[], report: string): readonly string[] {
   // Node passes its own options on to the processes of the test files.
-  const flags = [...V8_FLAGS, ...(process.env["HOLDFAST_TEST_FLAGS"]?.match(/\S+/g) ?? [])];
-  const options = [...flags, ...PRELOADED.flatMap(({ href }) => ["--import", href])];
-  return [...options, RUNNER, report, JSON.stringify(queues)];
+  return [...V8_FLAGS, "--import", PRELOADED, RUNNER, report, JSON.stringify(queues)];
 }
 
 interface End {
@@ -127,7 +120,7 @@ interface End {
 async function runNode(
   args: readonly string[],
   progress: string,
-  options: TestRunOptions & { readonly isBackground: boolean },
+  options: TestRunOptions,
 ): Promise<End> {
   const stdout = options.live ? "inherit" : "pipe";
   // In a new process group, so that processes started by tests can be killed too.
@@ -136,7 +129,6 @@ async function runNode(
     detached: process.platform !== "win32",
     env: { ...childEnv(options), [PROGRESS_DIR]: progress },
   });
-  if (options.isBackground) lowerSessionPriority(child.pid);
   const output: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => output.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => output.push(chunk));
@@ -170,18 +162,6 @@ function childEnv(options: TestRunOptions): NodeJS.ProcessEnv {
   // No test needs the machine's certificates, and reading them triples the time of Node's start.
   delete env["NODE_EXTRA_CA_CERTS"];
   return env;
-}
-
-/**
- * Linux may divide the processors among sessions first, and each run has a session of its own. So
- * the low priority of its processes doesn't make it give way to another run.
- */
-function lowerSessionPriority(pid: number | undefined): void {
-  try {
-    writeFileSync(`/proc/${pid}/autogroup`, "7");
-  } catch {
-    // This system has no such groups, and goes by the priorities of the processes.
-  }
 }
 
 function killGroup(pid: number | undefined): void {

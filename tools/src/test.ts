@@ -1,51 +1,76 @@
 /**
  * The test commands. `npm test` runs the quick tests, `npm run test:slow` the others, and
- * `npm test -- raft wal` those of both tiers with one of these words in their path.
+ * `npm test -- raft wal` those of both tiers with one of these words in their path. Only what
+ * they need is built, and `--watch` runs them again after each change of those sources.
  * `npm run test:site` is apart from both, because it installs the generator of the site.
  */
 
-import { cpus } from "node:os";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import path from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { floorFault, readFloors } from "./floors.ts";
+import { projectsFor, startsPrograms, watchSources } from "./test-build.ts";
 import { findTestFiles, selectTestFiles, type Tier, tiersOf } from "./test-files.ts";
 import { installForTests } from "./test-install.ts";
-import type { FileTime } from "./test-reporter.ts";
+import type { TestFile } from "./test-processes.ts";
 import { runTestFiles, type TestRun } from "./test-run.ts";
 import { describeSkips, skipFault } from "./test-skips.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
-const TIERS: readonly Tier[] = ["quick", "slow", "real", "simulated"];
-const IDLE_BEFORE_MS = idleMs();
 
-async function main(name: string | undefined, words: readonly string[]): Promise<number> {
-  const tier = TIERS.find((one) => one === name);
-  if (tier === undefined) {
-    console.error(`The first argument must be one of ${TIERS.join(", ")} or site`);
-    return 2;
-  }
+async function main(tier: Tier, args: readonly string[]): Promise<number> {
+  const words = args.filter((arg) => arg !== "--watch");
   const flag = words.find((word) => word.startsWith("-"));
   if (flag !== undefined) {
-    console.error(`Unknown option ${flag}, expected parts of the paths of test files`);
+    console.error(`Unknown option ${flag}, expected --watch or parts of the paths of test files`);
     return 2;
   }
+  const whole = words.length === 0 ? tier : undefined;
+  for (;;) {
+    const files = select(tier, words);
+    if (files.length === 0) return 2;
+    const projects = projectsFor(ROOT, files);
+    const sources = args.includes("--watch") ? watchSources(ROOT, projects) : undefined;
+    // A whole tier builds all projects, so that a type error anywhere fails it.
+    const code = (await build(whole ? [] : projects)) ? await test(files, whole) : 1;
+    if (sources === undefined) return code;
+    console.log("Waiting for a source file to change. Press Ctrl-C to stop");
+    await sources.changed;
+    sources.close();
+  }
+}
+
+/** Prints an error if no file has any of the words in its path. */
+function select(tier: Tier, words: readonly string[]): readonly TestFile[] {
   const tiers = tiersOf(ROOT, findTestFiles(ROOT));
-  const isWhole = words.length === 0;
-  const searched = isWhole || tier !== "quick" ? tiers[tier] : [...tiers.slow, ...tiers.quick];
+  const isOneTier = words.length === 0 || tier === "slow";
+  const searched = isOneTier ? tiers[tier] : [...tiers.slow, ...tiers.quick];
   const files = selectTestFiles(searched, words);
   if (files.length === 0) {
     console.error(`None of ${searched.length} test files has ${words.join(" or ")} in its path`);
-    return 2;
   }
+  return files;
+}
+
+/** Resolves with false if the compiler has reported errors. */
+async function build(projects: readonly string[]): Promise<boolean> {
+  const args = [path.join(ROOT, "tools/bootstrap.mjs"), "build", ...projects];
+  const [code] = await once(spawn(process.execPath, args, { stdio: "inherit" }), "exit");
+  return code === 0;
+}
+
+/** If the files are a whole tier, its floor applies. */
+async function test(files: readonly TestFile[], whole: Tier | undefined): Promise<number> {
   const run = await runTestFiles(files, {
     live: true,
-    prepare: (dir) => installForTests(ROOT, dir),
+    ...(startsPrograms(files) && { prepare: (dir) => installForTests(ROOT, dir) }),
   });
   const isCi = process.env["CI"] === "true";
   const count = run.passed + run.failed + run.skips.length;
   return report(files.length, run, [
-    run.fault ?? (isWhole ? floorFault(readFloors(ROOT), tier, count, isCi) : undefined),
+    run.fault ?? (whole && floorFault(readFloors(ROOT), whole, count, isCi)),
     skipFault(run.skips, process.env),
   ]);
 }
@@ -57,30 +82,18 @@ async function testSite(): Promise<number> {
 }
 
 function report(files: number, run: TestRun, faults: readonly (string | undefined)[]): number {
-  printTimes("slow process", run.slowest);
-  printTimes("slow file", run.slowestFiles);
+  for (const { file, ms } of run.slowest) {
+    const name = file.startsWith(ROOT) ? path.relative(ROOT, file) : path.basename(file);
+    if (ms >= 1000) console.log(`slow: ${seconds(ms)}  ${name}`);
+  }
   if (run.skips.length > 0) console.log(`Skipped: ${describeSkips(run.skips)}`);
   const found = faults.filter((fault) => fault !== undefined);
   for (const fault of found) console.error(`Tests failed: ${fault}`);
-  console.log(
-    `${files} test files in ${seconds(run.ms)}, cores idle for ${seconds(idleMs() - IDLE_BEFORE_MS)}`,
-  );
+  console.log(`${files} test files in ${seconds(run.ms)}`);
   const failed = run.failed + found.length;
   const skipped = run.skips.length > 0 ? `, ${run.skips.length} skipped` : "";
   console.log(`${run.passed} passed, ${failed} failed${skipped}`);
   return failed === 0 ? 0 : 1;
-}
-
-function printTimes(label: string, times: readonly FileTime[]): void {
-  for (const { file, ms } of times) {
-    const name = file.startsWith(ROOT) ? path.relative(ROOT, file) : path.basename(file);
-    if (ms >= 1000) console.log(`${label}: ${seconds(ms).padStart(8)}  ${name}`);
-  }
-}
-
-/** For how long the average core has been idle since the machine started. */
-function idleMs(): number {
-  return cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0);
 }
 
 function seconds(ms: number): string {
@@ -89,4 +102,4 @@ function seconds(ms: number): string {
 
 const [tier, ...words] = process.argv.slice(2);
 if (tier === "site") process.exitCode = await testSite();
-else process.exitCode = await main(tier, words);
+else process.exitCode = await main(tier === "slow" ? "slow" : "quick", words);

@@ -75,8 +75,7 @@ const makeApiReports = (): readonly Document[] => apiReports(ROOT);
 const CHECK: readonly Step[] = [types, biome, tidyStep(ROOT, floors.tidyFiles), knip];
 const VERIFY: readonly Step[] = [
   ...CHECK,
-  // Both tiers of tests together have compared all golden files.
-  ...(process.argv.includes("--after-tests") ? [] : [golden(false)]),
+  golden(false),
   compareStep("paper-map", ROOT, makePaperMap),
   compareStep("errors", ROOT, makeErrorsDoc),
   compareStep("api", ROOT, makeApiReports),

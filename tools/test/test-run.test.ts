@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { floorFault, readFloors } from "../src/floors.ts";
 import { withSourcePlaces } from "../src/source-places.ts";
+import { projectsFor, startsPrograms, watchSources } from "../src/test-build.ts";
 import { findTestFiles, selectTestFiles, tiersOf } from "../src/test-files.ts";
 import { type TestFile, testProcesses } from "../src/test-processes.ts";
 import { watchProgress } from "../src/test-progress.ts";
@@ -39,9 +40,10 @@ describe("findTestFiles", () => {
     assert.deepEqual(sources, ["packages/a/test/deep/one.test.ts", "tools/test/two.test.ts"]);
   });
 
-  test("findTestFiles throws if a test isn't compiled", () => {
+  test("a test that isn't compiled fails the run", async () => {
     put("packages/a/test/one.test.ts", "");
-    assert.throws(() => findTestFiles(root), /packages\/a\/test\/one\.test\.ts was not built/);
+    const run = runTestFiles(findTestFiles(root), { live: false });
+    await assert.rejects(run, /packages\/a\/test\/one\.test\.ts was not built/);
   });
 
   test("selectTestFiles selects the files with one of the fragments in their path", () => {
@@ -71,27 +73,40 @@ describe("findTestFiles", () => {
     );
   });
 
-  test("tiersOf puts each slow file into one of the two parts that CI runs", () => {
-    const sources = ["packages/node/test/a", "packages/raft/test/b", "packages/raft/test/quick"];
-    const files = sources.map((source) => ({ source, built: "" }));
-    put("tools/slow-tests.txt", sources.slice(0, 2).join("\n"));
-    const { real, simulated } = tiersOf(root, files);
-    assert.deepEqual([real, simulated], [[files[0]], [files[1]]]);
-  });
-
   test("tiersOf throws if the list names a file that doesn't exist", () => {
     put("tools/slow-tests.txt", "a/gone.test.ts\n");
     assert.throws(() => tiersOf(root, []), /names a\/gone\.test\.ts, which isn't a test file/);
   });
 });
 
+test("the tests of the core need few projects, and tests that start programs need the product", () => {
+  const repository = fileURLToPath(REPOSITORY);
+  const filesOf = (word: string) => selectTestFiles(findTestFiles(repository), [word]);
+  assert.equal(startsPrograms(filesOf("raft")), false);
+  assert.deepEqual(projectsFor(repository, filesOf("raft")).toSorted(), [
+    ...["explorer", "kv", "raft", "raft/test", "replica"].map((name) => `packages/${name}`),
+    "tests/testkit",
+  ]);
+  const projects = projectsFor(repository, filesOf("node/test/examples"));
+  const wanted = ["packages/node/test", "packages/cli", "examples"];
+  assert.deepEqual(
+    [...wanted, "packages/cli/test", "bench"].filter((one) => projects.includes(one)),
+    wanted,
+  );
+});
+
+test("a source that changes in a nested folder is noticed", async (t) => {
+  put("a/src/deep/one.ts", "");
+  const sources = watchSources(root, ["a"]);
+  t.after(sources.close);
+  // Node 20 starts to watch a nested folder some time after the call.
+  const editor = setInterval(() => put("a/src/deep/one.ts", "changed"), 300);
+  assert.equal(await sources.changed, undefined);
+  clearInterval(editor);
+});
+
 test("a tier that passes its floor fails once it has lost a twentieth", () => {
-  const floors = {
-    ...readFloors(fileURLToPath(REPOSITORY)),
-    quickTests: 950,
-    realTests: 4,
-    simulatedTests: 6,
-  };
+  const floors = { ...readFloors(fileURLToPath(REPOSITORY)), quickTests: 950, slowTests: 10 };
   assert.equal(
     floorFault(floors, "quick", 949, true),
     "949 quick tests ran, expected at least 950",
@@ -101,7 +116,6 @@ test("a tier that passes its floor fails once it has lost a twentieth", () => {
   assert.match(floorFault(floors, "quick", 1000, true) ?? "", /raise quickTests in \S+ to 990$/);
   assert.equal(floorFault(floors, "slow", 10, true), undefined);
   assert.match(floorFault(floors, "slow", 9, true) ?? "", /at least 10$/);
-  assert.match(floorFault(floors, "simulated", 5, true) ?? "", /at least 6$/);
   assert.equal(floorFault(floors, "quick", 1000, false), undefined);
 });
 
@@ -173,7 +187,6 @@ describe("runTestFiles", () => {
     const run = await runTestFiles(files, { live: false });
     assert.deepEqual(countsOf(run), { passed: 4, failed: 0, skipped: 0 });
     assert.equal(run.fault, "no test in two.test.ts");
-    assert.deepEqual([run.slowest.length, run.slowestFiles.length], [1, 2]);
   });
 
   test("runTestFiles runs a file that computes beside all that wait, at a lower priority", async () => {

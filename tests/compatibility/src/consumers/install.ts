@@ -10,10 +10,8 @@ import type { Scene } from "./scene.ts";
 
 const KUBERNETES = "kubernetes-server=1.34";
 
-/** Returns the path of the packed `holdfast`. `HOLDFAST_TEST_TARBALL` may name one that exists. */
+/** Returns the path of the packed `holdfast`. */
 export async function packedProduct(scene: Scene): Promise<string> {
-  const given = process.env["HOLDFAST_TEST_TARBALL"];
-  if (given !== undefined && existsSync(given)) return given;
   const pack = join(WORKING_TREE, "tools/dist/src/pack.js");
   const { isOk, stdout, output } = await scene.run(process.execPath, [pack, "packs"]);
   if (!isOk) throw new CliError(`Packing has failed: ${output}`);

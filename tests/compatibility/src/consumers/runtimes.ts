@@ -5,13 +5,14 @@ import { chmodSync, cpSync, mkdirSync, readdirSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { GrpcClient, RANGE } from "@holdfast/server/internal";
 import { CertificateAuthority, freeAddresses, missing } from "@holdfast/testkit";
+import { WORKING_TREE } from "../checkout.ts";
 import { installConda, packedProduct } from "./install.ts";
 import type { Scene } from "./scene.ts";
 
 /** With versions, so that a release of theirs can't fail a change of ours. */
 const FROM_NPM = ["bun@1.5.0", "deno@2.9.6"];
 /** The makers of Node publish nothing on npm. */
-const FROM_CONDA = "nodejs=26";
+const FROM_CONDA = "nodejs=26.10.0";
 const BUN = "node_modules/.bin/bun";
 const DENO = "node_modules/.bin/deno";
 const ENV = {
@@ -30,6 +31,9 @@ exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"`;
 export async function runRuntimes(scene: Scene): Promise<void> {
   await scene.check("the package and the runtimes install", () => install(scene));
   const node = missing("micromamba") ? process.execPath : installConda(FROM_CONDA, "node");
+  await scene.check("simulations have their golden hashes on the newest Node", async () => {
+    await outputOf(scene, [node, join(WORKING_TREE, "tests/campaign/dist/test/hashes.test.js")]);
+  });
   const runtimes = {
     Node: [node],
     Deno: [DENO, "run", "--allow-all"],
