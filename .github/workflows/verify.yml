@@ -12,33 +12,22 @@ permissions:
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 40
     strategy:
       fail-fast: false
       matrix:
         node: ["20.19", "22", "24"]
+        stage: [quick, slow, checks, site, consumers]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: ${{ matrix.node }}
           cache: npm
       # As root, for namespaces and apt-get.
       - run: |
           sudo chown -R root .
-          sudo env "PATH=$PATH" bash .ci/run
-
-  newest-node:
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: latest
-      - run: |
-          sudo chown -R root .
-          sudo env "PATH=$PATH" npm run consumers -- runtimes
+          sudo env "PATH=$PATH" bash .ci/run ${{ matrix.stage }}
 
   other-systems:
     runs-on: ${{ matrix.os }}
@@ -50,8 +39,8 @@ jobs:
       matrix:
         os: [macos-latest, windows-latest]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: "24"
           cache: npm
