@@ -9,7 +9,7 @@ import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
 /** The benchmarks by folder, in the order in which they run. */
 const FOLDERS: Readonly<Record<string, readonly string[]>> = {
-  parts: ["core", "values", "wal", "checksums"],
+  parts: ["core", "values", "wal"],
   replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
   cost: ["cost"],
@@ -32,6 +32,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   simulator: ["sim", "playground"],
 };
 const LONG = [
+  "clients",
   "turns",
   "overload",
   "memory",
@@ -60,7 +61,7 @@ Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
-  build a release to compare with (--from VERSION, default 0.5): release
+  build a release to compare with (--from VERSION, default 0.6): release
 --from VERSION also adds that release to clients, grpc, growth and puts.
 --redis FILE adds redis-server to clients, and --postgres DIR the Postgres with initdb in DIR.
 --scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.

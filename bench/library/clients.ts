@@ -1,7 +1,8 @@
 /**
- * Measures what an application waits for: one call at a time, in processes that have just started.
- * Nothing warms up, and each caller has servers of its own. The callers take short turns, so that a
- * disturbance of the machine affects all of them.
+ * Measures what an application waits for: one call at a time, first in processes that have just
+ * started, and then after thousands of calls, when V8 has optimized their code. Each caller has
+ * servers of its own. The callers take short turns, so that a disturbance of the machine affects
+ * all of them.
  */
 
 import { join } from "node:path";
@@ -28,6 +29,8 @@ const PACES = [
   { pace: "30 ms apart", count: 10, pauseMs: 30 },
   { pace: "in a row", count: 50, pauseMs: 0 },
 ];
+/** Before its warm figures, each caller makes this many calls of the row's kind. */
+const WARM_UP_CALLS = scaled(6000);
 /** After a turn, followers and compilers still have work, which would slow the next caller. */
 const REST_MS = 20;
 
@@ -58,7 +61,8 @@ async function startCluster(role: string, dir: string, folder?: string): Promise
 
 async function startCallers(dir: string): Promise<ReadonlyMap<string, Caller>> {
   const callers = new Map<string, Caller>();
-  const { role: port } = await start(["floor-peer", join(dir, "floor-peer")]);
+  const { role: port } = await start(["floor-leader", join(dir, "floor-leader")]);
+  await start(["floor", join(dir, "floor-follower"), port]);
   callers.set("floor", await start(["floor", join(dir, "floor"), port]));
   if (REDIS !== "") {
     const url = await startRedis(databases, dir);
@@ -101,6 +105,16 @@ await inScratchDirectory(async (dir) => {
         rows.push({ call, pace, ...(await inTurns(callers, { call, ...turn })) });
       }
     }
+    for (const call of CALLS) {
+      for (const { user } of callers.values()) {
+        await user.ask({ call, count: WARM_UP_CALLS, pauseMs: 0 });
+      }
+      for (const { pace, ...turn } of PACES) {
+        const row = rows.find((one) => one["call"] === call && one["pace"] === pace) ?? {};
+        const warm = Object.entries(await inTurns(callers, { call, ...turn }));
+        Object.assign(row, Object.fromEntries(warm.map(([name, ms]) => [`${name}, warm`, ms])));
+      }
+    }
     for (const [name, { user, role }] of callers) {
       if ((await user.ask("role")) !== role) throw new Error(`The caller ${name} has a new role`);
     }
@@ -110,7 +124,7 @@ await inScratchDirectory(async (dir) => {
     for (const name of databases.names) await databases.get(name).kill("SIGINT");
   }
 });
-console.log("clients: the median time of one call in a young process, ms");
+console.log(`clients: the median time of one call, ms; "warm" is after ${WARM_UP_CALLS} calls`);
 printTable(
   Object.keys(rows[0] ?? {}),
   PACES.flatMap(({ pace }) => rows.filter((row) => row["pace"] === pace)).map((row) =>

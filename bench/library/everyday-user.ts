@@ -23,7 +23,7 @@ let role = (): string => kind;
 
 async function openCalls(): Promise<Calls> {
   const [address = ""] = addresses;
-  if (kind === "floor") return floorCalls(place, Number(address));
+  if (kind === "floor") return await floorCalls(place, Number(address));
   if (kind === "Redis") return redisCalls(place, address);
   if (kind === "Postgres") return await postgresCalls(place, address);
   const { connect, machine, open } = await import("holdfast");
@@ -52,7 +52,7 @@ async function takeTurn(calls: Calls, { call, count, pauseMs }: Turn): Promise<v
 }
 
 process.on("disconnect", () => process.exit(0));
-if (kind === "floor-peer") process.send?.(String(await serveFloor(place)));
+if (kind === "floor-leader") process.send?.(String(await serveFloor(place)));
 else {
   const calls = await openCalls();
   process.on("message", (request: Turn | "role") => {
