@@ -59,7 +59,8 @@ export async function runLibrary(
   const deploys = plan.deploys === undefined ? undefined : new Deploys(plan, scheduler, judge);
   const disks = plan.badDisks === undefined ? undefined : new BadDisks(plan, scheduler, judge);
   const space = plan.space && new SpaceRun(plan, plan.space, scheduler, judge);
-  const special = space ?? overload ?? deploys ?? disks ?? scriptOf(plan, scheduler, judge);
+  const script = scriptOf({ plan, scheduler, judge, figures: {} });
+  const special = space ?? overload ?? deploys ?? disks ?? script;
   const play = async (): Promise<void> => {
     if (special !== undefined) return await special.play();
     const operator = new Operator(plan.seed);

@@ -9,7 +9,8 @@ import type { Store } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
 import { MemberMachine } from "@holdfast/member/internal";
 import { oldClusterOf } from "@holdfast/replica/internal";
-import { type Host, PATIENT, type Trio } from "./trio.ts";
+import { PATIENT } from "../checks/checker.ts";
+import type { BareReplicas, Host } from "./bare-replicas.ts";
 
 const RELEASE = new URL("../../../../../compatibility/testdata/fc882c7f/", import.meta.url);
 /** The rest of each log is preallocated zeros. */
@@ -37,17 +38,17 @@ export function loadFirstRelease(): void {
   [answer = ""] = readFileSync(new URL("readers/read-server.txt", RELEASE), "utf8").split("\n");
 }
 
-export async function conversion(trio: Trio): Promise<void> {
-  const { dice, hosts } = trio;
+export async function conversion(replicas: BareReplicas): Promise<void> {
+  const { dice, hosts } = replicas;
   const { cluster, kvs } = JSON.parse(answer);
   const clusterId = Number(cluster);
   const machines = new Map<Host, MemberMachine>();
   // Programs of that release pass a seed, and the id of their cluster.
   const hasOldOptions = dice.chance(50);
   const start = (host: Host, changes: object = {}): Promise<void> =>
-    trio.start(host, ({ clock }) => {
+    replicas.start(host, ({ clock }) => {
       const member = new MemberMachine({ declared: undefined, clock, date: () => 0, hashSeed: 1 });
-      const old: object = hasOldOptions ? { clusterId, random: trio.random.word() } : {};
+      const old: object = hasOldOptions ? { clusterId, random: replicas.random.word() } : {};
       machines.set(host, member);
       return { machine: member.combined, ...old, ...changes };
     });
@@ -60,25 +61,22 @@ export async function conversion(trio: Trio): Promise<void> {
     await install(host, folder);
     const { files } = host;
     await start(host, changes);
-    await trio.expectStop(host, code);
-    trio.expect("a refused conversion changes nothing", host.files, files);
-    trio.crash(host);
+    await replicas.expectStop(host, code);
+    replicas.equal("a refused conversion changes nothing", host.files, files);
+    replicas.crash(host);
 
     await install(host, `server/${host.id}`);
-    trio.expect("old data opens whole", await oldClusterOf(host.disk), clusterId);
-    await convert(trio, host, () => start(host));
+    replicas.equal("old data opens whole", await oldClusterOf(host.disk), clusterId);
+    await convert(replicas, host, () => start(host));
   }
   for (const [host, { store }] of machines) {
-    trio.expect(
-      "old data opens whole",
-      await host.replica.read(() => keysIn(store.store), PATIENT),
-      kvs,
-    );
+    const found = await host.replica.read(() => keysIn(store.store), PATIENT);
+    replicas.equal("old data opens whole", found, kvs);
   }
 }
 
-async function convert(trio: Trio, host: Host, start: () => Promise<void>): Promise<void> {
-  const { dice, scheduler } = trio;
+async function convert(replicas: BareReplicas, host: Host, start: () => unknown): Promise<void> {
+  const { dice, scheduler } = replicas;
   // The log reaches back to the snapshot before the newest.
   const newest = host.disk.names().findLast((name) => name.endsWith(".snap"));
   if (newest !== undefined && dice.chance(30)) host.disk.flipBit(newest, dice.between(5, 60), 0);
@@ -87,14 +85,14 @@ async function convert(trio: Trio, host: Host, start: () => Promise<void>): Prom
     const [starting, at] = [start(), dice.between(1, 90)];
     const failure = dice.pick(["io", "no-space", undefined, undefined] as const);
     host.disk.beforeOperation = (count) => {
-      if (count === at && failure === undefined) scheduler.after(0, () => trio.crash(host));
+      if (count === at && failure === undefined) scheduler.after(0, () => replicas.crash(host));
       return count === at ? failure : undefined;
     };
     await starting;
   }
   await start();
   for (const [name, bytes] of files) {
-    trio.expect("a conversion keeps the originals", host.files.get(`${name}.v1`), bytes);
+    replicas.equal("a conversion keeps the originals", host.files.get(`${name}.v1`), bytes);
   }
 }
 

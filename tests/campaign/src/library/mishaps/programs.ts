@@ -2,7 +2,8 @@
 
 import { combineMachines, type Receiver } from "@holdfast/replica";
 import { joinStates } from "@holdfast/replica/internal";
-import { commandOf, PATIENT, type Setup, type Trio } from "./trio.ts";
+import { PATIENT } from "../checks/checker.ts";
+import { type BareReplicas, commandOf, type Setup } from "./bare-replicas.ts";
 
 const withList =
   (changes: object): Setup =>
@@ -33,38 +34,39 @@ const WRONG_PROGRAMS: readonly (readonly [code: string, setup: Setup])[] = [
 ];
 
 /** A wrong program stops its replica, and the right one skips nothing (fault:machine-throws). */
-export async function wrongPrograms(trio: Trio): Promise<void> {
-  await trio.found();
-  const [victim, other] = await trio.byRole();
+export async function wrongPrograms(replicas: BareReplicas): Promise<void> {
+  await replicas.found();
+  const [victim, other] = await replicas.byRole();
   await victim.replica.snapshot();
-  trio.crash(victim);
-  await trio.write(other);
-  for (const [code, setup] of trio.dice.some(WRONG_PROGRAMS, 4)) {
-    await trio.start(victim, setup);
-    await trio.expectStop(victim, code);
+  replicas.crash(victim);
+  await replicas.write(other);
+  for (const [code, setup] of replicas.dice.some(WRONG_PROGRAMS, 4)) {
+    await replicas.start(victim, setup);
+    await replicas.expectStop(victim, code);
     const { opened } = victim;
     if (opened === undefined) continue;
-    trio.expect("a bad call is refused", opened.append(commandOf("late")).ok, false);
-    await trio.expectRefusal("failed", () => opened.propose(commandOf("late")));
-    await trio.expectRefusal("SNAPSHOT_REFUSED", () => opened.snapshot());
+    replicas.equal("a bad call is refused", opened.append(commandOf("late")).ok, false);
+    await replicas.expectRefusal("failed", () => opened.propose(commandOf("late")));
+    await replicas.expectRefusal("SNAPSHOT_REFUSED", () => opened.snapshot());
   }
-  await trio.start(victim);
-  await trio.verify();
+  await replicas.start(victim);
+  await replicas.verify();
 }
 
 /** A bad call fails alone, also if only the leader's limit forbids it (fault:options-differ). */
-export async function badCalls(trio: Trio): Promise<void> {
-  await trio.found({ config: { commandBytesMax: 500 } });
-  const [, follower, other] = await trio.byRole();
-  await trio.start(follower, { config: { commandBytesMax: 1000 }, proposalsMax: 1 });
+export async function badCalls(replicas: BareReplicas): Promise<void> {
+  await replicas.found({ config: { commandBytesMax: 500 } });
+  const [, follower, other] = await replicas.byRole();
+  await replicas.start(follower, { config: { commandBytesMax: 1000 }, proposalsMax: 1 });
   const { replica } = follower;
   const open = (nth: number) =>
     replica.clients.propose({ kind: "open", client: 7, nth, ttlMs: 60_000 }, PATIENT);
-  const [opened] = await Promise.all([open(1), trio.expectRefusal("overloaded", () => open(2))]);
+  const refuse = () => replicas.expectRefusal("overloaded", () => open(2));
+  const [opened] = await Promise.all([open(1), refuse()]);
   const session = opened.kind === "opened" ? opened.session : 0;
-  const command = commandOf("x".repeat(trio.dice.between(600, 1400)));
-  const writing = trio.write(other);
-  for (const [wanted, call] of trio.dice.shuffled<[string, () => unknown]>([
+  const command = commandOf("x".repeat(replicas.dice.between(600, 1400)));
+  const writing = replicas.write(other);
+  for (const [wanted, call] of replicas.dice.shuffled<[string, () => unknown]>([
     ["too-large", () => replica.propose(command)],
     [
       "too-large",
@@ -76,50 +78,48 @@ export async function badCalls(trio: Trio): Promise<void> {
     // The client has opened its session after that entry.
     ["SNAPSHOT_REFUSED", () => replica.compact(session - 1, [])],
   ])) {
-    await trio.expectRefusal(wanted, call);
+    await replicas.expectRefusal(wanted, call);
   }
   await writing;
-  await trio.verify();
+  await replicas.verify();
 }
 
 /** A program appends without waiting, hands in a snapshot of an earlier state, and crashes. */
-export async function ownSnapshots(trio: Trio): Promise<void> {
-  await trio.found({ logMemoryBytes: trio.dice.pick([1, 1e6]) });
+export async function ownSnapshots(replicas: BareReplicas): Promise<void> {
+  await replicas.found({ logMemoryBytes: replicas.dice.pick([1, 1e6]) });
   for (let round = 0; round < 2; round++) {
-    const [leader] = await trio.byRole();
+    const [leader] = await replicas.byRole();
     const { replica } = leader;
-    const before = trio.acknowledged.length;
+    const before = replicas.acknowledged.length;
     const texts = Array.from(
-      { length: trio.dice.spreadWhole(2, 300) },
+      { length: replicas.dice.spreadWhole(2, 300) },
       (_, at) => `${round}.${at}`,
     );
     const results = texts.map((text) => replica.append(commandOf(text)));
-    trio.acknowledged.push(...texts);
-    await trio.until(
-      "appended commands are applied",
-      () => leader.commands.at(-1) === texts.at(-1),
-    );
-    const at = trio.dice.between(0, texts.length - 1);
+    replicas.acknowledged.push(...texts);
+    const isApplied = (): boolean => leader.commands.at(-1) === texts.at(-1);
+    await replicas.until("appended commands are applied", isApplied);
+    const at = replicas.dice.between(0, texts.length - 1);
     const { first: index, term } = Object(results[at]);
     const run = replica.termRuns().findLast(({ first }) => first <= index);
-    trio.expect("appended commands are applied", run?.term, term);
-    const chunks = [Buffer.from(JSON.stringify(trio.acknowledged.slice(0, before + at + 1)))];
+    replicas.equal("appended commands are applied", run?.term, term);
+    const chunks = [Buffer.from(JSON.stringify(replicas.acknowledged.slice(0, before + at + 1)))];
     await replica.compact(index, joinStates([{ name: "list", version: 2, chunks }]));
-    await trio.start(leader);
-    trio.expect("a program's snapshot is durable", leader.replica.status().snapshotIndex, index);
-    await trio.verify();
+    await replicas.start(leader);
+    replicas.equal("a program's snapshot is durable", leader.replica.status().snapshotIndex, index);
+    await replicas.verify();
   }
 }
 
 /** A network hands over the start of a message, or two as one. That changes nothing. */
-export async function brokenFraming(trio: Trio): Promise<void> {
+export async function brokenFraming(replicas: BareReplicas): Promise<void> {
   const {
     dice,
     hosts: [victim, other],
-  } = trio;
+  } = replicas;
   const garbled = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, dice.between(0, 2));
   const expect = (found: unknown, wanted: unknown): void =>
-    trio.expect("a garbled message is refused", found, wanted);
+    replicas.equal("a garbled message is refused", found, wanted);
   const garbling = (receiver: Receiver): Receiver => ({
     hello: (to) => receiver.hello(to),
     senderOf: (hello) => receiver.senderOf(hello),
@@ -139,13 +139,13 @@ export async function brokenFraming(trio: Trio): Promise<void> {
       return receiver.received(from, lane, packet);
     },
   });
-  await trio.found({ snapshotEveryEntries: 4, config: { trailingEntries: 0 } });
-  trio.crash(victim);
-  await trio.write(other, 10);
-  await trio.start(victim, ({ network }) => ({
+  await replicas.found({ snapshotEveryEntries: 4, config: { trailingEntries: 0 } });
+  replicas.crash(victim);
+  await replicas.write(other, 10);
+  await replicas.start(victim, ({ network }) => ({
     network: { ...network, start: (receiver) => network.start(garbling(receiver)) },
   }));
-  await trio.verify();
+  await replicas.verify();
 }
 
 function throwBug(): never {

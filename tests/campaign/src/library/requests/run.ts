@@ -7,14 +7,13 @@
 
 import { WATCH_REQUEST, type WatchResponse, type WithHeader } from "@holdfast/kv/internal";
 import { WATCH } from "@holdfast/server/internal";
-import type { RunFigures } from "@holdfast/sim";
 import { NaiveStore } from "@holdfast/testkit";
-import { Random, type Scheduler } from "@holdfast/virtual";
+import { Random } from "@holdfast/virtual";
 import { RequestDraw } from "../../etcd/draw-request.ts";
 import { bytes, type UnaryRequest, watchOf } from "../../etcd/request.ts";
 import { REMOTES } from "../../etcd/unary-calls.ts";
+import type { Setting } from "../checks/checker.ts";
 import type { Judge } from "../checks/judge.ts";
-import type { LibraryPlan } from "../plan.ts";
 import { Endpoint } from "../server/endpoint.ts";
 import { type Host, World } from "../world/world.ts";
 import { answerOf, contentOf, UNREADABLE } from "./expected.ts";
@@ -37,7 +36,8 @@ export class RequestsRun {
   readonly #draw: RequestDraw;
   readonly #operations = { ok: 0, failed: 0, unknown: 0 };
 
-  constructor(plan: LibraryPlan, scheduler: Scheduler, judge: Judge) {
+  constructor({ plan, scheduler, judge, figures }: Setting) {
+    figures.operations = this.#operations;
     this.#judge = judge;
     // The model raises an alarm of the type `none`, as an old etcd does.
     this.#draw = new RequestDraw(new Random(plan.seed).fork("requests"), true);
@@ -45,10 +45,6 @@ export class RequestsRun {
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
     });
-  }
-
-  get figures(): Partial<RunFigures> {
-    return { operations: this.#operations };
   }
 
   async play(): Promise<void> {

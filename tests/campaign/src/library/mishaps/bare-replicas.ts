@@ -1,9 +1,11 @@
 /**
  * Three replicas of a program that uses `openReplica` directly. Its machine keeps a list of all
  * commands, and it writes one at a time, so the list of acknowledged commands is an exact model.
+ *
+ * These replicas have no member around them, and a mishap chooses the disk and the options of each
+ * start. So they can't run in a `ScriptedCluster`, and share only its assertions.
  */
 
-import { inspect, isDeepStrictEqual } from "node:util";
 import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { assert, membersOf } from "@holdfast/raft/internal";
 import {
@@ -25,14 +27,10 @@ import {
   type Scheduler,
   SimDisk,
   SimNetwork,
-  VirtualClock,
 } from "@holdfast/virtual";
 import { setDiskTimes } from "../../members/realism.ts";
-import type { Judge } from "../checks/judge.ts";
-import type { LibraryPlan } from "../plan.ts";
+import { Checker, PATIENT, type Setting } from "../checks/checker.ts";
 
-/** For elections that fail several times. */
-export const PATIENT = { timeoutMs: 60_000 } as const;
 const ADDRESSES = { 1: "[fd00::1]:1", 2: "[fd00::2]:2", 3: "[fd00::3]:3" };
 
 /** How a start differs from the usual one. */
@@ -74,12 +72,10 @@ export class Host {
   }
 }
 
-export class Trio {
-  readonly judge: Judge<string>;
+export class BareReplicas extends Checker {
   readonly dice: Dice;
   readonly random: Random;
   readonly scheduler: Scheduler;
-  readonly clock: VirtualClock;
   /** In random order. */
   readonly hosts: readonly [Host, Host, Host];
   acknowledged: string[] = [];
@@ -87,12 +83,12 @@ export class Trio {
   #common: Changes = {};
   #written = 0;
 
-  constructor(plan: LibraryPlan, scheduler: Scheduler, judge: Judge<string>, random: Random) {
+  constructor(setting: Setting, random: Random) {
+    super(setting);
+    const { plan, scheduler } = setting;
     this.random = random;
     this.dice = new Dice(random.fork("dice"));
     this.scheduler = scheduler;
-    this.clock = new VirtualClock(scheduler);
-    this.judge = judge;
     this.#network = new SimNetwork(scheduler, random.fork("network"), { carrying: "connections" });
     this.#network.weather = { delayMs: this.dice.between(1, 5), jitterMs: 1, lost: 0, repeated: 0 };
     this.hosts = this.dice.shuffled([1, 2, 3]).map((id) => {
@@ -167,7 +163,10 @@ export class Trio {
     const leads = ({ opened }: Host): boolean => opened?.status().role === "leader";
     await this.until("a leader is elected", () => this.hosts.filter(leads).length === 1);
     const [leader, one, other] = this.hosts.toSorted((a, b) => Number(leads(b)) - Number(leads(a)));
-    assert(leader !== undefined && one !== undefined && other !== undefined, "trio: three hosts");
+    assert(
+      leader !== undefined && one !== undefined && other !== undefined,
+      "replicas: three hosts",
+    );
     return [leader, one, other];
   }
 
@@ -176,30 +175,19 @@ export class Trio {
     await this.write(this.dice.pick(this.hosts));
     for (const host of this.hosts) {
       const found = await host.replica.read(() => host.commands, PATIENT);
-      this.expect("all have what was acknowledged", found, this.acknowledged);
+      this.equal("all have what was acknowledged", found, this.acknowledged);
     }
   }
 
   async expectStop(host: Host, code: string): Promise<void> {
     await this.until(`stops with ${code}`, () => host.error !== undefined);
-    this.expect(`stops with ${code}`, Object(host.error).code === code || `${host.error}`, true);
+    this.equal(`stops with ${code}`, Object(host.error).code === code || `${host.error}`, true);
   }
 
   /** `wanted` is the `reason` of the error, or its `code` if it has no reason. */
   async expectRefusal(wanted: string, call: () => unknown): Promise<void> {
     const error = await (async () => void (await call()))().catch(Object);
-    this.expect("a bad call is refused", error?.reason ?? error?.code ?? error, wanted);
-  }
-
-  async until(check: string, isDone: () => boolean): Promise<void> {
-    const end = this.clock.now() + PATIENT.timeoutMs;
-    while (!isDone() && this.clock.now() < end) await this.clock.sleep(50);
-    this.expect(check, isDone(), true);
-  }
-
-  expect(check: string, found: unknown, wanted: unknown): void {
-    const detail = (): string => `${inspect(found)}, not ${inspect(wanted)}`;
-    this.judge.expect(`mishaps: ${check}`, isDeepStrictEqual(found, wanted), undefined, detail);
+    this.equal("a bad call is refused", error?.reason ?? error?.code ?? error, wanted);
   }
 }
 
