@@ -7,7 +7,7 @@ import type { Setting } from "./checks/checker.ts";
 import { playMishaps } from "./mishaps/run.ts";
 import { OperatorsRun } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
-import { RunsRun } from "./runs/run.ts";
+import { playRuns } from "./runs/run.ts";
 import { WaitsRun } from "./waits/run.ts";
 
 interface Script {
@@ -22,7 +22,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   operators: ofClass(OperatorsRun),
   requests: (setting) => new RequestsRun(setting).play(),
   waits: ofClass(WaitsRun),
-  runs: ofClass(RunsRun),
+  runs: playRuns,
 };
 
 /** Undefined if the plan names no script. Throws `PlanError` if it names an unknown one. */
