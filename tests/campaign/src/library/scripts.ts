@@ -5,7 +5,7 @@ import { ApiRun } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import type { Setting } from "./checks/checker.ts";
 import { playMishaps } from "./mishaps/run.ts";
-import { OperatorsRun } from "./operators/run.ts";
+import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
 import { playRuns } from "./runs/run.ts";
 import { WaitsRun } from "./waits/run.ts";
@@ -19,7 +19,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   mishaps: playMishaps,
   api: ofClass(ApiRun),
   versions: ofClass(VersionsRun),
-  operators: ofClass(OperatorsRun),
+  operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: ofClass(WaitsRun),
   runs: playRuns,

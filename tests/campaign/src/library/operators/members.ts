@@ -3,7 +3,7 @@
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import { type MemberChange, raise } from "@holdfast/member/internal";
 import type { Host } from "../world/world.ts";
-import { memberOf, type Site } from "./site.ts";
+import { memberOf, type Service } from "./service.ts";
 
 const BAD_CHANGES: readonly (readonly [object, RegExp])[] = [
   [{ do: "add", id: -1, address: "new:1" }, /The id .* got -1/],
@@ -25,37 +25,40 @@ const BAD_CALLS: readonly (readonly [OperatorRequest, RegExp])[] = [
 ];
 
 /** Adds a member that never starts, replaces a lost disk, and shrinks the cluster to one. */
-export async function changeMembers(site: Site): Promise<void> {
-  const { dice } = site;
-  await makeMistakes(site);
+export async function changeMembers(service: Service): Promise<void> {
+  const { cluster } = service;
+  const { dice } = cluster;
+  await makeMistakes(service);
   const votes = dice.chance(50);
-  await change(site, { do: "add", id: 7, address: "new:1", votes }, votes ? "joining" : "learner");
-  await site.work();
-  if (votes) await refuse(site, { do: "remove", id: 1 }, /member 7 has yet to join/);
-  else await refuse(site, { do: "promote", id: 7 }, /has not caught up/);
-  await change(site, { do: "remove", id: 7 });
-  await replace(site, dice.chance(70) ? await loseDirectory(site) : dice.pick(site.members));
-  for (const host of dice.some(site.members, 2)) {
-    await site.work();
-    site.members = site.members.filter((other) => other !== host);
-    await change(site, { do: "remove", id: host.node });
-    site.world.kill(host, "none");
+  const part = votes ? "joining" : "learner";
+  await change(service, { do: "add", id: 7, address: "new:1", votes }, part);
+  await service.work();
+  if (votes) await refuse(service, { do: "remove", id: 1 }, /member 7 has yet to join/);
+  else await refuse(service, { do: "promote", id: 7 }, /has not caught up/);
+  await change(service, { do: "remove", id: 7 });
+  const old = dice.chance(70) ? await loseDirectory(service) : dice.pick(cluster.members);
+  await replace(service, old);
+  for (const host of dice.some(cluster.members, 2)) {
+    await service.work();
+    cluster.members = cluster.members.filter((other) => other !== host);
+    await change(service, { do: "remove", id: host.node });
+    cluster.world.kill(host, "none");
   }
-  await refuse(site, { do: "remove", id: site.members[0]?.node }, /is the only voter/);
+  await refuse(service, { do: "remove", id: cluster.members[0]?.node }, /is the only voter/);
 }
 
-async function makeMistakes(site: Site): Promise<void> {
-  for (const [request, why] of BAD_CALLS) await site.refused(site.call(request), why);
+async function makeMistakes(service: Service): Promise<void> {
+  for (const [request, why] of BAD_CALLS) await service.refused(service.call(request), why);
   for (const [change, why] of BAD_CHANGES) {
-    await site.refused(site.call({ call: "plan-members", change }), why);
-    await refuse(site, change, why);
+    await service.refused(service.call({ call: "plan-members", change }), why);
+    await refuse(service, change, why);
   }
-  const leader = site.members.find(isLeader);
-  const id = site.members.find((host) => host !== leader)?.node;
-  await site.call({ call: "priority", id, priority: 0 }, leader);
-  await refuse(site, { do: "lead", id }, /has priority 0/);
-  await site.call({ call: "priority", id, priority: 1 }, leader);
-  await expectList(site);
+  const leader = service.cluster.members.find(isLeader);
+  const id = service.cluster.members.find((host) => host !== leader)?.node;
+  await service.call({ call: "priority", id, priority: 0 }, leader);
+  await refuse(service, { do: "lead", id }, /has priority 0/);
+  await service.call({ call: "priority", id, priority: 1 }, leader);
+  await expectList(service);
 }
 
 function isLeader(host: Host): boolean {
@@ -63,52 +66,55 @@ function isLeader(host: Host): boolean {
 }
 
 /** The leader's host reports that its directory is gone. Its open files still work. */
-async function loseDirectory(site: Site): Promise<Host> {
-  const host = site.members.find(isLeader) ?? site.dice.pick(site.members);
+async function loseDirectory(service: Service): Promise<Host> {
+  const { cluster } = service;
+  const host = cluster.members.find(isLeader) ?? cluster.dice.pick(cluster.members);
   memberOf(host).health.ofHost = () => raise("directory-lost", "has lost its directory");
-  const problem = () => !site.members.some((one) => one !== host && isLeader(one)) && host.name;
-  await site.until("operators: a leader without its directory hands over", problem);
-  await site.run("sell", [1]);
+  const hasMoved = (): boolean => cluster.members.some((one) => one !== host && isLeader(one));
+  await cluster.until("a leader without its directory hands over", hasMoved);
+  await service.run("sell", [1]);
   return host;
 }
 
-async function replace(site: Site, host: Host): Promise<void> {
-  const other = site.members.find((one) => one !== host);
-  site.world.kill(host, "all");
+async function replace(service: Service, host: Host): Promise<void> {
+  const { cluster } = service;
+  const other = cluster.members.find((one) => one !== host);
+  cluster.world.kill(host, "all");
   host.disk = undefined;
-  await site.run("sell", [0]);
-  await site.call({ call: "change-members", change: { do: "replace", id: host.node } }, other);
-  site.world.retired.add(host.node);
-  site.world.start(host);
-  await site.compare();
-  await expectList(site);
+  await service.run("sell", [0]);
+  await service.call({ call: "change-members", change: { do: "replace", id: host.node } }, other);
+  cluster.world.retired.add(host.node);
+  cluster.world.start(host);
+  await service.compare();
+  await expectList(service);
 }
 
-function refuse(site: Site, change: object, why: RegExp): Promise<void> {
-  return site.refused(site.call({ call: "change-members", change }), why);
+function refuse(service: Service, change: object, why: RegExp): Promise<void> {
+  return service.refused(service.call({ call: "change-members", change }), why);
 }
 
 /** Makes the change after a dry run. `added` is the part that member 7 then has. */
 async function change(
-  site: Site,
+  service: Service,
   change: MemberChange,
   added?: "joining" | "learner",
 ): Promise<void> {
-  const steps = (await site.call({ call: "plan-members", change })) as string[];
+  const steps = (await service.call({ call: "plan-members", change })) as string[];
   const rest = added === undefined ? [] : [{ joining: "7", learner: "+7" }[added]];
-  const wanted = [...site.members.map(({ node }) => `${node}`), ...rest].sort();
+  const wanted = [...service.cluster.members.map(({ node }) => `${node}`), ...rest].sort();
   const isRight = `${steps.at(-1)?.split(" ").sort()}` === `${wanted}`;
-  site.expect("operators: a dry run ends with the requested members", isRight, steps);
-  await site.call({ call: "change-members", change });
-  await expectList(site, added && [`7 ${added}`]);
+  service.cluster.expect("a dry run ends with the requested members", isRight, steps);
+  await service.call({ call: "change-members", change });
+  await expectList(service, added && [`7 ${added}`]);
 }
 
-function expectList(site: Site, added: readonly string[] = []): Promise<void> {
-  const wanted = [...site.members.map(({ node }) => `${node} voter`), ...added].join();
+async function expectList(service: Service, added: readonly string[] = []): Promise<void> {
+  const { cluster } = service;
+  const wanted = [...cluster.members.map(({ node }) => `${node} voter`), ...added].join();
   const listOf = (host: Host): string =>
     `${memberOf(host)
       .membership.list()
       .map(({ id, part }) => `${id} ${part}`)}`;
-  const problem = () => site.members.map(listOf).find((list) => list !== wanted);
-  return site.until("operators: all list the requested members", problem);
+  const wrong = () => cluster.members.map(listOf).find((list) => list !== wanted);
+  await cluster.until("all list the requested members", () => !wrong(), wrong);
 }

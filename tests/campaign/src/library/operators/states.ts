@@ -1,8 +1,10 @@
 /** Tasks around the application's state: docs/reference/comparing.md. */
 
+import { PATIENT } from "../checks/checker.ts";
+import { programOf } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
 import { type Catalog, FLAWS } from "./catalog.ts";
-import { memberOf, PATIENT, programOf, type Site, troubleOf } from "./site.ts";
+import { memberOf, type Service, troubleOf } from "./service.ts";
 
 /** The smallest changes to each property, at the end of those that are long. */
 const STRAYS: Readonly<Record<string, (state: Catalog) => unknown>> = {
@@ -17,92 +19,94 @@ const STRAYS: Readonly<Record<string, (state: Catalog) => unknown>> = {
 const REST_MS = 5000;
 
 /** A member is outvoted, and an operator brings its state back from the file. */
-export async function adoption(site: Site): Promise<void> {
-  const { dice, files } = site;
-  const host = dice.pick(site.members);
-  site.failing = dice.chance(50) ? "folder" : undefined;
-  const outvoted = structuredClone(await stray(site, host));
-  if (site.failing) await site.logged(/its own can't be kept/);
-  site.failing = undefined;
-  await site.ready();
-  await site.work();
+export async function adoption(service: Service): Promise<void> {
+  const { cluster, files } = service;
+  const { dice } = cluster;
+  const host = dice.pick(cluster.members);
+  service.failing = dice.chance(50) ? "folder" : undefined;
+  const outvoted = structuredClone(await stray(service, host));
+  if (service.failing) await service.logged(/its own can't be kept/);
+  service.failing = undefined;
+  await service.ready();
+  await service.work();
   const path = [...files.keys()].find((one) => /state-\d+$/.test(one)) ?? "";
   const chunks = files.get(path) ?? [];
-  const adopt = (file: string) => site.call({ call: "adopt-file", id: host.node, file });
-  await site.refused(adopt("state-0"), /isn't among the states.*: state-\d+/);
+  const adopt = (file: string) => service.call({ call: "adopt-file", id: host.node, file });
+  await service.refused(adopt("state-0"), /isn't among the states.*: state-\d+/);
   files.set(
     path,
     chunks.map((chunk) => chunk.with(-1, ~(chunk.at(-1) ?? 0))),
   );
-  await site.refused(adopt(path), /is damaged/);
-  await site.compare();
+  await service.refused(adopt(path), /is damaged/);
+  await service.compare();
   files.set(path, chunks);
   // Version 0.3 has written no such file.
   if (dice.chance(50)) files.delete(`${path}.info`);
-  site.failing = dice.chance(40) ? "folder" : undefined;
+  service.failing = dice.chance(40) ? "folder" : undefined;
   await adopt(dice.pick([path, path.replace(/.*\//, "")]));
-  if (site.failing) await site.logged(/its own could not be kept/);
-  site.failing = undefined;
-  site.model = outvoted;
-  await site.work();
+  if (service.failing) await service.logged(/its own could not be kept/);
+  service.failing = undefined;
+  service.model = outvoted;
+  await service.work();
   for (const flaw of dice.shuffled([...FLAWS.keys()])) {
-    await site.run("attach", flaw);
-    await site.world.clock.sleep(REST_MS);
+    await service.run("attach", flaw);
+    await cluster.clock.sleep(REST_MS);
   }
-  await site.logged(/can't take snapshots.*state\.extra/);
-  await site.run("attach", -1);
+  await service.logged(/can't take snapshots.*state\.extra/);
+  await service.run("attach", -1);
 }
 
 /** The state takes several slices of a comparison, and one of its values several steps. */
-export async function largeState(site: Site): Promise<void> {
-  const { dice } = site;
+export async function largeState(service: Service): Promise<void> {
+  const { dice } = service.cluster;
   const [text = 1, bytes = 1] = dice.shuffled([1_300_000, 100]);
-  await site.run("grow", { items: dice.between(27_000, 45_000), text, bytes });
-  await site.work();
-  await stray(site, dice.pick(site.members));
+  await service.run("grow", { items: dice.between(27_000, 45_000), text, bytes });
+  await service.work();
+  await stray(service, dice.pick(service.cluster.members));
 }
 
 /** Of a state above 8 MiB, a single member saves a snapshot, and several save only a hash. */
-export async function hugeState(site: Site): Promise<void> {
-  await site.run("grow", { items: 400, text: 100, bytes: 8_500_000 });
-  await site.world.clock.sleep(REST_MS);
-  await site.run("sell", [1]);
-  await site.compare();
-  await site.deploy(2);
-  if (site.members.length === 1) return;
-  await site.logged(/"sell"/);
-  await site.world.clock.sleep(REST_MS);
-  site.expect("deploy: a rollout halts", site.members.every(troubleOf), "a member is ready");
-  await site.deploy(1);
+export async function hugeState(service: Service): Promise<void> {
+  const { cluster } = service;
+  await service.run("grow", { items: 400, text: 100, bytes: 8_500_000 });
+  await cluster.clock.sleep(REST_MS);
+  await service.run("sell", [1]);
+  await service.compare();
+  await service.deploy(2);
+  if (cluster.members.length === 1) return;
+  await service.logged(/"sell"/);
+  await cluster.clock.sleep(REST_MS);
+  cluster.expect("deploy: a rollout halts", cluster.members.every(troubleOf), "a member is ready");
+  await service.deploy(1);
 }
 
 /** The machine's own functions fail an adoption, and thousands of timers fire during a fault. */
-export async function ownSnapshot(site: Site): Promise<void> {
-  const { dice, world } = site;
-  const [source, asked] = dice.shuffled(site.members);
-  const adopt = () => site.call({ call: "adopt", id: source?.node }, asked);
-  site.failing = dice.pick(["snapshot", "restore"] as const);
-  await site.refused(adopt(), /has not arrived/);
-  await site.logged(new RegExp(`the ${site.failing} fails`));
-  await site.compare();
-  site.failing = undefined;
+export async function ownSnapshot(service: Service): Promise<void> {
+  const { dice, world } = service.cluster;
+  const [source, asked] = dice.shuffled(service.cluster.members);
+  const adopt = () => service.call({ call: "adopt", id: source?.node }, asked);
+  service.failing = dice.pick(["snapshot", "restore"] as const);
+  await service.refused(adopt(), /has not arrived/);
+  await service.logged(new RegExp(`the ${service.failing} fails`));
+  await service.compare();
+  service.failing = undefined;
   await adopt();
   const count = dice.between(1001, 2200);
-  await site.client.with(PATIENT).do.remind(count);
-  site.model.rung.push(...new Array(count).keys());
-  await site.disturb();
-  await site.run("sell", [0]);
+  await service.client.with(PATIENT).do.remind(count);
+  service.model.rung.push(...new Array(count).keys());
+  await service.disturb();
+  await service.run("sell", [0]);
   await world.clock.sleep(REST_MS);
-  await site.deploy(2);
+  await service.deploy(2);
 }
 
 /** Changes one member's state as a careless query would. Resolves with it once that is noticed. */
-async function stray(site: Site, host: Host): Promise<Catalog> {
-  await site.world.clock.sleep(REST_MS);
-  const [name, change] = site.dice.pick(Object.entries(STRAYS));
+async function stray(service: Service, host: Host): Promise<Catalog> {
+  await service.cluster.clock.sleep(REST_MS);
+  const [name, change] = service.cluster.dice.pick(Object.entries(STRAYS));
   const state = memberOf(host).machine.application.state as Catalog;
   change(state);
-  await (programOf(host).cluster as unknown as Site["client"]).ask.size();
-  await site.logged(new RegExp(`differs from members .* in state\\.${name}`));
+  await (programOf(host).cluster as unknown as Service["client"]).ask.size();
+  await service.logged(new RegExp(`differs from members .* in state\\.${name}`));
   return state;
 }
