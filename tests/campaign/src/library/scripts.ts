@@ -8,7 +8,7 @@ import { playMishaps } from "./mishaps/run.ts";
 import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
 import { playRuns } from "./runs/run.ts";
-import { WaitsRun } from "./waits/run.ts";
+import { playWaits } from "./waits/run.ts";
 
 interface Script {
   readonly figures: Partial<RunFigures>;
@@ -21,7 +21,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   versions: ofClass(VersionsRun),
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
-  waits: ofClass(WaitsRun),
+  waits: playWaits,
   runs: playRuns,
 };
 

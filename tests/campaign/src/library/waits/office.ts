@@ -2,6 +2,10 @@
 
 import { machine } from "@holdfast/cluster";
 import type { ClusterHandle } from "@holdfast/cluster/internal";
+import type { Application } from "../application.ts";
+import { PATIENT } from "../checks/checker.ts";
+import type { Program } from "../world/program.ts";
+import type { Host } from "../world/world.ts";
 
 interface Office {
   readonly jobs: Map<string, number>;
@@ -21,10 +25,13 @@ type Queries = {
   report(state: Office, input: { readonly queue: string; readonly costMs: number }): Uint8Array;
 };
 
-export type OfficeHandle = ClusterHandle<Office, Commands, Queries>;
+type OfficeHandle = ClusterHandle<Office, Commands, Queries>;
 
-/** `onReport` is called for each evaluation of `report`. */
-export function officeOf(onReport: (costMs: number) => void): unknown {
+/** The evaluations of the query `report` on all members, and their CPU time. */
+export type Reports = Record<"count" | "ms", number>;
+
+/** Each evaluation of `report` takes the CPU time of the host, and is added to `reports`. */
+export function officeOf(host: Host, reports: Reports): Application {
   const commands: Commands = {
     add: ({ jobs }, queue) => void jobs.set(queue, (jobs.get(queue) ?? 0) + 1),
     take: ({ jobs }, queue) => void jobs.delete(queue),
@@ -33,9 +40,18 @@ export function officeOf(onReport: (costMs: number) => void): unknown {
   const queries: Queries = {
     pending: ({ jobs }, queue) => jobs.get(queue) ?? 0,
     report({ jobs }, { queue, costMs }) {
-      onReport(costMs);
+      reports.count++;
+      reports.ms += costMs;
+      host.program?.process.spend(costMs);
       return Uint8Array.of(jobs.get(queue) ?? 0);
     },
   };
-  return machine({ state: (): Office => ({ jobs: new Map(), beats: 0 }), commands, queries });
+  const state = (): Office => ({ jobs: new Map(), beats: 0 });
+  return machine({ state, commands, queries }) as unknown as Application;
+}
+
+/** The calls of the machine. The signal ends watches. */
+export function callsOf(program: Program, signal?: AbortSignal): ReturnType<OfficeHandle["with"]> {
+  const handle = program.cluster as unknown as OfficeHandle;
+  return handle.with({ ...PATIENT, ...(signal && { signal }) });
 }

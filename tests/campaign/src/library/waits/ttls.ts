@@ -1,7 +1,8 @@
 /** What keys with `ttlMs` promise: they never end early, and in a healthy cluster hardly late. */
 
+import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";
-import { type Floor, PATIENT } from "./floor.ts";
+import type { ScriptedCluster } from "../world/scripted-cluster.ts";
 
 interface Life {
   readonly ttlMs: number;
@@ -11,6 +12,8 @@ interface Life {
 }
 
 export interface Keys {
+  /** A member and a client. */
+  readonly callers: readonly [Program, Program];
   /** Also the name of a map. */
   readonly prefix: string;
   /** The keys of the largest transaction. */
@@ -20,40 +23,41 @@ export interface Keys {
 }
 
 /** Writes keys in each way from a member and a client, and resolves when all are gone. */
-export async function expiringKeys(floor: Floor, keys: Keys): Promise<void> {
+export async function expiringKeys(cluster: ScriptedCluster, keys: Keys): Promise<void> {
   const lives = new Map<string, Life>();
   const stop = new AbortController();
-  const { kv } = floor.callers[0].cluster;
+  const { kv } = keys.callers[0].cluster;
   const changes = kv.watch({ prefix: `${keys.prefix}/` }, { signal: stop.signal });
   let gone = 0;
   const follow = async (): Promise<void> => {
     for await (const { key, item } of changes) {
       const life = lives.get(key);
       if (item !== undefined || life === undefined) continue;
-      life.goneAt = floor.now;
+      life.goneAt = cluster.clock.now();
       gone++;
     }
   };
-  floor.judge.spawn(follow());
+  cluster.judge.spawn(follow());
   // The watch has begun once a later write of its process is done.
   await kv.put("begun", "", PATIENT);
-  await Promise.all(floor.callers.map((program) => write(floor, program, keys, lives)));
-  await floor.until("ttlMs: then it is deleted", () => gone === lives.size, keys.prefix);
+  await Promise.all(keys.callers.map((program) => write(cluster, program, keys, lives)));
+  await cluster.until("ttlMs: then it is deleted", () => gone === lives.size, keys.prefix);
   stop.abort();
   for (const [key, { ttlMs, calledAt, storedAt, goneAt = 0 }] of lives) {
     const detail = `${key} of ${ttlMs} ms: called ${calledAt}, stored ${storedAt}, gone ${goneAt}`;
-    floor.expect("ttlMs: the key stays that long", goneAt >= calledAt + ttlMs, detail);
-    floor.expect("ttlMs: it ends on time", keys.isOnTime(ttlMs, goneAt - storedAt - ttlMs), detail);
+    cluster.expect("ttlMs: the key stays that long", goneAt >= calledAt + ttlMs, detail);
+    const lateMs = goneAt - storedAt - ttlMs;
+    cluster.expect("ttlMs: it ends on time", keys.isOnTime(ttlMs, lateMs), detail);
   }
 }
 
 async function write(
-  floor: Floor,
+  cluster: ScriptedCluster,
   program: Program,
   { prefix, bulk, ttlMsMax }: Keys,
   lives: Map<string, Life>,
 ): Promise<void> {
-  const { dice } = floor;
+  const { dice } = cluster;
   const { kv } = program.cluster;
   const map = await program.cluster.map<number>(prefix);
   // Writes with the same TTL share the lease that their writer brings along.
@@ -61,7 +65,7 @@ async function write(
   for (const way of ["put", "txn", "set", "put", "set", "put"]) {
     const puts = Array.from({ length: way === "txn" ? bulk : 1 }, () => {
       const ttlMs = way === "put" ? usualMs : dice.spreadWhole(1, 2 * ttlMsMax) / 2;
-      const life: Life = { ttlMs, calledAt: floor.now, storedAt: 0 };
+      const life: Life = { ttlMs, calledAt: cluster.clock.now(), storedAt: 0 };
       const name = `${lives.size}`;
       lives.set(`${prefix}/${name}`, life);
       return { name, life, operation: { put: `${prefix}/${name}`, value: "1", ttlMs } };
@@ -75,7 +79,7 @@ async function write(
       const options = { ttlMs: life.ttlMs, ...PATIENT };
       if (way === "put") await kv.put(operation.put, "1", options);
       if (way === "set") await map.set(name, 1, options);
-      life.storedAt = floor.now;
+      life.storedAt = cluster.clock.now();
     }
     await program.sleep(dice.between(0, 900));
   }

@@ -1,7 +1,9 @@
 /** What watches of queries promise: workers wake and don't spin, and idle watches cost little. */
 
 import type { Program } from "../world/program.ts";
-import { callsOf, type Floor } from "./floor.ts";
+import type { ScriptedCluster } from "../world/scripted-cluster.ts";
+import { disturb } from "./faults.ts";
+import { callsOf, type Reports } from "./office.ts";
 
 const JOBS = 4;
 const CROWD = 100;
@@ -9,11 +11,12 @@ const CROWD = 100;
 const SLOW_MS = 30;
 
 /** Each job arrives while the worker is busy with the one before, so the answer is always 1. */
-export async function worker(floor: Floor, program: Program, isSlow: boolean): Promise<void> {
-  const { dice, judge } = floor;
+export async function worker(cluster: ScriptedCluster, program: Program): Promise<void> {
+  const { dice, judge } = cluster;
+  const isSlow = dice.chance(40);
   const stop = new AbortController();
   const calls = callsOf(program);
-  const queue = `${program.name} ${floor.now} ${isSlow}`;
+  const queue = `${program.name} ${cluster.clock.now()} ${isSlow}`;
   const input = { queue, costMs: isSlow ? SLOW_MS : 0 };
   let done = 0;
   const takeJob = async (): Promise<void> => {
@@ -28,21 +31,22 @@ export async function worker(floor: Floor, program: Program, isSlow: boolean): P
   const work = async (): Promise<void> => {
     for await (const [pending] of callsOf(program, stop.signal).watch.report(input)) {
       if (pending === 0) continue;
-      floor.expect("watch: work that is done isn't shown", done < JOBS, queue);
+      cluster.expect("watch: work that is done isn't shown", done < JOBS, queue);
       await takeJob();
-      if (program.node === 0 && dice.chance(20)) floor.disconnect();
+      if (program.node === 0 && dice.chance(20))
+        await cluster.inject(dice.pick(cluster.clients), "connection");
       await program.sleep(dice.spreadWhole(1, 1000));
     }
   };
   await calls.do.add(queue);
   judge.spawn(work());
-  await floor.until("watch: a busy worker wakes", () => done >= JOBS, queue);
+  await cluster.until("watch: a busy worker wakes", () => done >= JOBS, queue);
   await program.sleep(1200);
   stop.abort();
 }
 
 /** One loop's commands leave its answer alone, and the other's change it and change it back. */
-export async function restlessLoops(floor: Floor, program: Program): Promise<void> {
+export async function restlessLoops(cluster: ScriptedCluster, program: Program): Promise<void> {
   const stop = new AbortController();
   const calls = callsOf(program);
   const queue = `restless ${program.name}`;
@@ -61,25 +65,30 @@ export async function restlessLoops(floor: Floor, program: Program): Promise<voi
   ]);
   // A client may move to the leader, which repeats an answer.
   const isQuiet = beating <= (program.node === 0 ? 2 : 1);
-  floor.expect("watch: a loop doesn't spin", isQuiet, `${beating} equal answers`);
-  floor.expect("watch: repeats back off", undoing <= 32, `${undoing} answers`);
+  cluster.expect("watch: a loop doesn't spin", isQuiet, `${beating} equal answers`);
+  cluster.expect("watch: repeats back off", undoing <= 32, `${undoing} answers`);
 }
 
 /** The only watch of a member shows each change at once, although its query is slow. */
-export async function loneWatch(floor: Floor, program: Program): Promise<void> {
+export async function loneWatch(cluster: ScriptedCluster, program: Program): Promise<void> {
   const calls = callsOf(program);
   let doneAt = Number.POSITIVE_INFINITY;
   for await (const [pending] of calls.watch.report({ queue: "lone", costMs: SLOW_MS })) {
-    const lateMs = floor.now - doneAt;
-    floor.expect("watch: a lone one is prompt", lateMs <= 2 * SLOW_MS, `${lateMs} ms late`);
+    const lateMs = cluster.clock.now() - doneAt;
+    cluster.expect("watch: a lone one is prompt", lateMs <= 2 * SLOW_MS, `${lateMs} ms late`);
     if (pending === 6) return;
     await calls.do.add("lone");
-    doneAt = floor.now;
+    doneAt = cluster.clock.now();
   }
 }
 
 /** Many watches are idle beside commands. Then the answer of some changes, across a fault. */
-export async function crowd(floor: Floor, program: Program, isShared: boolean): Promise<void> {
+export async function crowd(
+  cluster: ScriptedCluster,
+  reports: Reports,
+  program: Program,
+  isShared: boolean,
+): Promise<void> {
   const stop = program.platform.createController() as AbortController;
   const calls = callsOf(program);
   const queueOf = (nth: number): string => (isShared ? "crowd" : `crowd ${nth}`);
@@ -91,20 +100,20 @@ export async function crowd(floor: Floor, program: Program, isShared: boolean): 
       answer.fill(99);
     }
   };
-  floor.judge.spawn(Promise.all(seen.map(follow)));
-  await floor.until("watch: each of many answers", () => seen.every(({ length }) => length > 0));
-  const [{ count, ms }, beganAt, member] = [floor.reports, floor.now, program.client?.member];
+  cluster.judge.spawn(Promise.all(seen.map(follow)));
+  await cluster.until("watch: each of many answers", () => seen.every(({ length }) => length > 0));
+  const [{ count, ms }, beganAt, member] = [reports, cluster.clock.now(), program.client?.member];
   for (let beats = 0; beats < 20; beats++) await calls.do.beat();
-  const [runs, usedMs] = [floor.reports.count - count, floor.reports.ms - ms];
-  if (isShared) floor.expect("watch: equal ones share an evaluation", runs <= 45, `${runs} runs`);
+  const [runs, usedMs] = [reports.count - count, reports.ms - ms];
+  if (isShared) cluster.expect("watch: equal ones share an evaluation", runs <= 45, `${runs} runs`);
   // After a move of the client, the leader gives all first answers again.
-  const allowedMs = 25 + (floor.now - beganAt) / 10 + (member === undefined ? 0 : CROWD);
-  floor.expect("watch: idle ones get a share of the time", usedMs <= allowedMs, `${usedMs} ms`);
-  const chosen = queueOf(floor.dice.between(0, CROWD - 1));
-  await Promise.all([floor.fault(), calls.do.add(chosen)]);
+  const allowedMs = 25 + (cluster.clock.now() - beganAt) / 10 + (member === undefined ? 0 : CROWD);
+  cluster.expect("watch: idle ones get a share of the time", usedMs <= allowedMs, `${usedMs} ms`);
+  const chosen = queueOf(cluster.dice.between(0, CROWD - 1));
+  await Promise.all([disturb(cluster), calls.do.add(chosen)]);
   const wanted = seen.map((_, nth) => (queueOf(nth) === chosen ? [0, 1] : [0]));
   const hasAll = (): boolean => seen.flat().length >= wanted.flat().length;
-  await floor.until("watch: each of many answers", hasAll);
-  floor.expect("watch: each has its own answers", seen.join(" ") === wanted.join(" "), `${seen}`);
+  await cluster.until("watch: each of many answers", hasAll);
+  cluster.expect("watch: each has its own answers", seen.join(" ") === wanted.join(" "), `${seen}`);
   stop.abort();
 }
