@@ -1,7 +1,7 @@
 /** Runs that only a recipe selects. Each makes its own calls and faults, and has its own checks. */
 
 import { PlanError, type RunFigures } from "@holdfast/sim";
-import { ApiRun } from "./api/run.ts";
+import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import type { Setting } from "./checks/checker.ts";
 import { playMishaps } from "./mishaps/run.ts";
@@ -17,8 +17,8 @@ interface Script {
 
 const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   mishaps: playMishaps,
-  api: ofClass(ApiRun),
-  versions: ofClass(VersionsRun),
+  api: playApi,
+  versions: (setting) => new VersionsRun(setting).play(),
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,
@@ -32,14 +32,4 @@ export function scriptOf(setting: Setting): Script | undefined {
   const play = SCRIPTS[script];
   if (play !== undefined) return { figures: setting.figures, play: () => play(setting) };
   throw new PlanError("script", `must be one of ${Object.keys(SCRIPTS).join(", ")}`, script);
-}
-
-function ofClass(
-  Run: new (...parts: [Setting["plan"], Setting["scheduler"], never]) => Script,
-): (setting: Setting) => Promise<void> {
-  return ({ plan, scheduler, judge, figures }) => {
-    const run = new Run(plan, scheduler, judge as never);
-    Object.assign(figures, run.figures);
-    return run.play();
-  };
 }

@@ -1,9 +1,10 @@
 /** Bad input to each call of the library. It must fail that call only, and change nothing. */
 
 import { simulated } from "@holdfast/cluster";
+import { errorOf, PATIENT } from "../checks/checker.ts";
+import type { Caller } from "./caller.ts";
 import { BAD_VALUES, cycle } from "./samples.ts";
 import { fail, MISTAKES, SHELF } from "./shelf.ts";
-import { errorOf, PATIENT, type Stage } from "./stage.ts";
 
 const HOURLY = { everyMs: 3_600_000 };
 const PUT = { put: "k", value: "v" };
@@ -57,16 +58,16 @@ const BAD_CALLS: readonly (readonly [error: string | RegExp, path: string, ...un
   [/^REFUSED .*as JSON/, "flags.set", "k", cycle(1)],
 ];
 
-export async function mistakes(stage: Stage): Promise<void> {
-  const { dice, calls, cluster } = stage;
-  const flags = await cluster.map("flags");
-  const roots = { ...calls, flags, kv: cluster.kv };
+export async function mistakes(caller: Caller): Promise<void> {
+  const { cluster, calls, handle } = caller;
+  const flags = await handle.map("flags");
+  const roots = { ...calls, flags, kv: handle.kv };
   const call = (path: string, args: unknown[]): unknown => {
     const [name = "", root] = path.split(".").reverse();
-    return (root === undefined ? cluster : Reflect.get(roots, root))[name](...args);
+    return (root === undefined ? handle : Reflect.get(roots, root))[name](...args);
   };
   const bad: (readonly [call: () => unknown, error: RegExp | string])[] = [
-    [() => cluster.kv.put("k", new Uint8Array(17 << 20), PATIENT), /^NOT_DONE .*(MiB|bytes)/],
+    [() => handle.kv.put("k", new Uint8Array(17 << 20), PATIENT), /^NOT_DONE .*(MiB|bytes)/],
   ];
   for (const [error, path, ...args] of BAD_CALLS)
     bad.push([() => call(path, args), typeof error === "string" ? `RAFT_CONFIG ${error}:` : error]);
@@ -75,32 +76,32 @@ export async function mistakes(stage: Stage): Promise<void> {
     bad.push([() => calls.do.returnBad(nth), message.replace("$", "result")]);
   }
   for (const [name, [, error]] of Object.entries(MISTAKES))
-    bad.push([() => callBoth(stage, name), error]);
+    bad.push([() => callBoth(caller, name), error]);
   const items = new Map<string, unknown>();
-  const revision = await cluster.kv.put("k", "first", PATIENT);
+  const revision = await handle.kv.put("k", "first", PATIENT);
   const work = async (): Promise<void> => {
-    for (const [nth, [badCall, error]] of dice.shuffled(bad).entries()) {
-      const failed = stage.fails("bad input fails its call", badCall, error);
-      if (dice.chance(15)) items.set(`${nth}`, await calls.do.put([`${nth}`, undefined]));
+    for (const [nth, [badCall, error]] of cluster.dice.shuffled(bad).entries()) {
+      const failed = cluster.fails("bad input fails its call", badCall, error);
+      if (cluster.dice.chance(15)) items.set(`${nth}`, await calls.do.put([`${nth}`, undefined]));
       await failed;
     }
   };
-  for (const step of [() => stage.amidCrashes(work), () => stage.blackout()]) {
+  for (const step of [() => caller.amidCrashes(work), () => cluster.blackout()]) {
     for (const { state, store, machine } of await step()) {
       const got = [state, store.revision, machine.application.timers.size, "theme" in {}];
-      stage.equal("bad input changes nothing", got, [{ items }, revision, 0, false]);
+      cluster.equal("bad input changes nothing", got, [{ items }, revision, 0, false]);
     }
   }
 }
 
 /** A user's simulation must throw for exactly those commands that fail in a cluster. */
-async function callBoth(stage: Stage, err: string): Promise<void> {
+async function callBoth({ cluster, calls }: Caller, err: string): Promise<void> {
   const { machine, encode } = simulated(SHELF);
   const foreseen = await errorOf(() =>
     machine.apply(encode({ err }), { index: 1, term: 1, time: 0 }),
   );
-  const called = stage.calls.do.err(err);
+  const called = calls.do.err(err);
   const hasFailed = (await errorOf(() => called)).startsWith("COMMAND_FAILED");
-  stage.equal("`simulated` foresees a failure", foreseen.includes('Command "err"'), hasFailed);
+  cluster.equal("`simulated` foresees a failure", foreseen.includes('Command "err"'), hasFailed);
   await called;
 }

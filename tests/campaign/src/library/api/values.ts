@@ -1,29 +1,31 @@
 /** Values of all kinds pass through calls, the log, snapshots and a damaged connection. */
 
 import { ClientPort, type Dialer, readAnswer } from "@holdfast/cluster/internal";
+import { errorOf, PATIENT } from "../checks/checker.ts";
 import { addressesOf, type Member } from "../world/member.ts";
+import type { Caller } from "./caller.ts";
 import { drawStored, drawValue, listOf, render, touch } from "./samples.ts";
-import { errorOf, PATIENT, type Stage } from "./stage.ts";
 
 const STATE_BYTES_MAX = 2e6;
 
-export async function values(stage: Stage): Promise<void> {
-  const { dice, calls, world } = stage;
+export async function values(caller: Caller): Promise<void> {
+  const { cluster, calls } = caller;
+  const { dice, world } = cluster;
   const table = world.plan.seed;
   const items = new Map<string, unknown>();
   const compare = (members: readonly Member[]): void => {
     const wanted = render({ items });
-    for (const { state } of members) stage.equal("a state keeps any value", render(state), wanted);
+    for (const one of members) cluster.equal("a state keeps any value", render(one.state), wanted);
   };
   // Otherwise the disks would grow only after a snapshot has failed for lack of space.
-  for (const { disk } of stage.members)
+  for (const { disk } of cluster.members)
     if (disk) world.diskPlan.snapshotRead({ disk, knobs: {} }, STATE_BYTES_MAX);
-  const members = await stage.amidCrashes(async () => {
+  const members = await caller.amidCrashes(async () => {
     for (const key of listOf(6, (nth) => `value ${nth}`)) {
       const value = drawValue(dice, 5);
       items.set(key, value);
       await calls.do.put([key, value]);
-      stage.equal("a call keeps any value", render(await calls.ask.get(key)), render(value));
+      cluster.equal("a call keeps any value", render(await calls.ask.get(key)), render(value));
     }
     await calls.do.build(table);
   });
@@ -36,14 +38,14 @@ export async function values(stage: Stage): Promise<void> {
   });
   await Promise.race(touches);
   await Promise.all([...touches, ...members.map(({ parts }) => parts?.replica.snapshot())]);
-  compare(await stage.blackout());
-  await damagePackets(stage);
-  compare(await stage.settle());
+  compare(await cluster.blackout());
+  await damagePackets(caller);
+  compare(await cluster.settle());
 }
 
 /** A faulty proxy changes one packet of a query. Packets have no checksum, so any answer may do. */
-async function damagePackets(stage: Stage): Promise<void> {
-  const { dice, world } = stage;
+async function damagePackets({ cluster }: Caller): Promise<void> {
+  const { dice, world } = cluster;
   const { program, dialer: sound } = world.newCaller("root");
   let isDue = false;
   const pass = (bytes: Uint8Array): Uint8Array => {
@@ -68,7 +70,7 @@ async function damagePackets(stage: Stage): Promise<void> {
     await errorOf(() => port.application.ask("echo", value, { timeoutMs: 500 }));
     isDue = false;
     const echo = readAnswer(await port.application.ask("echo", value, PATIENT));
-    stage.equal("a damaged packet fails only its call", render(echo), render(value));
+    cluster.equal("a damaged packet fails only its call", render(echo), render(value));
   }
   await port.close();
 }

@@ -4,9 +4,10 @@
  */
 
 import { type Cluster, machine, nextVersion, Refused } from "@holdfast/cluster";
-import type { RunFigures } from "@holdfast/sim";
+import { PATIENT, type Setting } from "../checks/checker.ts";
+import type { ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
-import { PATIENT, Stage } from "./stage.ts";
+import { Caller } from "./caller.ts";
 
 interface Till {
   money: number;
@@ -52,33 +53,36 @@ function firstVersion(name: string) {
 }
 type Release = ReturnType<typeof firstVersion>;
 
-export class VersionsRun extends Stage {
+export class VersionsRun {
+  readonly #cluster: ScriptedCluster;
   #builds = 0;
   #euros = 0;
 
-  get figures(): Partial<RunFigures> {
-    return { faults: this.faults };
+  constructor(setting: Setting) {
+    this.#cluster = new Caller(setting).cluster;
   }
 
   async play(): Promise<void> {
-    const [upgrade, reached, unitsPerEuro] = this.dice.pick(UPGRADES);
+    const cluster = this.#cluster;
+    const [upgrade, reached, unitsPerEuro] = cluster.dice.pick(UPGRADES);
     const second = (first: Release): Release => nextVersion(first, { upgrade });
     const third = (first: Release): Release => {
       const previous = second(first);
       return { ...previous, version: 3, previous };
     };
-    this.release = this.#build();
-    const members = await this.settle();
+    cluster.machine = this.#build();
+    const members = await cluster.settle();
     const isAgreed = (): boolean => members.every(({ machine }) => machine.application.agreed);
-    await this.until("the members agree on a version", isAgreed);
+    await cluster.until("api: the members agree on a version", isAgreed, cluster.log);
     await this.#deploy(second, 2);
     await this.#deploy(third, reached);
-    if (reached === 2) await this.reports(/stays at version 2 .* has inherited upgrade/);
+    if (reached === 2) await cluster.untilLogged(/stays at version 2 .* has inherited upgrade/);
     const running = reached === 2 ? second : third;
     await this.#deploy((first) => nextVersion(running(first), { version: 4 }), 4);
     const till = { money: this.#euros * unitsPerEuro, unitsPerEuro };
-    for (const { state } of await this.blackout()) this.equal("a migration runs once", state, till);
-    this.world.end();
+    for (const { state } of await cluster.blackout())
+      cluster.equal("api: a migration runs once", state, till);
+    cluster.world.end();
   }
 
   #build(): Release {
@@ -86,16 +90,16 @@ export class VersionsRun extends Stage {
   }
 
   async #deploy(derive: (first: Release) => Release, version: number): Promise<void> {
-    const { world, dice, members } = this;
+    const cluster = this.#cluster;
+    const { world, dice, members } = cluster;
     for (const host of dice.shuffled(members)) {
       if (dice.chance(20)) await host.program?.member?.parts?.replica.snapshot().catch(() => {});
       const caller = dice.pick(world.hosts.filter((other) => other !== host));
       const restart = async (): Promise<void> => {
         await world.clock.sleep(dice.between(0, 20) * world.plan.latencyMs);
-        this.release = derive(this.#build());
-        this.faults.crash++;
-        world.kill(host, dice.pick(["all", "some"]));
-        await this.settle();
+        cluster.machine = derive(this.#build());
+        await cluster.inject(host, "crash");
+        await cluster.settle();
       };
       await Promise.all([this.#use(caller), restart()]);
     }
@@ -104,19 +108,22 @@ export class VersionsRun extends Stage {
         const { agreed, version } = member.machine.application;
         return agreed?.version === version || agreed?.failed === version;
       });
-    await this.until("the members agree on a version", isDecided);
-    this.equal("a migration runs once", await callsOf(dice.pick(members)).version(), version);
+    await cluster.until("api: the members agree on a version", isDecided, cluster.log);
+    const running = await callsOf(dice.pick(members)).version();
+    cluster.equal("api: a migration runs once", running, version);
   }
 
   async #use(host: Host): Promise<void> {
+    const cluster = this.#cluster;
     const calls = callsOf(host);
-    for (let euros = this.dice.between(1, 4); euros > 0; euros--) {
-      const differences = this.logged.filter((line) => /differ|another effect/.test(line));
-      this.equal("a new build is no change", differences, []);
+    for (let euros = cluster.dice.between(1, 4); euros > 0; euros--) {
+      const differences = cluster.log.filter((line) => /differ|another effect/.test(line));
+      cluster.equal("api: a new build is no change", differences, []);
       await calls.pay(euros);
       this.#euros += euros;
-      await this.fails("a refusal arrives", () => calls.refund(), "No refunds");
-      await this.fails("a version keeps its validators", () => calls.pay(-1), "INVALID_INPUT");
+      await cluster.fails("api: a refusal arrives", () => calls.refund(), "No refunds");
+      const payNegative = () => calls.pay(-1);
+      await cluster.fails("api: a version keeps its validators", payNegative, "INVALID_INPUT");
     }
   }
 }
