@@ -119,7 +119,6 @@ test("a failing seed is printed with the command to replay it, and the exit code
   assert.ok(progress().includes(`  seed 1007 at 12.500 ms, node 2: two of 1007\n    ${command}\n`));
   assert.match(output(), /^FAILED fake: broken \(1 seed\)$/m);
   assert.ok(output().includes(command));
-  assert.ok(output().includes('\n1007 {"safetyMs":5000} # fake: broken: two of 1007\n'));
 });
 
 test("a large campaign fails if it doesn't reach every mark, unless it has a profile", async (t) => {

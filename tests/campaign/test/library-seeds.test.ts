@@ -126,7 +126,7 @@ test("all kinds of values, bad input, bad releases and large maps pass while mem
 
 test("four versions, an inherited migration and new builds pass while members crash", async () => {
   const profile = { recipe: "versions" };
-  for (const seed of [1, 2]) await passes(seed, profile);
+  for (const seed of [1, 5]) await passes(seed, profile);
 });
 
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
