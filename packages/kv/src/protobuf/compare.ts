@@ -1,11 +1,9 @@
 /** The conditions of a transaction: Compare in etcd's rpc.proto. */
 
 import type { Compare } from "../request.ts";
-import { choice, single, writeBytes, writeNumber, writeValue } from "./field.ts";
+import { choice, single } from "./field.ts";
 import { type Converted, converted, Message } from "./message.ts";
-import type { ProtoReader } from "./proto-reader.ts";
-import type { ProtoWriter } from "./proto-writer.ts";
-import { BYTES, enumeration, INT64, LEASE_ID, type Scalar } from "./scalar.ts";
+import { BYTES, enumeration, INT64, LEASE_ID } from "./scalar.ts";
 
 /** The message has a oneof for the operand, whose member need not fit the target. */
 interface CompareContent extends Pick<Compare, "result" | "target" | "key" | "rangeEnd"> {
@@ -31,17 +29,6 @@ const TARGET = enumeration<Compare["target"]>(
   "version",
 );
 
-/** The members of the oneof have the numbers from here on, in the order of the targets. */
-const OPERAND = 4;
-
-const OPERANDS: Readonly<Record<Compare["target"], Scalar<Compare["operand"]>>> = {
-  version: INT64,
-  create: INT64,
-  mod: INT64,
-  value: BYTES,
-  lease: LEASE_ID,
-};
-
 const CONTENT: Message<CompareContent> = new Message(
   "Compare",
   {
@@ -58,41 +45,11 @@ const CONTENT: Message<CompareContent> = new Message(
   (blank) => ({ ...blank }),
 );
 
-export const COMPARE: Converted<CompareContent, Compare> = {
-  ...converted(() => CONTENT, compareOf, contentOf),
-  read: readCompare,
-  write: writeCompare,
-};
-
-/** Each member decodes each condition. Most are about one key, with their fields in order. */
-function readCompare(reader: ProtoReader): Compare {
-  const end = reader.enter();
-  const result = reader.oneIfNext(1, RESULT.values) ?? RESULT.zero;
-  const target = reader.oneIfNext(2, TARGET.values) ?? TARGET.zero;
-  const key = reader.spanIfNext(3);
-  const type = OPERANDS[target];
-  const hasOperand = reader.tagIfNext(OPERAND + TARGET.numbers[target], type.wire);
-  const operand = hasOperand ? type.read(reader) : type.zero;
-  let compare = { key, rangeEnd: BYTES.zero, result, target, operand } as Compare;
-  if (reader.hasMore)
-    compare = compareOf(CONTENT.readFields(reader, contentOf(compare), hasOperand));
-  reader.leave(end);
-  return compare;
-}
-
-function writeCompare(
-  writer: ProtoWriter,
-  { result, target, key, rangeEnd, operand }: Compare,
-): void {
-  const before = writer.length;
-  const number = TARGET.numbers[target];
-  writeBytes(writer, 64, rangeEnd);
-  writeValue(writer, OPERANDS[target], OPERAND + number, operand);
-  writeBytes(writer, 3, key);
-  writeNumber(writer, 2, number);
-  writeNumber(writer, 1, RESULT.numbers[result]);
-  writer.varint(writer.length - before, 0);
-}
+export const COMPARE: Converted<CompareContent, Compare> = converted(
+  () => CONTENT,
+  compareOf,
+  contentOf,
+);
 
 /** If the member doesn't fit the target, the operand is 0 or empty, as in etcd. */
 function compareOf(content: CompareContent): Compare {

@@ -99,7 +99,7 @@ export function repeated<V>(number: number, name: string, type: ProtoType<V>): F
     },
     write(writer, items) {
       if (isPacked) writePacked(writer, type, number, items);
-      else writeList(writer, type, number, items);
+      else for (const item of items.toReversed()) writeValue(writer, type, number, item);
     },
     readJson(reader, json) {
       if (!Array.isArray(json)) return reader.fail("be a list");
@@ -122,30 +122,7 @@ export function writeNumber(
   else writeValue(writer, type, number, value);
 }
 
-/** The same for a byte string. */
-export function writeBytes(writer: ProtoWriter, number: number, bytes?: Uint8Array): void {
-  if (bytes === undefined || bytes.length === 0) return;
-  writer.raw(bytes);
-  writer.head((number << 3) | LENGTH_DELIMITED, bytes.length);
-}
-
-/** Writes a `repeated` field that isn't packed. */
-export function writeList<V>(
-  writer: ProtoWriter,
-  type: ProtoType<V>,
-  number: number,
-  items: readonly V[] = [],
-): void {
-  for (let at = items.length - 1; at >= 0; at--) writeValue(writer, type, number, items[at] as V);
-}
-
-/** Writes a field with its tag, even if it is zero. */
-export function writeValue<V>(
-  writer: ProtoWriter,
-  type: ProtoType<V>,
-  number: number,
-  value: V,
-): void {
+function writeValue<V>(writer: ProtoWriter, type: ProtoType<V>, number: number, value: V): void {
   type.write(writer, value);
   writer.varint((number << 3) | type.wire, 0);
 }

@@ -157,9 +157,9 @@ export class Message<T extends object> implements ProtoType<T> {
     return value;
   }
 
-  /** Reads the fields that are left into `value`. `hasChoice` says that its oneof is set. */
-  readFields(reader: ProtoReader, value: T = this.copy(this.blank), hasChoice = false): T {
-    let hasChosen = hasChoice;
+  private readFields(reader: ProtoReader): T {
+    const value = this.copy(this.blank);
+    let hasChosen = false;
     while (reader.hasMore) {
       const tag = reader.tag();
       const slot = this.byNumber[tag >>> 3];

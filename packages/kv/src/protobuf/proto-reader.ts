@@ -93,27 +93,6 @@ export class ProtoReader {
     return new Uint8Array(this.buffer, bytes.byteOffset + at, length);
   }
 
-  /** Reads the byte string with this number, below 16, if it comes next. Otherwise it is empty. */
-  spanIfNext(number: number): Uint8Array {
-    return this.tagIfNext(number, LENGTH_DELIMITED) ? this.span() : NO_BYTES;
-  }
-
-  /** Reads the tag of the field with this number, below 16, if it comes next. */
-  tagIfNext(number: number, wire: number): boolean {
-    if (this.at === this.end || this.bytes[this.at] !== ((number << 3) | wire)) return false;
-    this.at++;
-    return true;
-  }
-
-  /** Reads the enumeration with this number, below 16, if one of its values comes next. */
-  oneIfNext<V>(number: number, values: readonly V[]): V | undefined {
-    const { bytes, at } = this;
-    const isNext = at + 2 <= this.end && bytes[at] === number << 3;
-    const value = isNext ? values[bytes[at + 1] as number] : undefined;
-    if (value !== undefined) this.at += 2;
-    return value;
-  }
-
   /** Reads a length and hides what follows after that many bytes. `leave` needs the result. */
   enter(): number {
     const end = this.end;

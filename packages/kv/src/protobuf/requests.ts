@@ -1,19 +1,9 @@
 /** The messages that clients send. The names and numbers are those of etcd's rpc.proto. */
 
-import type {
-  Alarm,
-  AlarmRequest,
-  Command,
-  Compare,
-  Operation,
-  SortOrder,
-  SortTarget,
-} from "../request.ts";
+import type { Alarm, AlarmRequest, Command, Operation, SortOrder, SortTarget } from "../request.ts";
 import { COMPARE } from "./compare.ts";
-import { choice, constant, repeated, single, writeBytes, writeList, writeValue } from "./field.ts";
+import { choice, constant, repeated, single } from "./field.ts";
 import { converted, Message } from "./message.ts";
-import { LENGTH_DELIMITED, type ProtoReader, VARINT } from "./proto-reader.ts";
-import type { ProtoWriter } from "./proto-writer.ts";
 import { BOOL, BYTES, enumeration, INT64, LEASE_ID, UINT64 } from "./scalar.ts";
 
 /** The request of this kind. */
@@ -57,33 +47,7 @@ export const RANGE_REQUEST: Message<RequestOf<"range">> = new Message(
   (blank) => ({ ...blank }),
 );
 
-/** Each member decodes each put, and most have only a key, a value and perhaps a lease. */
-class PutMessage extends Message<RequestOf<"put">> {
-  override readFields(reader: ProtoReader): RequestOf<"put"> {
-    const put: RequestOf<"put"> = {
-      kind: "put",
-      key: reader.spanIfNext(1),
-      value: reader.spanIfNext(2),
-      lease: reader.tagIfNext(3, VARINT) ? LEASE_ID.read(reader) : 0n,
-      prevKv: false,
-      ignoreValue: false,
-      ignoreLease: false,
-    };
-    return reader.hasMore ? super.readFields(reader, put) : put;
-  }
-
-  override writeFields(writer: ProtoWriter, put: RequestOf<"put">): void {
-    if (put.prevKv || put.ignoreValue || put.ignoreLease) {
-      super.writeFields(writer, put);
-      return;
-    }
-    if (put.lease) writeValue(writer, LEASE_ID, 3, put.lease);
-    writeBytes(writer, 2, put.value);
-    writeBytes(writer, 1, put.key);
-  }
-}
-
-export const PUT_REQUEST: Message<RequestOf<"put">> = new PutMessage(
+export const PUT_REQUEST: Message<RequestOf<"put">> = new Message(
   "PutRequest",
   {
     kind: constant("put"),
@@ -108,29 +72,9 @@ export const DELETE_RANGE_REQUEST: Message<RequestOf<"delete-range">> = new Mess
 );
 
 /** In our objects, the members of the oneof are distinguished by their `kind`. */
-const OPERATION = { ...converted(() => REQUEST_OP, operationOf, requestOpOf), read: readOperation };
+const OPERATION = converted(() => REQUEST_OP, operationOf, requestOpOf);
 
-/** Each write of the library and of Kubernetes is a transaction. */
-class TxnMessage extends Message<RequestOf<"txn">> {
-  override readFields(reader: ProtoReader): RequestOf<"txn"> {
-    const compare: Compare[] = [];
-    const success: Operation[] = [];
-    const failure: Operation[] = [];
-    while (reader.tagIfNext(1, LENGTH_DELIMITED)) compare.push(COMPARE.read(reader));
-    while (reader.tagIfNext(2, LENGTH_DELIMITED)) success.push(OPERATION.read(reader));
-    while (reader.tagIfNext(3, LENGTH_DELIMITED)) failure.push(OPERATION.read(reader));
-    const txn = { kind: "txn", compare, success, failure } as const;
-    return reader.hasMore ? super.readFields(reader, txn) : txn;
-  }
-
-  override writeFields(writer: ProtoWriter, txn: RequestOf<"txn">): void {
-    writeList(writer, OPERATION, 3, txn.failure);
-    writeList(writer, OPERATION, 2, txn.success);
-    writeList(writer, COMPARE, 1, txn.compare);
-  }
-}
-
-export const TXN_REQUEST: Message<RequestOf<"txn">> = new TxnMessage(
+export const TXN_REQUEST: Message<RequestOf<"txn">> = new Message(
   "TxnRequest",
   {
     kind: constant("txn"),
@@ -203,18 +147,6 @@ export const ALARM_REQUEST: Message<RequestOf<"alarm">> = new Message("AlarmRequ
   member: single(2, "memberID", UINT64),
   type: single(3, "alarm", ALARM_TYPE),
 });
-
-/** Most operations are puts. */
-function readOperation(reader: ProtoReader): Operation {
-  const end = reader.enter();
-  const put = reader.tagIfNext(2, LENGTH_DELIMITED) ? PUT_REQUEST.read(reader) : undefined;
-  const isAll = put !== undefined && !reader.hasMore;
-  const operation = isAll
-    ? put
-    : operationOf(REQUEST_OP.readFields(reader, put && { put }, put !== undefined));
-  reader.leave(end);
-  return operation;
-}
 
 function operationOf({ range, put, deleteRange, txn }: RequestOp): Operation {
   return range ?? put ?? deleteRange ?? txn ?? { kind: "empty" };

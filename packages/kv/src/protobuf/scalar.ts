@@ -28,8 +28,6 @@ export interface Scalar<V> extends ProtoType<V> {
 
 export interface Enumeration<V extends string> extends Scalar<V> {
   readonly numbers: Readonly<Record<V, number>>;
-  /** By number. */
-  readonly values: readonly V[];
 }
 
 const TWO_32 = 2 ** 32;
@@ -173,7 +171,6 @@ export function enumeration<V extends string>(
     wire: VARINT,
     zero,
     numbers,
-    values,
     isZero: (value) => value === zero,
     read(reader) {
       reader.varint();
