@@ -25,9 +25,13 @@ export function projectsFor(root: string, files: readonly TestFile[]): readonly 
     const config = JSON.parse(readFileSync(path.join(root, project, "tsconfig.json"), "utf8"));
     for (const reference of config.references ?? []) add(path.posix.join(project, reference.path));
   };
+  // A hunt for planted bugs may run a test of any package.
+  const hunts = files.some(({ source }) => source.startsWith("tests/campaign/"));
   for (const home of homesOf(root)) {
     const hasTestProject = existsSync(path.join(root, home, "test/tsconfig.json"));
-    const isTested = files.some(({ source }) => source.startsWith(`${home}/test/`));
+    const isTested =
+      files.some(({ source }) => source.startsWith(`${home}/test/`)) ||
+      (hunts && PLATFORM_FREE.test(`${home}/`));
     if (isTested) add(hasTestProject ? `${home}/test` : home);
     // No test starts a benchmark or the playground, unless it is their own test.
     if (startsPrograms(files) && !/^(bench|learn)\b/.test(home)) add(home);
