@@ -62,7 +62,8 @@ test("without etcd, the command says in one sentence what to install", () => {
 });
 
 test("a server answers like etcd", { skip: missing("etcd") }, (t) => {
-  const { status, stdout } = spawnSync(process.execPath, [MAIN, "etcd", "--sequences=50"]);
+  const args = [MAIN, "etcd", "--sequences=50", "--seed=1"];
+  const { status, stdout } = spawnSync(process.execPath, args);
   t.diagnostic(String(stdout));
   assert.equal(status, 0);
   assert.match(String(stdout), /^50 sequences, /m);
