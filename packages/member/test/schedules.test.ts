@@ -49,6 +49,27 @@ test("after a clock that was a day ahead, a schedule is stuck until it is repair
     await right.cluster.close();
   }));
 
+test("a list of schedules has one deadline, although it reads two ranges", (t) =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const { cluster } = processOn(stage, port, 0);
+    await cluster.schedules.list();
+    const range = port.store.range.bind(port.store);
+    const limitsMs: number[] = [];
+    t.mock.method(port.store, "range", async (...[request, options]: Parameters<typeof range>) => {
+      limitsMs.push(options?.timeoutMs ?? Number.NaN);
+      await stage.clock.sleep(600);
+      return await range(request, options);
+    });
+
+    await cluster.schedules.list({ timeoutMs: 2000 });
+
+    assert.deepEqual(
+      limitsMs.map((ms) => Math.round(ms / 100)),
+      [20, 14],
+    );
+  }));
+
 test("schedules-5 after a canceled run, another process gets the next one", () =>
   withMembers(async (stage) => {
     const [{ port, cluster }] = await stage.startAll();

@@ -31,6 +31,12 @@ import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
 /** Records that are read, and perhaps written, at a time. Each page has the whole `timeoutMs`. */
 const PAGE_KEYS = 250;
 
+/** A call that goes through all records. Only a full page renews its deadline, `limits`. */
+interface Scan {
+  readonly options: CallOptions;
+  limits: Deadline;
+}
+
 /**
  * The schedules of all processes, as the cluster has stored them. The calls reject with `NotDone`,
  * and those that write also with `Unknown`. It is safe to repeat `remove` and `repair`.
@@ -59,9 +65,9 @@ export class Schedules {
     return this.#publisher.call("schedules.list", "", async () => {
       const [options = {}] = knownArguments("schedules.list", args, 1);
       const found = new Map<string, ScheduleStatus>();
-      const visit = this.#status.bind(this);
-      for (const one of await this.#mapAll(options, visit)) found.set(one.name, one);
-      for (const one of await this.#mapAll(options, this.#ifRunning.bind(this), REMOVED_KEYS)) {
+      const scan = await this.#beginScan(options);
+      for (const one of await this.#mapAll(scan, this.#status.bind(this))) found.set(one.name, one);
+      for (const one of await this.#mapAll(scan, this.#ifRunning.bind(this), REMOVED_KEYS)) {
         // A process that still has the schedule has made a new record, which waits for this run.
         const { name, state, run } = one;
         found.set(name, { ...(found.get(name) ?? one), state, run });
@@ -142,7 +148,7 @@ export class Schedules {
     return this.#publisher.call("schedules.repair", "", async () => {
       const [options = {}] = knownArguments("schedules.repair", args, 1);
       const repair: Change = (record) => repaired(record, this.#platform.date());
-      return this.#mapAll(options, async (name, stored, limits) => {
+      return this.#mapAll(await this.#beginScan(options), async (name, stored, limits) => {
         const outcome = await this.#update(name, stored, repair, limits);
         return outcome === "changed" ? name : undefined;
       });
@@ -163,15 +169,19 @@ export class Schedules {
     return new Deadline(this.#platform.clock, options, this.#platform.store.timeoutMs);
   }
 
+  async #beginScan(options: CallOptions): Promise<Scan> {
+    return { options, limits: await this.#begin(options, this.#scheduler.all()) };
+  }
+
   /** The results for all records, except those that are undefined. */
   async #mapAll<T>(
-    options: CallOptions,
+    scan: Scan,
     visit: (name: string, stored: Stored, limits: CallOptions) => Promise<T | undefined>,
     range = RECORD_KEYS,
   ): Promise<T[]> {
     const results: T[] = [];
-    let limits = await this.#begin(options, range === RECORD_KEYS ? this.#scheduler.all() : []);
-    for (let keys = range; ; limits = this.#limits(options)) {
+    for (let keys = range; ; scan.limits = this.#limits(scan.options)) {
+      const { limits } = scan;
       const page = await readKeys(this.#platform.store, keys, limits, { limit: PAGE_KEYS });
       const visitKey = (kv: KeyValue): Promise<T | undefined> =>
         visit(scheduleName(kv.key), storedIn(kv, page.revision), limits);
