@@ -141,6 +141,14 @@ follows("a sidecar swallows the answers", async (stage) => {
   return pods;
 });
 
+follows("a sidecar swallows only what a replica sends to itself", async (stage) => {
+  stage.onAnswer = (from, to) => (to === at(from) ? new Promise(() => {}) : undefined);
+  const pods = await stage.startAll(1, 2, 3);
+  await says(stage, pods[1], /10\.0\.0\.2:7101, which is its own address.* bypass any sidecar/);
+  stage.onAnswer = () => {};
+  return pods;
+});
+
 follows("the cluster uses another name", async (stage) => {
   const first = await stage.start(1, 1);
   await init(first);

@@ -85,9 +85,10 @@ export class DiscoveryScene {
     const { list, name = "visits" } = options;
     const { disk = new SimDisk({ random: () => source.fraction(), clock }) } = options;
     const lookUp = (): Promise<readonly string[]> => this.#lookUp(host, name);
+    const listensAt = (address: string): boolean => address === at(host);
     const discovery = list
       ? undefined
-      : new Discovery({ name: options.dnsName ?? "visits:7101", clock, random, lookUp });
+      : new Discovery({ name: options.dnsName ?? "visits:7101", clock, random, lookUp, listensAt });
     const members = membersOf(list ? Object.keys(list).map(Number) : [number]);
     const failures: Error[] = [];
     const { folder: target, restore } = options;

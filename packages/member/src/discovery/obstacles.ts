@@ -38,7 +38,15 @@ export function obstacleTo(
   }
   const lasting = twinsIn(own, survey.neighbors) ?? clusterIn(survey, name);
   if (lasting !== undefined) return { kind: "lasting", text: lasting };
-  const silent = round.replies.find((one) => one.kind === "silent");
+  const allSilent = round.replies.filter((one) => one.kind === "silent");
+  const itself = allSilent.find(({ address }) => survey.isOwn(address));
+  if (itself !== undefined) {
+    return passing(
+      `gets no answer from ${itself.address}, which is its own address (${itself.why}): each ` +
+        "replica must reach itself, so let its port bypass any sidecar or firewall",
+    );
+  }
+  const [silent] = allSilent;
   if (silent !== undefined) {
     return passing(
       `waits for ${silent.address}, which is an address of ${name} and may have data, but ` +

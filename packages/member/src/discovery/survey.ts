@@ -20,6 +20,8 @@ export interface SurveyOptions {
   readonly lookUp: () => Promise<readonly string[]>;
   /** The address of this replica, if it is known without DNS. */
   readonly address?: string | undefined;
+  /** Whether this replica listens at an address of the name. Default: only at `address`. */
+  readonly listensAt?: (address: string) => boolean;
 }
 
 export interface SurveyParts {
@@ -107,6 +109,11 @@ export class Survey {
     return (
       this.round?.replies.find((one) => "who" in one && one.who === who)?.address ?? who.address
     );
+  }
+
+  /** Whether the address is known to be this replica's, even if nothing answers there. */
+  isOwn(address: string): boolean {
+    return address === this.address || this.#options.listensAt?.(address) === true;
   }
 
   /** Undefined while DNS doesn't answer. */

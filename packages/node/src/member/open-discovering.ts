@@ -41,6 +41,7 @@ export async function openDiscovering<S extends object, C extends object, Q exte
   const discovery = new Discovery({
     name,
     address,
+    listensAt: (at) => isHidden(listen) && isOfThisHost(at),
     clock: systemClock(),
     random: () => randomInt(2 ** 32),
     lookUp: () => lookUpReplicas(name),
@@ -62,6 +63,11 @@ function listenFor(name: string, given: string | undefined): string {
   const rule = `must have the port of ${name}, where the other replicas call`;
   need(parseAddress(given).port === port, "listen", rule, given);
   return given;
+}
+
+function isOfThisHost(address: string): boolean {
+  const { host } = parseAddress(address);
+  return Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === host));
 }
 
 /** Of two replicas that start with one number at once, at least the later one sees the other. */
