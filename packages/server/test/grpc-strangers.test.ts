@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { type ClientHttp2Stream, connect } from "node:http2";
+import { type ClientHttp2Stream, connect, constants } from "node:http2";
 import { describe, test } from "node:test";
 import { GrpcClient, PUT, RANGE, WATCH } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
@@ -163,6 +163,17 @@ for (const options of [{ http2: "node" }, { http2: "own" }] as const) {
       }));
   });
 }
+
+test("a range that is broken off to make space gets the code for exhausted resources", () =>
+  withStranger({}, async ({ begin, node }) => {
+    fill(node, 6, new Uint8Array(100_000));
+    const descending = framed(RANGE[1].encode({ ...ALL, sortOrder: "descend" }));
+    const streams = [1, 2, 3].map(() => begin(RANGE[0]).end(descending));
+
+    await eventually("one is broken off", () => streams.some(({ closed }) => closed));
+
+    assert.equal(streams.find(({ closed }) => closed)?.rstCode, constants.NGHTTP2_ENHANCE_YOUR_CALM);
+  }));
 
 test("the long keys of watches are limited, and short ones still pass", async () => {
   await withApi(async ({ url }) => {

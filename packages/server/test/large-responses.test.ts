@@ -52,16 +52,40 @@ test("a large response shows one revision, even if keys change while it is sent"
   });
 });
 
-test("a response breaks off if its revision is compacted, and has nothing of a later one", async () => {
+const filled = (byte: number): Uint8Array => new Uint8Array(200).fill(byte);
+
+function compactAll({ node }: Scene): void {
+  const { store } = node.machine;
+  node.apply({ kind: "compact", revision: store.revision });
+  while (!store.clean(1_000_000));
+}
+
+test("a response outlasts a compaction, which frees its values once it is sent", async () => {
   await withApi(async (scene) => {
     const { node } = scene;
-    const filled = (byte: number): Uint8Array => new Uint8Array(200).fill(byte);
+    const { store } = node.machine;
     fill(node, 50_000, filled(1));
     const { head } = await requestAll(scene);
     fill(node, 50_000, filled(2));
-    const { store } = node.machine;
-    node.apply({ kind: "compact", revision: store.revision });
-    while (!store.clean(1_000_000));
+    compactAll(scene);
+    const heldBytes = store.liveBytes;
+
+    const { kvs } = JSON.parse(await textOf(head)) as { kvs: { value: string }[] };
+
+    assert.equal(kvs.filter(({ value }) => value.startsWith("AQEB")).length, 50_000);
+    await eventually("the old values are freed", () => store.liveBytes < 0.6 * heldBytes);
+  });
+});
+
+test("a response that lags too far breaks off, and has nothing of a later revision", async () => {
+  await withApi(async (scene) => {
+    const { node } = scene;
+    fill(node, 50_000, filled(1));
+    const { head } = await requestAll(scene);
+    fill(node, 50_000, filled(2));
+    // This exceeds the 256 MB that the store keeps for readers.
+    for (let round = 0; round < 260; round++) fill(node, 1, new Uint8Array(1e6));
+    compactAll(scene);
     // These take the place of the first values.
     fill(node, 50_000, filled(3));
 

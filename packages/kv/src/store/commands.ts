@@ -241,10 +241,10 @@ export class Commands {
     return needsKey && this.#keys.find(key) === NONE ? "key-not-found" : undefined;
   }
 
-  whyUnreadable(revision: number, newest: number = this.#revision): StoreErrorCode | undefined {
+  whyUnreadable(revision: number, newest: number = this.#revision, oldest: number = this.#keys.compactedTo): StoreErrorCode | undefined {
     if (revision > newest) return "future-revision";
     if (this.#keys.gapAt(revision) !== undefined) return "compacted";
-    return revision < this.#keys.compactedTo ? "compacted" : undefined;
+    return revision < oldest ? "compacted" : undefined;
   }
 
   #compact(revision: number): Outcome {

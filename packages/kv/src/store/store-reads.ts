@@ -21,6 +21,7 @@ import type {
 import { hashHistory } from "../snapshot/history-hash.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
+import type { Watches } from "../watch/watches.ts";
 import { type Commands, refused } from "./commands.ts";
 import { readHistory } from "./read-history.ts";
 import { keyValueOf, readPart, readRange } from "./read-range.ts";
@@ -53,8 +54,15 @@ export class StoreReads {
   readonly #state: ReadState;
   readonly #commands: () => Commands;
   readonly #onRelease: (() => void) | undefined;
+  readonly #watches: Pick<Watches, "keep">;
 
-  constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined) {
+  constructor(
+    state: ReadState,
+    commands: () => Commands,
+    onRelease: (() => void) | undefined,
+    watches: Pick<Watches, "keep">,
+  ) {
+    this.#watches = watches;
     this.#state = state;
     this.#commands = commands;
     this.#onRelease = onRelease;
@@ -115,6 +123,14 @@ export class StoreReads {
     );
   }
 
+  /**
+   * Lets `part` read this revision after a compaction, if its request has `isKept`. That lasts
+   * until the result is called, or `lagBytesMax` bytes have been overwritten or deleted since.
+   */
+  keep(revision: number): () => void {
+    return this.#watches.keep(revision);
+  }
+
   /** For the values of one or more calls of `part`. Call its `arrive` or `release` afterwards. */
   newLateValues(): LateValues {
     return new LateValues(this.#state.keys);
@@ -126,13 +142,14 @@ export class StoreReads {
    * values from the disk, so the part has no `arrival`.
    */
   part(
-    request: RangeRequest & { readonly revision: number },
+    request: RangeRequest & { readonly revision: number; readonly isKept?: boolean },
     visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
     shared?: LateValues,
   ): RangePart | Refusal {
     const { keys } = this.#state;
     const { versions } = keys;
-    const error = this.#commands().whyUnreadable(request.revision);
+    const oldest = request.isKept === true ? keys.keptFrom : keys.compactedTo;
+    const error = this.#commands().whyUnreadable(request.revision, undefined, oldest);
     if (error !== undefined) return refused(error);
     const keysOnly = request.keysOnly === true;
     const late = shared ?? new LateValues(keys);

@@ -1,4 +1,4 @@
-/** All watches of a store, and the compacted history that is kept for them. */
+/** All watches of a store, and the compacted history that is kept for them and for long ranges. */
 
 import { isSingleKey } from "../key-range.ts";
 import { keyText } from "../key-text.ts";
@@ -25,9 +25,13 @@ export interface WatchOptions {
   readonly onRelease?: (() => void) | undefined;
 }
 
+/** A watch, or a range that is being sent. */
+type Reader = Pick<Watch, "neededFrom">;
+
 export class Watches {
   readonly #store: WatchedStore;
   readonly #all = new Set<Watch>();
+  readonly #ranges = new Set<Reader>();
   readonly #index = new WatchIndex<Watch>();
   readonly #recent = new RecentEvents();
   #values = new SharedValues();
@@ -38,8 +42,8 @@ export class Watches {
     closed: (watch, request) => this.#closed(watch, request),
   };
   readonly #options: WatchOptions;
-  /** The watch that holds back `keptFrom`. Undefined if it has to be looked for. */
-  #slowest: Watch | undefined;
+  /** The reader that holds back `keptFrom`. Undefined if it has to be looked for. */
+  #slowest: Reader | undefined;
 
   constructor(store: WatchedStore, options: WatchOptions) {
     this.#store = store;
@@ -61,6 +65,16 @@ export class Watches {
       this.#index.addRange(textRange(key, end && keyText(end)), watch);
     }
     return watch;
+  }
+
+  /** Keeps a revision readable like one that a watch needs, until the result is called. */
+  keep(revision: number): () => void {
+    const range = { neededFrom: revision };
+    this.#ranges.add(range);
+    return () => {
+      this.#ranges.delete(range);
+      this.#moved(range);
+    };
   }
 
   /** A snapshot has replaced the store, and can have changes from revision `from` on. */
@@ -86,7 +100,7 @@ export class Watches {
     });
   }
 
-  /** Releases the compacted history that no watch needs, or only those that lag too far. */
+  /** Releases the compacted history that no reader needs, or only those that lag too far. */
   release(): void {
     const { keys } = this.#store;
     if (keys.keptFrom === keys.compactedTo) return;
@@ -96,17 +110,17 @@ export class Watches {
     if (this.#slowest !== undefined && this.#slowest.neededFrom >= oldest) return;
     this.#slowest = undefined;
     let needed = keys.compactedTo;
-    for (const watch of this.#all) {
-      const { neededFrom } = watch;
+    for (const reader of [...this.#all, ...this.#ranges]) {
+      const { neededFrom } = reader;
       if (neededFrom < oldest || neededFrom >= needed) continue;
       needed = neededFrom;
-      this.#slowest = watch;
+      this.#slowest = reader;
     }
     keys.release(needed);
   }
 
-  #moved(watch: Watch): void {
-    if (watch !== this.#slowest) return;
+  #moved(reader: Reader): void {
+    if (reader !== this.#slowest) return;
     this.#slowest = undefined;
     this.#options.onRelease?.();
   }

@@ -41,7 +41,7 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 export interface StreamedRange {
   /** That of the store when it was asked. */
   readonly revision: number;
-  /** Throws `StoreRefused` if the rest is compacted before it has been read. */
+  /** Throws `StoreRefused` if the store no longer keeps the revision when the rest is read. */
   readonly kvs: Paced<KeyValue>;
   /** The sum of their sizes. */
   readonly bytes: number;
@@ -89,7 +89,7 @@ interface AnswerLimits {
   readonly waiter?: Waiter;
 }
 
-type PinnedRequest = KeysRequest & { readonly revision: number };
+type PinnedRequest = KeysRequest & { readonly revision: number; readonly isKept: true };
 
 /** The refusal of a range that exceeds `SMALL_READ_BYTES`. It must be read again in its turn. */
 export const NEEDS_TURN: StoreRefused = tooLarge(SMALL_READ_BYTES);
@@ -302,7 +302,7 @@ export function checkWaiter(waiter: Waiter | undefined): void {
 
 function pin(request: KeysRequest, newest: number): PinnedRequest {
   const { revision = 0 } = request;
-  return { ...request, revision: revision > 0 ? revision : newest };
+  return { ...request, revision: revision > 0 ? revision : newest, isKept: true };
 }
 
 /** With `holder`, which has claimed them, the parts are large. */

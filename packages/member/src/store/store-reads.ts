@@ -163,8 +163,15 @@ export class StoreReads {
     waiter: Signal | undefined = context.signal,
   ): Promise<StreamedRange> {
     const { identity } = context;
-    const begin = (store: Store) =>
-      beginRange(store, request, identity.caller, SMALL_READ_BYTES, waiter);
+    const beginWithin = (diskBytesMax?: number) => (store: Store) => {
+      const begun = beginRange(store, request, identity.caller, diskBytesMax, waiter);
+      // The rest is read while it is sent, so a compaction must not free it before then.
+      const hasRest = begun.first instanceof Promise || begun.first.next !== undefined;
+      if (hasRest && waiter?.aborted === false)
+        waiter.addEventListener("abort", store.reads.keep(begun.request.revision));
+      return begun;
+    };
+    const begin = beginWithin(SMALL_READ_BYTES);
     const beginNow = (store: Store) => {
       if (this.#burst.isFull) return undefined;
       const begun = begin(store);
@@ -182,9 +189,8 @@ export class StoreReads {
     // The store has only become newer since the first attempt, so the read is still linearizable.
     return await this.#large.run(context, async () => {
       checkWaiter(waiter);
-      const again = (store: Store) =>
-        beginRange(store, request, identity.caller, undefined, waiter);
-      const range = await streamRange(this.#local, this.peek(again), limit, this.#turns, waiter);
+      const again = this.peek(beginWithin());
+      const range = await streamRange(this.#local, again, limit, this.#turns, waiter);
       this.#large.noteUnsent(range.heldBytes, waiter);
       return range;
     });

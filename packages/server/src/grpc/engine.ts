@@ -22,8 +22,12 @@ export interface Exchange {
   respond(status: number, headers: readonly string[]): void;
   /** Sends `last` as the end of the body, and drops the rest of the request. */
   finish(last: Uint8Array): void;
-  /** Drops what wasn't sent yet, and resets the stream with a code that makes clients retry. */
-  reset(): void;
+  /**
+   * Drops what wasn't sent yet, and resets the stream. The default code of HTTP/2 makes clients
+   * retry. Clients of gRPC report ENHANCE_YOUR_CALM as RESOURCE_EXHAUSTED. Node's engine can send
+   * only the default.
+   */
+  reset(code?: number): void;
   /** While it is paused, the client can send no more than its window, which may still arrive. */
   setPaused(isPaused: boolean): void;
 }

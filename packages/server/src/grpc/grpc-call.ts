@@ -2,6 +2,7 @@
 
 import type { Turns } from "@holdfast/cluster/internal";
 import { Link } from "@holdfast/replica/internal";
+import { ENHANCE_YOUR_CALM } from "../http2/frames.ts";
 import type { Allowance, Backlog, Debtor } from "../rpc/backlog.ts";
 import { Call, type Peer } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
@@ -125,7 +126,9 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   }
 
   evict(): void {
-    if (this.#exchange.heldBytes > 0) this.#exchange.reset();
+    // etcd's clients resume a watch only after the usual code of a reset.
+    const isOnce = this.#method.kind === "unary";
+    if (this.#exchange.heldBytes > 0) this.#exchange.reset(isOnce ? ENHANCE_YOUR_CALM : undefined);
     else this.#exchange.end(EVICTED.code, EVICTED.text);
     this.onClose();
   }
