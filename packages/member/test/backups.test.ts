@@ -46,6 +46,38 @@ async function put(disk: SimDisk, name: string, bytes: Uint8Array): Promise<void
   await file.close();
 }
 
+for (const isOpaque of [false, true]) {
+  const outcome = isOpaque ? "stop the backups of a machine with its own snapshot" : "stop no backup";
+  test(`recovery-8 results that differ ${outcome}, and are reported while they recur`, () =>
+    withMembers(async (stage) => {
+      const target = new SimDisk({ random: () => 0.5, clock: stage.clock });
+      const own = {
+        snapshot: ({ orders }: { orders: number }) => [Uint8Array.of(orders)],
+        restore: () => ({ orders: 0 }),
+      };
+      const start = (id: number) => {
+        stage.backups.set(id, { target, pathOf: String, everyMs: 4000 });
+        const commands = { order: (state: { orders: number }) => [++state.orders, id] };
+        return stage.start(id, machine({ state: () => ({ orders: 0 }), commands, ...(isOpaque && own) }));
+      };
+      const all = [await start(1), await start(2), await start(3)] as const;
+      const order = () => all[0].cluster.do.order().then(() => stage.clock.sleep(500));
+      const codes = () => all.map(({ parts }) => parts.problems.map(({ code }) => code).join());
+      for (let nth = 0; nth < 20; nth++) await order();
+
+      for (let nth = 0; nth < 60; nth++) {
+        await order();
+        assert.deepEqual(codes(), ["differs", "differs", "differs"]);
+      }
+
+      for (const { ageMs, failures } of all.map(statusOf)) {
+        assert.deepEqual([ageMs < 10_000, failures === 0], [!isOpaque, !isOpaque]);
+      }
+      await stage.clock.sleep(20_000);
+      assert.deepEqual(codes(), Array(3).fill(isOpaque ? "differs" : ""));
+    }));
+}
+
 test("recovery-7 members take turns, and each keeps its newest backups in a shared directory", () =>
   withMembers(async (stage) => {
     const { target, one, two, three, change } = await backedUp(stage, [1, 2, 3]);

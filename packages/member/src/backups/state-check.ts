@@ -68,8 +68,8 @@ export class StateCheck {
     const began = calls.clock.now();
     const backoff = new Backoff(calls.clock, AGAIN_MS, WAIT_MS_MAX);
     for (let againMs = backoff.next(); ; await calls.replica.pause(LOOK_MS, this.#stopped)) {
-      const [difference] = machine.agreement.verdicts.differences.values();
-      if (difference !== undefined) throw new Error(`This member ${difference.text}`);
+      const ruling = machine.ruleOnSnapshot("scheduled-backup");
+      if (ruling.kind === "refuse") throw new Error(ruling.why);
       if (isDone()) return;
       const waitedMs = calls.clock.now() - began;
       const isOver = this.#stopped.aborted || calls.replica.status().state !== "running";

@@ -10,6 +10,7 @@ import { Copies } from "./copies.ts";
 import { CopyFiles, type CopyFolder } from "./copy-files.ts";
 import { codeChanged, type Place } from "./difference.ts";
 import { Digests } from "./digests.ts";
+import { EFFECTS } from "./effects.ts";
 import { PARTS, type Past } from "./ledger-entries.ts";
 import { Lineage, type SavedLineage } from "./lineage.ts";
 import { Barrier, type Quarantine } from "./quarantine.ts";
@@ -104,10 +105,9 @@ export class Agreement {
 
   get problems(): readonly Condition[] {
     const { differences, isChecking, suspicion } = this.verdicts;
-    const all = (suspicion ? [suspicion] : [...differences.values()]).flatMap((one) => {
-      if (one.isQuarantined) return raise("differs-quarantined", one.text);
-      return raise(one.isTrouble ? "differs-suspect" : "differs", one.text);
-    });
+    const all = (suspicion ? [suspicion] : differences).flatMap(({ kind, text }) =>
+      raise(EFFECTS[kind].code, text),
+    );
     return all.concat(raise("checking-state", isChecking && CHECKING));
   }
 
@@ -168,7 +168,7 @@ export class Agreement {
 
   #stateTaken(index: Index, isSaved: boolean): void {
     const { observe } = this.#options;
-    const known = this.verdicts.differences.get("replay");
+    const known = this.verdicts.replay;
     if (isSaved && known !== undefined) observe(codeChanged(known.commands));
     if (isSaved) this.#forgetResults();
     this.saved.drop();

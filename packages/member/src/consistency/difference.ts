@@ -3,20 +3,18 @@
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
 import { listed, numberOf } from "@holdfast/replica/internal";
+import type { DifferenceKind } from "./effects.ts";
 import type { Tally } from "./tally.ts";
 
 export interface Difference {
+  readonly kind: DifferenceKind;
   readonly text: string;
-  /** Requests should go to other members. True for all at once only if none may serve its state. */
-  readonly isTrouble: boolean;
   /** What differs, as in `Marks`. */
   readonly subject: string;
   /** The check that has shown it. */
   readonly index: Index;
   /** The members that have something else, or after a replay may have the earlier state. */
   readonly others: readonly NodeId[];
-  /** They are right, or may have the earlier state. So this member must not serve. */
-  readonly isQuarantined: boolean;
   /** No member has a better state, so the quarantine lasts until an operator acts. */
   readonly isFinal?: boolean;
   /** Why all members should take the state of this one, although its replay has differed. */
@@ -53,17 +51,15 @@ const INEXACT = "upgrade is exact only if the new machine names the old one as p
 const COMMANDS_MAX = 8;
 const ADOPT = "choose the member that is right with `holdfast member adopt`";
 
-export function resultsDiffer(index: Index, tally: Tally): Difference {
-  return {
-    ...differing(index, tally, `: ${CAUSES}; if the states differ too, ${ADOPT}`),
-    isQuarantined: false,
-    isTrouble: false,
-  };
+/** `isOpaque`: the machine has its own `snapshot`. */
+export function resultsDiffer(index: Index, tally: Tally, isOpaque: boolean): Difference {
+  const rest = `: ${CAUSES}; if the states differ too, ${ADOPT}`;
+  return differing(isOpaque ? "opaque-results" : "results", index, tally, rest);
 }
 
 export function outvoted(index: Index, tally: Tally): Difference {
   const rest = `, and takes their copy before it serves again: ${CAUSES}; if this lasts, ${ADOPT}`;
-  return { ...differing(index, tally, rest), isQuarantined: true, isTrouble: true };
+  return differing("outvoted", index, tally, rest);
 }
 
 /** `isConverted`: an `upgrade` without `previous` is the likely cause. */
@@ -74,7 +70,7 @@ export function disputed(
 ): Difference {
   const cause = isConverted ? INEXACT : CAUSES;
   const rest = `, and no majority agrees independently: ${cause}; correct that, then ${ADOPT}`;
-  return { ...differing(index, tally, rest), isQuarantined: false, isTrouble };
+  return differing(isTrouble ? "suspect" : "dispute", index, tally, rest);
 }
 
 export function replayDiffers(place: Place, outlook: Outlook): Difference & Place {
@@ -87,7 +83,7 @@ export function replayDiffers(place: Place, outlook: Outlook): Difference & Plac
       : `that state: ${cause}; start the earlier code once and close it, or accept the new state with ${accept}`;
   const text = `${evidenceOf(place)}, and doesn't serve ${rest}`;
   const isFinal = others.length === 0 && !isTemporary;
-  return { ...place, others, text, isQuarantined: true, isTrouble: true, isFinal, offer };
+  return { ...place, kind: "replay", others, text, isFinal, offer };
 }
 
 export function codeChanged(commands: readonly string[] | undefined): MachineEvent {
@@ -110,11 +106,7 @@ function named(commands: readonly string[] = []): string {
   return `${names.length === 1 ? "the command" : "one of the commands"} ${names.join(", ")}`;
 }
 
-function differing(
-  index: Index,
-  { subject, others }: Tally,
-  rest: string,
-): Omit<Difference, "isQuarantined" | "isTrouble"> {
+function differing(kind: DifferenceKind, index: Index, { subject, others }: Tally, rest: string): Difference {
   const text = `differs from ${listed(others)} in ${subject} (entry ${index})${rest}`;
-  return { subject, index, others, text };
+  return { kind, subject, index, others, text };
 }

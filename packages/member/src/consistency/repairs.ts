@@ -77,7 +77,7 @@ export class Repairs {
   async adopt(source: NodeId, check?: () => void): Promise<void> {
     await this.#catchUp(check);
     const { digests, verdicts } = this.#machine.agreement;
-    const hasStore = digests.disputed.has("store") || verdicts.differences.has("store");
+    const hasStore = digests.disputed.has("store") || verdicts.differsIn("store");
     if (hasStore && this.#machine.isStoreTooLargeToCopy) {
       const remedy = "start each member that has the wrong one with an empty directory";
       throw new NotDone("too-large", `The store is too large for a copy in memory: ${remedy}`);
@@ -117,7 +117,7 @@ export class Repairs {
     const { application, agreement } = this.#machine;
     const { verdicts, saved } = agreement;
     if (application.agreed === undefined) return undefined;
-    const replay = verdicts.differences.get("replay");
+    const { replay } = verdicts;
     if (replay !== undefined) return replay.offer;
     // Otherwise a member that joins later would compute the past with the new code.
     const isAgreed = application.savedVersion === application.agreed.version;

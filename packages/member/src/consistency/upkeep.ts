@@ -14,6 +14,7 @@ import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { SpareSlabs } from "../store/spare-slabs.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
+import { isQuarantined } from "./effects.ts";
 import {
   CHECKSUMS_FORMAT,
   type CheckEntry,
@@ -282,8 +283,7 @@ export class Upkeep {
 
   /** A leader would send its state to members that lag behind (application-15). */
   #handOver(now: number, isLeader: boolean): number {
-    const differences = [...this.#machine.agreement.verdicts.differences.values()];
-    const halts = differences.filter(({ isQuarantined }) => isQuarantined);
+    const halts = this.#machine.agreement.verdicts.differences.filter(isQuarantined);
     if (halts.length === 0) return Number.POSITIVE_INFINITY;
     const { replica } = this.#calls;
     const right = halts.flatMap(({ others }) => others);
@@ -305,7 +305,7 @@ export class Upkeep {
     if (!verdicts.mayEnd(this.#view())) this.#againAt = Number.POSITIVE_INFINITY;
     else if (now < this.#againAt) this.#againAt = Math.min(this.#againAt, now + AGAIN_MS);
     else {
-      digests.compareAgain(verdicts.differences.has("store"));
+      digests.compareAgain(verdicts.differsIn("store"));
       this.#againAt = now + AGAIN_MS;
     }
     return this.#againAt;

@@ -17,6 +17,7 @@ import {
   resultsDiffer,
 } from "./difference.ts";
 import type { Check, Round } from "./digests.ts";
+import { EFFECTS, isQuarantined } from "./effects.ts";
 import { type Aspect, PARTS, type Part, type Past, partOf } from "./ledger-entries.ts";
 import { hasVote, isWrong, type Lineage } from "./lineage.ts";
 import type { Quarantine } from "./quarantine.ts";
@@ -47,8 +48,10 @@ export interface VerdictsOptions {
 
 type Key = Aspect | "replay";
 
+/** Results count as different for at least this long after the last ones that differed. */
+const RESULTS_CALM_MS = 10_000;
+
 export class Verdicts {
-  readonly differences: Map<Key, Difference & Place> = new Map();
   /** This member has started, and hasn't compared its whole state with the others yet. */
   isChecking = false;
   /** The first check of the last round in which a majority had the same as this member. */
@@ -57,6 +60,9 @@ export class Verdicts {
   isHeld = false;
   /** Who has computed the state, if that comes from a snapshot that this process has received. */
   author: NodeId | undefined;
+  readonly #differences = new Map<Key, Difference & Place>();
+  /** The check at which results have begun to differ, and when they have last done so. */
+  #results = { since: 0, seenAt: 0 };
   /** This process has caught up with commands that only other members may have answered. */
   #isBehind = false;
   /** Where the replay differs from the files of this member. Valid until it has caught up. */
@@ -92,9 +98,28 @@ export class Verdicts {
     return Number.isFinite(this.#caughtUpAt);
   }
 
+  get differences(): readonly Difference[] {
+    return [...this.#differences.values()];
+  }
+
+  /** The difference that the replay has shown, once the member has caught up. */
+  get replay(): (Difference & Place) | undefined {
+    return this.#differences.get("replay");
+  }
+
+  /** The first difference that puts this member into that situation of the snapshot gate. */
+  causeOf(situation: "differing" | "unchecked"): Difference | undefined {
+    if (situation === "unchecked" && this.sharedAt.state >= this.#results.since) return undefined;
+    return this.differences.find(({ kind }) => EFFECTS[kind].gate === situation);
+  }
+
+  differsIn(part: Part): boolean {
+    return this.#differences.has(part);
+  }
+
   /** Whether this state differs from one that may be right. */
   get isContested(): boolean {
-    const others = this.differences.get("state")?.others ?? [];
+    const others = this.#differences.get("state")?.others ?? [];
     return others.some((id) => this.#unchanged.includes(id));
   }
 
@@ -107,7 +132,7 @@ export class Verdicts {
 
   /** The replay that this member refuses, unless a running peer has what it had before. */
   get loneRefusal(): Difference | undefined {
-    return this.#hasSoundPeer ? undefined : (this.differences.get("replay") ?? this.suspicion);
+    return this.#hasSoundPeer ? undefined : (this.#differences.get("replay") ?? this.suspicion);
   }
 
   /** The replica is open, and callers may come before the member has caught up. */
@@ -165,14 +190,14 @@ export class Verdicts {
 
   /** From this entry on, this part comes from elsewhere. `isChosen`: an operator wants it so. */
   replaced(part: Part, index: Index, isChosen: boolean): void {
-    const { differences } = this;
+    const differences = this.#differences;
     const { lineage } = this.#options;
     if (isChosen) lineage.adopt(part, index > this.#caughtUpAt);
     else lineage.takeCopy(part);
     this.#replacedAt[part] = index;
     if (part === "state") this.author = undefined;
     // The cause may last, so a member that was outvoted serves only after the next round.
-    if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
+    if (isChosen || !isQuarantined(differences.get(part))) differences.delete(part);
     if (part === "state") differences.delete("results");
     if (part === "state" && isChosen) {
       this.#chosenAt = index;
@@ -190,25 +215,25 @@ export class Verdicts {
   /** The members from which to take this part, if a majority has shown that it is wrong. */
   sourcesOf(part: Part): readonly NodeId[] {
     const isOutvoted = this.#options.lineage.basis[part] === "outvoted";
-    return (isOutvoted && this.differences.get(part)?.others) || [];
+    return (isOutvoted && this.#differences.get(part)?.others) || [];
   }
 
   /** Whether this member may repair another. One of version 0.3 also asks without evidence. */
   isSource(part: Part): boolean {
     // The votes against the other member may be older than this process and its replay.
     if (part === "state" && this.isChecking) return false;
-    return hasVote(this.#options.lineage.basis[part]) && !this.differences.has(part);
+    return hasVote(this.#options.lineage.basis[part]) && !this.#differences.has(part);
   }
 
   /** Whether this part is known to differ, and is not a copy that awaits its first round. */
   isDisputed(part: Part): boolean {
     const keys: readonly Key[] = part === "store" ? [part] : [part, "results", "replay"];
-    return keys.some((key) => (this.differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
+    return keys.some((key) => (this.#differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
   }
 
   /** Whether another round could end a difference or the first check, without any command. */
   mayEnd({ isOpaque, peers }: View): boolean {
-    const { differences } = this;
+    const differences = this.#differences;
     const isHalted = differences.has("replay") && peers.length > 0;
     const hasResults = !isOpaque && differences.has("results");
     return this.isChecking || isHalted || hasResults || PARTS.some((part) => differences.has(part));
@@ -230,15 +255,15 @@ export class Verdicts {
       this.#replayDiffers(found, view, tally.unchanged);
     } else if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
     // The report that was missing may have made this member part of a majority.
-    else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
+    else if (isConfirmed && this.#differences.get(aspect)?.index === index) this.#end(aspect);
     this.#review(check, aspect, tally, view);
   }
 
   #review(check: Check, aspect: Aspect, tally: Tally, view: View): void {
     if (aspect === "state") this.#addToRound(check, tally, view);
     else if (aspect === "store") this.#conclude("store", check.index, [tally]);
-    else if (check.own.get(aspect)?.has(this.differences.get(aspect)?.subject ?? "")) {
-      this.#endIfAgreed(aspect, check.index, [tally]);
+    else if (check.own.get(aspect)?.has(this.#differences.get(aspect)?.subject ?? "")) {
+      if (this.#areResultsCalm(view)) this.#endIfAgreed(aspect, check.index, [tally]);
     }
   }
 
@@ -313,7 +338,7 @@ export class Verdicts {
     // Those members may have the earlier code again by now. Otherwise the next check shows it.
     const isRefuted = !tally.others.some((id) => tally.unchanged.includes(id));
     if (index <= this.#caughtUpAt && isRefuted) return;
-    if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
+    if (aspect === "results") this.#resultsDiffer(index, tally, view);
     // A copy would let the rollout of changed code go on.
     else if (basis[aspect] === "changed") return;
     else if (tally.majority.length > 0) this.#outvoted(check, aspect, tally, view);
@@ -323,17 +348,24 @@ export class Verdicts {
     }
   }
 
+  #resultsDiffer(index: Index, tally: Tally, { now, isOpaque }: View): void {
+    const since = this.#differences.has("results") ? this.#results.since : index;
+    this.#results = { since, seenAt: now };
+    this.#found("results", resultsDiffer(index, tally, isOpaque));
+  }
+
   #found(key: Key, difference: Difference): void {
-    const { subject, text, index, isQuarantined } = difference;
-    const known = this.differences.get(key);
-    const isWorse = isQuarantined && known?.isQuarantined !== true;
+    const { subject, text, index } = difference;
+    const halts = isQuarantined(difference);
+    const known = this.#differences.get(key);
+    const isWorse = halts && !isQuarantined(known);
     if (known !== undefined && known.index > index && !isWorse) return;
-    this.differences.set(key, difference);
+    this.#differences.set(key, difference);
     // A copy ends what was known about a part, but not what the replay has shown about the code.
     const since = key === "replay" ? 0 : this.#replacedAt[partOf(key)];
     const isOpen = known !== undefined && known.index > since;
     if (isOpen && known.subject === subject && !isWorse) return;
-    this.#options.observe({ kind: "differs", subject: `${key} ${subject} ${isQuarantined}`, text });
+    this.#options.observe({ kind: "differs", subject: `${key} ${subject} ${halts}`, text });
   }
 
   #addToRound({ round, index }: Check, tally: Tally, view: View): void {
@@ -343,10 +375,16 @@ export class Verdicts {
     if (byCheck.size !== round.length || round.index < this.#replacedAt.state) return;
     const tallies = [...byCheck.values()];
     if (round.index > this.#caughtUpAt) this.isChecking = false;
-    if (!view.isOpaque) this.#endIfAgreed("results", round.index, tallies);
+    if (!view.isOpaque && this.#areResultsCalm(view))
+      this.#endIfAgreed("results", round.index, tallies);
     this.#reviewOutvote(tallies, view);
     this.#reviewReplay(round.index, tallies, view);
     this.#conclude("state", round.index, tallies);
+  }
+
+  /** Without this wait, the condition would come and go while such a command is being called. */
+  #areResultsCalm({ now }: View): boolean {
+    return !this.#differences.has("results") || now >= this.#results.seenAt + RESULTS_CALM_MS;
   }
 
   /** `tallies` cover the whole part, from the check `index` on. */
@@ -358,14 +396,14 @@ export class Verdicts {
     const { lineage, settled } = this.#options;
     const isConfirmed = tallies.every((tally) => tally.isPlausible);
     settled(part, index, isConfirmed);
-    const isOpen = this.differences.has(part) || lineage.basis[part] === "changed";
+    const isOpen = this.#differences.has(part) || lineage.basis[part] === "changed";
     // An earlier round says nothing about what this process has done with the entries since.
     if (!isOpen && index > this.#caughtUpAt) lineage.confirm(part);
   }
 
   /** The silence of a member that has differed ends nothing. */
   #endIfAgreed(aspect: Aspect, index: Index, tallies: readonly Tally[]): void {
-    const known = this.differences.get(aspect);
+    const known = this.#differences.get(aspect);
     if (known !== undefined && known.index >= index) return;
     const isAgreed = ({ isConfirmed, isUnanimous, others, same }: Tally): boolean =>
       isConfirmed ||
@@ -380,7 +418,7 @@ export class Verdicts {
     const { lineage } = this.#options;
     if (key === "replay") lineage.clear("state");
     else if (key !== "results" && lineage.basis[key] === "outvoted") lineage.clear(key);
-    this.differences.delete(key);
+    this.#differences.delete(key);
   }
 
   /**
@@ -388,7 +426,7 @@ export class Verdicts {
    * If their replays have differed, that clears nothing: all of them have rewritten the past alike.
    */
   #reviewOutvote(tallies: readonly Tally[], view: View): void {
-    const known = this.differences.get("state");
+    const known = this.#differences.get("state");
     if (known === undefined || known.index > this.#caughtUpAt) return;
     const sources = this.sourcesOf("state");
     const isRewritten = ({ same, changed, others, isBacked }: Tally): boolean =>
@@ -403,7 +441,7 @@ export class Verdicts {
 
   /** Finds out whether another member still has the state that this one had before its start. */
   #reviewReplay(index: Index, tallies: readonly Tally[], view: View): void {
-    const known = this.differences.get("replay");
+    const known = this.#differences.get("replay");
     if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
     this.#replayReviewedAt = index;
     this.#hasSoundPeer = tallies.every(({ hasSoundPeer }) => hasSoundPeer);
@@ -418,19 +456,19 @@ export class Verdicts {
 
   #updateQuarantine(): void {
     const why = (key: Key): string | undefined => {
-      const difference = this.differences.get(key);
-      return difference?.isQuarantined === true ? difference.text : undefined;
+      const difference = this.#differences.get(key);
+      return isQuarantined(difference) ? difference?.text : undefined;
     };
     // Commands depend on the leases in the store.
     const [store, state] = PARTS.map(why);
     this.#options.quarantine.store.set(store);
-    const replay = this.differences.get("replay") ?? this.suspicion;
+    const replay = this.#differences.get("replay") ?? this.suspicion;
     const mode = { isFinal: replay?.isFinal === true, isHeld: this.isHeld };
     this.#options.quarantine.state.set(store ?? state ?? replay?.text, mode);
     this.#options.record.flush();
     const { basis } = this.#options.lineage;
     const isChanged = basis.state === "changed";
-    assert(isChanged === this.differences.has("replay"), "verdicts: basis and replay disagree");
+    assert(isChanged === this.#differences.has("replay"), "verdicts: basis and replay disagree");
     const isServing = PARTS.some((part) => basis[part] === "outvoted" && why(part) === undefined);
     assert(!isServing, "verdicts: an outvoted part is not quarantined");
   }

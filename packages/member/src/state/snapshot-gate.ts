@@ -22,9 +22,9 @@ export interface Situations {
   readonly lastCopy: boolean;
   /** It hasn't caught up yet, or calls wait for a check of its replay, or that failed. */
   readonly doubtfulReplay: boolean;
-  /** It hasn't compared its whole state with the other members since its start. */
+  /** It hasn't compared its whole state with the others since its start, or since results differ. */
   readonly unchecked: boolean;
-  /** It knows of a difference, to another member or to its state before the restart. */
+  /** It knows of a difference that puts its state in doubt: see `consistency/effects.ts`. */
   readonly differing: boolean;
   /** Its state differs from that of a member that may be right. It is then `differing`, too. */
   readonly contested: boolean;
@@ -103,13 +103,14 @@ export function rulingFor(
   { savedVersion, agreed }: ApplicationMachine,
   { verdicts, copies, isReplaying }: Agreement,
 ): SnapshotRuling {
-  const { loneRefusal, differences, hasCaughtUp } = verdicts;
+  const { loneRefusal, hasCaughtUp } = verdicts;
+  const [difference, results] = [verdicts.causeOf("differing"), verdicts.causeOf("unchecked")];
   const situations: Situations = {
     replaying: isReplaying,
     lastCopy: loneRefusal !== undefined,
-    doubtfulReplay: !hasCaughtUp || verdicts.isHeld || differences.has("replay"),
-    unchecked: !hasCaughtUp || verdicts.isChecking,
-    differing: differences.size > 0,
+    doubtfulReplay: !hasCaughtUp || verdicts.isHeld || verdicts.replay !== undefined,
+    unchecked: !hasCaughtUp || verdicts.isChecking || results !== undefined,
+    differing: difference !== undefined,
     contested: verdicts.isContested,
     copying: copies.isBusy,
     unversioned: agreed === undefined || savedVersion < agreed.version,
@@ -119,6 +120,6 @@ export function rulingFor(
     situation === "converted"
       ? `could no longer be rolled back from version ${savedVersion}: ` +
         "use a member with the old code, or complete the upgrade and call a command"
-      : ((loneRefusal ?? [...differences.values()][0])?.text ?? "is starting: try again"),
+      : ((loneRefusal ?? difference ?? results)?.text ?? "is starting: try again"),
   );
 }

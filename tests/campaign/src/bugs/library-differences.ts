@@ -71,7 +71,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     changes: [
       change("consistency/verdicts", "this.#options.lineage.failReplay();", ""),
       change("consistency/verdicts", 'lineage.clear("state");', ";"),
-      change("consistency/verdicts", 'isChanged === this.differences.has("replay")', "true"),
+      change("consistency/verdicts", 'isChanged === this.#differences.has("replay")', "true"),
     ],
     ...inLibrary("differences", [READY]),
   },
