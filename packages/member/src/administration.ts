@@ -10,7 +10,11 @@ import type { Repairs } from "./consistency/repairs.ts";
 import type { Health } from "./health.ts";
 import { Membership, type MembershipParts } from "./membership/membership.ts";
 import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
-import { PreferredLeader } from "./priorities/preferred-leader.ts";
+import { PeerTable } from "./peers/peer-table.ts";
+import { Reports } from "./peers/reports.ts";
+import { Exchange, type ExchangeParts } from "./priorities/exchange.ts";
+import { Fitness } from "./priorities/fitness.ts";
+import { type PeerParts, PreferredLeader } from "./priorities/preferred-leader.ts";
 import { Priorities } from "./priorities/priorities.ts";
 import type { MemberMachine } from "./state/member-machine.ts";
 import type { MemberStore } from "./store/member-store.ts";
@@ -26,6 +30,8 @@ export interface Administration {
   readonly membership: Membership;
   /** Undefined on a bare node, and on a member whose host has no peers. */
   readonly preferred: PreferredLeader | undefined;
+  /** Undefined on a bare node. */
+  readonly reports: Reports | undefined;
 }
 
 interface AdministrationParts {
@@ -54,16 +60,23 @@ export function createAdministration(parts: AdministrationParts): Administration
     peers.call(address, { ...request, ...guard.credentials });
   const ask = (id: NodeId, request: OperatorRequest): Promise<unknown> =>
     call(membership.addressOf(id), request);
+  const peerParts = member && peerPartsOf({ replica, clock, call: ask }, health, member.machine);
   const preferred =
-    parts.peers &&
-    member &&
-    new PreferredLeader(
-      { replica, clock, call: ask, priorities: new Priorities(replica, member.machine) },
-      health,
-      member.machine.observe,
-    );
+    parts.peers && member && peerParts && new PreferredLeader(peerParts, member.machine.observe);
   const { random } = peers;
   const repairs = member?.repairs;
   const membership = new Membership({ replica, clock, random, call, preferred, repairs });
-  return { health, guard, membership, preferred };
+  return { health, guard, membership, preferred, reports: peerParts?.reports };
+}
+
+function peerPartsOf(
+  host: Omit<ExchangeParts, "priorities">,
+  health: Health,
+  machine: MemberMachine,
+): ExchangeParts & PeerParts {
+  const parts = { ...host, priorities: new Priorities(host.replica, machine) };
+  const fitness = new Fitness(host.replica, health, host.clock);
+  const exchange = new Exchange(parts, fitness);
+  const table = new PeerTable(parts, exchange);
+  return { ...parts, fitness, exchange, table, reports: new Reports(parts, exchange, table) };
 }

@@ -33,13 +33,13 @@ interface CallContext extends HostAnswers {
   readonly replica: Pick<Replica<unknown>, "backup">;
   readonly membership: Membership;
   /** A bare node has none. */
-  readonly preferred: Pick<PreferredLeader, "answer"> | undefined;
+  readonly preferred: Pick<PreferredLeader, "answer" | "reports"> | undefined;
   /** A member with a list has none. */
   readonly discovery: Discovery | undefined;
   /** A member without the option `backup` has none. */
   readonly restorer: Restorer | undefined;
   /** A bare node has none. */
-  readonly store: Pick<MemberStore, "headroom" | "local" | "renewals"> | undefined;
+  readonly store: Pick<MemberStore, "local" | "renewals"> | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -160,7 +160,7 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   },
   space: {
     access: "root",
-    answer: (request, { store }) => store?.headroom?.answer(request) ?? unknown(request),
+    answer: (request, { preferred }) => preferred?.reports.answer(request) ?? unknown(request),
   },
   closing: {
     access: "root",

@@ -19,7 +19,7 @@ import { Health } from "./health.ts";
 import { MemberCalls } from "./member-calls.ts";
 import { originWatch } from "./origin/origin-watch.ts";
 import { isPaced } from "./paced-proposals.ts";
-import type { Peers } from "./peers.ts";
+import type { PeerCalls } from "./peer-calls.ts";
 import { Headroom } from "./space/headroom.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
@@ -90,22 +90,12 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const { quarantine } = machine.agreement;
   const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
   const application = new MemberApplication(parts);
-  const others: Peers = {
+  const others: PeerCalls = {
     others: () => othersOf(replica),
     ask: async (id, request, limitMs) =>
       await administration.preferred?.exchange.call(id, request, limitMs),
   };
   const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, others);
-  const watched = { replica, machine, store, peers: others, clock, stopped };
-  store.headroom = options.budget && new Headroom(watched, options.budget);
-  machine.attach({
-    headroom: store.headroom,
-    replica,
-    wake: (isUrgent) => upkeep.wake(isUrgent),
-    compact: (revision) => store.compactAsLeader(revision),
-    write: (command) => store.execute(command),
-    afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
-  });
   const deployment = discovery?.deployment;
   const backups =
     options.backups &&
@@ -116,7 +106,17 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const member = { machine, store, repairs: upkeep.repairs };
   const health = new Health({ replica, machine, backups });
   const administration = createAdministration({ replica, health, clock, peers, member });
-  const { preferred } = administration;
+  const { preferred, reports } = administration;
+  const { budget } = options;
+  machine.attach({
+    headroom:
+      budget && reports && new Headroom({ replica, machine, store, reports, clock, stopped }, budget),
+    replica,
+    wake: (isUrgent) => upkeep.wake(isUrgent),
+    compact: (revision) => store.compactAsLeader(revision),
+    write: (command) => store.execute(command),
+    afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
+  });
   if (peers && preferred) {
     if (discovery)
       await discovery.start({ replica, call: peers.call, machine, preferred, restorer });

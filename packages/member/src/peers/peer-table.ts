@@ -7,7 +7,7 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
-import { type Answer, type Following, observe, type Peer, recentAnswer } from "./peer.ts";
+import { type Answer, type Following, observe, type Peer, type PeerReport, recentAnswer } from "./peer.ts";
 
 /** A peer of a leader. */
 export type Follower = Peer & { readonly following: Following };
@@ -59,6 +59,21 @@ export class PeerTable {
     const peer = this.#rows.get(id);
     const closingStart = Math.max(start, peer?.closingStart ?? 0);
     if (peer !== undefined) this.#rows.set(id, { ...peer, closingStart });
+  }
+
+  /** False unless the report is from the current process of a known peer. */
+  noteReport(id: NodeId, report: PeerReport): boolean {
+    this.update();
+    const peer = this.#rows.get(id);
+    if (peer?.start === undefined || peer.start !== report.start) return false;
+    if (report.serial > (peer.report?.serial ?? 0)) this.#rows.set(id, { ...peer, report });
+    return true;
+  }
+
+  /** Needs no update. Undefined if that peer has reported nothing since its start. */
+  reportOf(id: NodeId): PeerReport | undefined {
+    const report = this.#rows.get(id)?.report;
+    return report?.start === this.#parts.replica.startOf(id) ? report : undefined;
   }
 
   noteResigned(id: NodeId): void {

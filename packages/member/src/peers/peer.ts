@@ -9,7 +9,7 @@
  * | version, commands, priority  | its hello             | kept              | unknown         |
  * | how long it is away, or up   | the connection to it  | kept              | counted from 0  |
  * | that it is closing           | its calls and answers | kept              | unknown         |
- * | that its directory is lost   | its repeated calls    | kept              | told again      |
+ * | its space, whether it is fit | its reports           | kept              | told again      |
  * | its lag, flaws and fitness   | replication and polls | unknown           | unknown         |
  *
  * The replica keeps the hellos. A peer whose formats are unknown counts as the oldest release of
@@ -35,10 +35,31 @@ export interface Peer {
   readonly upSince: number;
   /** The number of the start in which it has said that it closes. */
   readonly closingStart: number | undefined;
-  /** When its process has last said that it has lost its directory. It is no spare voter then. */
+  /** The last report of its current process. A healthy process never sends one. */
+  readonly report: PeerReport | undefined;
+  /** When a process of version 0.6, whose reports lack this, has last said that it resigns. */
   readonly resignedAt: number | undefined;
   /** Undefined unless this member leads. */
   readonly following: Following | undefined;
+}
+
+/** The worst that a member's conditions say about its leading: see `health.ts`. */
+export type Leadership = "fit" | "unfit" | "resigns";
+
+/** What a member says about itself: see `reports.ts`. */
+export interface OwnReport {
+  readonly leadership: Leadership;
+  readonly lacksMemory: boolean;
+  readonly lacksDisk: boolean;
+  /** They replace the quotas in the member's hello. A member without a budget has none. */
+  readonly quotaBytes?: number;
+  readonly memoryQuotaBytes?: number;
+}
+
+/** A report is valid for one start of a member, and `serial` counts its changes since then. */
+export interface PeerReport extends OwnReport {
+  readonly start: number;
+  readonly serial: number;
 }
 
 /** What only a leader sees of a peer. Each term begins without it. */
@@ -131,7 +152,8 @@ export function observe(last: Peer | undefined, seen: Sighting, moment: Moment):
   const stalledMs = Math.max(awayMs ?? 0, heardMsAgo);
   const upSince = isSameProcess && stalledMs <= STALL_TIMEOUTS * timeoutMs ? last.upSince : now;
   const resignedAt = isSameProcess && isThere ? last.resignedAt : undefined;
-  return { id, start, awayMs, upSince, closingStart: last?.closingStart, resignedAt, following };
+  const [closingStart, report] = [last?.closingStart, isSameProcess ? last.report : undefined];
+  return { id, start, awayMs, upSince, closingStart, report, resignedAt, following };
 }
 
 export function presenceOf(peer: Peer, around: Surroundings): Presence {

@@ -26,7 +26,7 @@ export interface VoteReport {
 /** A member of an earlier release says no more than its flaw. */
 export type Candidacy = Partial<FitnessReport & VoteReport> & { readonly isOld?: true };
 
-/** In election timeouts: a call's time limit, and the pause before a change is reported again. */
+/** In election timeouts: a call's time limit. */
 const CALL_TIMEOUTS = 2;
 /** A call needs a new connection, however short the election timeout is. */
 const CALL_MS_MIN = 2000;
@@ -36,9 +36,6 @@ export class Exchange {
   readonly #parts: ExchangeParts;
   readonly #fitness: Fitness;
   readonly #closed = new JoinedSignal();
-  /** The change of this member's priority that each other member has confirmed. */
-  readonly #confirmed = new Map<NodeId, number>();
-  readonly #askedAt = new Map<NodeId, number>();
   /** The members whose last call has exceeded the usual time limit. */
   readonly #slow = new Set<NodeId>();
 
@@ -65,22 +62,11 @@ export class Exchange {
   }
 
   /**
-   * Reports a change of this member's priority to those that haven't confirmed it. A member that
-   * must resign keeps calling all others, because an idle leader doesn't poll. Call this often.
+   * Tells a member of version 0.6 or earlier what `reports.ts` can't. Resolves with false if that
+   * member is joining, and doesn't know this one yet. Rejects with `CallError`.
    */
-  spread(): void {
-    const { replica, priorities, clock } = this.#parts;
-    const { changes } = priorities.own;
-    const { mustResign } = this.#fitness;
-    if (changes === 0 && !mustResign) return;
-    for (const id of replica.releases.keys()) {
-      const isKnown = this.#confirmed.get(id) === changes && !mustResign;
-      const isDue =
-        clock.now() >= (this.#askedAt.get(id) ?? Number.NEGATIVE_INFINITY) + this.limitMs;
-      if (isKnown || !isDue || !replica.reaches(id)) continue;
-      this.#askedAt.set(id, clock.now());
-      void this.ask(id);
-    }
+  async announce(id: NodeId, mustResign: boolean): Promise<boolean> {
+    return Object(await this.#candidacyOf(id, mustResign)).isNoted !== false;
   }
 
   /**
@@ -112,20 +98,14 @@ export class Exchange {
     return Math.max(CALL_MS_MIN, CALL_TIMEOUTS * this.#parts.replica.standing.electionTimeoutMs);
   }
 
-  async #candidacyOf(id: NodeId): Promise<Candidacy> {
+  async #candidacyOf(id: NodeId, mustResign = false): Promise<Candidacy> {
     const { replica, priorities } = this.#parts;
-    const claim = priorities.own;
-    const [from, { mustResign }] = [replica.status().id, this.#fitness];
+    const [from, claim] = [replica.status().id, priorities.own];
     const request = { call: "candidacy", from, claim, ...(mustResign && { mustResign }) };
     const answer = await this.call(id, request).catch((error: unknown) => {
       if (error instanceof CallError && error.reason === "unknown-call") return undefined;
       throw error;
     });
-    // A member that is joining may not know this one yet, and has to be told again.
-    if (Object(answer).isNoted !== false && !mustResign) {
-      this.#confirmed.set(id, claim.changes);
-      this.#askedAt.delete(id);
-    }
     if (answer !== undefined) {
       priorities.note(id, Object(answer).claim);
       return answer as FitnessReport;

@@ -4,6 +4,7 @@ import type { Index, NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
 import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
+import type { Leadership } from "../peers/peer.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {
@@ -23,8 +24,8 @@ export const DIFFERING = "differs from other members";
 const PAUSE_SHARE = 0.5;
 
 export class Fitness {
-  /** Whether any healthy voter would be a better leader, as of the last sample. */
-  mustResign = false;
+  /** As of the last sample. With `resigns`, any healthy voter would be a better leader. */
+  leadership: Leadership = "fit";
   readonly #replica: Replica<unknown>;
   readonly #health: Health;
   readonly #clock: Clock;
@@ -57,8 +58,9 @@ export class Fitness {
   #flawIn(conditions: readonly Condition[]): string | undefined {
     const now = this.#clock.now();
     const flaws = conditions.filter((one) => leadershipWith(one) !== "fit");
-    this.mustResign = flaws.some((one) => leadershipWith(one) === "resigns");
     const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
+    if (flaws.some((one) => leadershipWith(one) === "resigns")) this.leadership = "resigns";
+    else this.leadership = lasting === undefined ? "fit" : "unfit";
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
     if (lasting === undefined && !wasPaused) return flaws[0]?.text;
     this.#fitSince = now;

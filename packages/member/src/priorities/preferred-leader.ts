@@ -9,13 +9,13 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
-import type { Health } from "../health.ts";
 import { partOf } from "../membership/member-changes.ts";
 import { recentAnswer } from "../peers/peer.ts";
-import { type Follower, PeerTable } from "../peers/peer-table.ts";
+import type { Follower, PeerTable } from "../peers/peer-table.ts";
+import type { Reports } from "../peers/reports.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
-import { Exchange, type ExchangeParts } from "./exchange.ts";
-import { Fitness } from "./fitness.ts";
+import type { Exchange, ExchangeParts } from "./exchange.ts";
+import type { Fitness } from "./fitness.ts";
 import { OldLeader } from "./old-leader.ts";
 import type { Priorities } from "./priorities.ts";
 import { Setbacks } from "./setbacks.ts";
@@ -25,10 +25,19 @@ export const STABLE_TIMEOUTS = 10;
 /** Election timeouts after which a transfer has failed: the leader gives up after one. */
 const TRANSFER_TIMEOUTS = 3;
 
+/** What a member knows of itself and its peers, and how they tell each other. */
+export interface PeerParts {
+  readonly fitness: Fitness;
+  readonly exchange: Exchange;
+  readonly table: PeerTable;
+  readonly reports: Reports;
+}
+
 export class PreferredLeader {
   readonly priorities: Priorities;
   readonly exchange: Exchange;
   readonly peers: PeerTable;
+  readonly reports: Reports;
   /** Why this member leads although another has a higher priority: the predicate of a sentence. */
   delay: string | undefined;
   readonly #parts: ExchangeParts;
@@ -42,24 +51,25 @@ export class PreferredLeader {
   #transfer: { readonly to: NodeId; readonly until: number } | undefined;
   #isClosed = false;
 
-  constructor(parts: ExchangeParts, health: Health, observe: Observe) {
+  constructor(parts: ExchangeParts & PeerParts, observe: Observe) {
     const { replica, priorities, clock } = parts;
     this.priorities = priorities;
     this.#parts = parts;
     this.#observe = observe;
     this.#timeoutMs = replica.standing.electionTimeoutMs;
     this.#stableMs = STABLE_TIMEOUTS * this.#timeoutMs;
-    this.#fitness = new Fitness(replica, health, clock);
+    this.#fitness = parts.fitness;
     this.#setbacks = new Setbacks(priorities, this.#stableMs);
-    this.exchange = new Exchange(parts, this.#fitness);
-    this.peers = new PeerTable(parts, this.exchange);
+    this.exchange = parts.exchange;
+    this.peers = parts.table;
+    this.reports = parts.reports;
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);
     this.#alarm = new Alarm(clock, () => this.look());
     replica.chooseSuccessor = () => this.#successor();
     replica.isDurable = (id) =>
       id === replica.coreStatus().id
-        ? !this.#fitness.mustResign
-        : !this.peers.hasResigned(id, 3 * this.exchange.limitMs);
+        ? !this.#mustResign
+        : this.reports.of(id)?.leadership !== "resigns" && !this.peers.hasResigned(id, 3 * this.exchange.limitMs);
     this.#alarm.by(clock.now());
   }
 
@@ -91,7 +101,8 @@ export class PreferredLeader {
     const againMs = isIdle ? this.#timeoutMs / 2 : replica.standing.heartbeatMs / 2;
     this.#fitness.sample(status, againMs);
     this.#alarm.by(now + againMs);
-    this.exchange.spread();
+    this.reports.noteLeadership(this.#fitness.leadership);
+    this.reports.spread();
     if (status.leader !== NO_NODE) this.#setbacks.noteLeader(status.leader, now);
     this.#followTransfer(status, now);
     this.#oldLeader.look(status, now);
@@ -107,9 +118,13 @@ export class PreferredLeader {
     if (leader !== to) this.#setbacks.noteFailedTransfer(to, now);
   }
 
+  get #mustResign(): boolean {
+    return this.#fitness.leadership === "resigns";
+  }
+
   /** A leader that must resign ranks below all others. */
   get #ownPriority(): number {
-    return this.#fitness.mustResign ? -1 : this.priorities.own.priority;
+    return this.#mustResign ? -1 : this.priorities.own.priority;
   }
 
   #lead(now: number): void {
@@ -144,7 +159,7 @@ export class PreferredLeader {
     assert((priorities.of(to) ?? 0) >= this.#ownPriority, "priorities: hands over downward");
     if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return;
     this.#transfer = { to, until: now + TRANSFER_TIMEOUTS * this.#timeoutMs };
-    const why = this.#fitness.mustResign ? "is healthy" : "has a higher priority";
+    const why = this.#mustResign ? "is healthy" : "has a higher priority";
     const text = `hands over to ${listed([to])}, which ${why}`;
     this.#observe({ kind: "priority", subject: `${numberOf(to)}`, text });
   }

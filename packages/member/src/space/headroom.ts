@@ -7,22 +7,20 @@
  * When either runs out, the member stops writes of data, tells the others, and frees what it can.
  */
 
-import { type OperatorRequest, pause } from "@holdfast/cluster/internal";
-import type { NodeId } from "@holdfast/raft";
+import { pause } from "@holdfast/cluster/internal";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
-import type { Peers } from "../peers.ts";
+import type { Reports } from "../peers/reports.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { bytesByKind } from "../store/growth.ts";
 import type { MemberStore } from "../store/member-store.ts";
 import { type Budget, historyBytesWithin } from "./budget.ts";
-import { type SpaceReport, SpaceReports } from "./space-reports.ts";
 
 interface HeadroomParts {
   readonly replica: Replica<unknown>;
   readonly machine: MemberMachine;
   readonly store: Pick<MemberStore, "execute" | "gate" | "local">;
-  readonly peers: Peers;
+  readonly reports: Reports;
   readonly clock: Clock;
   readonly stopped: Signal;
 }
@@ -44,7 +42,7 @@ const NO_MEMORY =
 const NO_DISK = "has too little free disk space: delete keys, free some space, or enlarge the disk";
 
 export class Headroom {
-  readonly reports: SpaceReports;
+  readonly reports: Reports;
   readonly #parts: HeadroomParts;
   readonly #budget: Budget;
   #timer: Timer | undefined;
@@ -54,10 +52,10 @@ export class Headroom {
   #isRelieving = false;
 
   constructor(parts: HeadroomParts, budget: Budget) {
-    const { replica, peers, clock, stopped } = parts;
-    const { quotaBytes, memoryQuotaBytes } = budget;
-    const first = { lacksMemory: false, lacksDisk: false, quotaBytes, memoryQuotaBytes };
-    this.reports = new SpaceReports(replica, peers, clock, first);
+    const { reports, stopped } = parts;
+    reports.begin({ quotaBytes: budget.quotaBytes, memoryQuotaBytes: budget.memoryQuotaBytes });
+    reports.onReport = () => this.#update();
+    this.reports = reports;
     this.#parts = parts;
     this.#budget = budget;
     stopped.addEventListener("abort", () => this.#update());
@@ -69,13 +67,6 @@ export class Headroom {
     this.#writtenBytes += bytes;
     const isShort = this.#parts.store.gate.shortage !== undefined;
     if (isShort || this.#writtenBytes >= STEP_SHARE * this.#budget.segmentBytes) this.#update();
-  }
-
-  /** Answers the call `space`. */
-  answer(request: OperatorRequest): boolean {
-    const isNoted = this.reports.note(request);
-    this.#update();
-    return isNoted;
   }
 
   /**
@@ -134,16 +125,14 @@ export class Headroom {
    * full disk only falls behind, so writes go on while a majority has space.
    */
   #shortage(): string | undefined {
-    const { replica, peers } = this.#parts;
-    const self = replica.coreStatus().id;
-    const reportOf = (id: NodeId): SpaceReport | undefined =>
-      id === self ? this.reports.own : this.reports.of(id);
-    const reached = [self, ...peers.others().filter((id) => replica.reaches(id))];
-    const stuck = reached.find((id) => reportOf(id)?.lacksMemory);
+    const { replica, reports } = this.#parts;
+    const others = [...replica.releases.keys()].filter((id) => replica.reaches(id));
+    const reached = [replica.coreStatus().id, ...others];
+    const stuck = reached.find((id) => reports.of(id)?.lacksMemory);
     if (stuck !== undefined) return `member ${numberOf(stuck)} ${NO_MEMORY}`;
     const { voters } = replica.members;
     const voting = reached.filter((id) => voters.includes(id));
-    const full = voting.filter((id) => reportOf(id)?.lacksDisk);
+    const full = voting.filter((id) => reports.of(id)?.lacksDisk);
     const hasQuorum = voting.length - full.length > voters.length / 2;
     if (hasQuorum || full[0] === undefined) return undefined;
     return `member ${numberOf(full[0])} ${NO_DISK}`;
@@ -162,7 +151,7 @@ export class Headroom {
   /** The default quota follows a volume that gets more space. Only a start lowers it. */
   #raiseQuota(): void {
     const { machine, clock } = this.#parts;
-    const { quotaBytes: before } = this.reports.own;
+    const { quotaBytes: before = 0 } = this.reports.own;
     const matters = before < SMALL_QUOTA_BYTES || machine.quota.usedBytes > before / 2;
     if (!matters || clock.now() < this.#quotaDueAt) return;
     this.#quotaDueAt = clock.now() + POLL_MS;

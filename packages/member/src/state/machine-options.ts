@@ -8,7 +8,7 @@ import type { CopyFolder } from "../consistency/copy-files.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import type { MemberSettings } from "../settings.ts";
 import type { Budget } from "../space/budget.ts";
-import type { SpaceWatch } from "../space/space-reports.ts";
+import type { QuotaReports } from "../store/quota.ts";
 
 export interface MemberMachineOptions extends MemberSettings {
   /** The machine in the user's options. */
@@ -42,7 +42,7 @@ export interface MemberMachineOptions extends MemberSettings {
 /** What the machine gets once the log has been replayed: the replica doesn't exist before. */
 export interface Runtime {
   readonly replica: MemberReplica;
-  readonly headroom?: SpaceWatch | undefined;
+  readonly headroom?: { readonly reports: QuotaReports; noteWritten(bytes: number): void } | undefined;
   /** Tells the consistency checker that there is work. */
   wake(isUrgent: boolean): void;
   /** Has the leader compact the store. Resolves with whether this member has done that. */

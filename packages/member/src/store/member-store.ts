@@ -25,8 +25,7 @@ import type { Quarantine } from "../consistency/quarantine.ts";
 import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { PACED, PacedProposals } from "../paced-proposals.ts";
-import type { Peers } from "../peers.ts";
-import type { SpaceWatch } from "../space/space-reports.ts";
+import type { PeerCalls } from "../peer-calls.ts";
 import { WriteGate } from "../space/write-gate.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding, inFormat } from "./admission.ts";
@@ -59,9 +58,8 @@ export class MemberStore implements StorePort {
   readonly stopped: Signal;
   readonly reads: StoreReads;
   readonly renewals: RenewalRelay;
+  /** `space/headroom.ts` opens and closes it. */
   readonly gate: WriteGate;
-  /** It opens and closes `gate`. A member without a budget has none. */
-  headroom: SpaceWatch | undefined;
   /** Writes that were proposed here and have failed, or whose outcome is unknown. */
   failedWrites = 0;
   readonly #calls: MemberCalls;
@@ -74,7 +72,7 @@ export class MemberStore implements StorePort {
     calls: MemberCalls,
     machine: MemberMachine,
     stopped: Signal = new JoinedSignal(),
-    peers?: Peers,
+    peers?: PeerCalls,
   ) {
     this.renewals = new RenewalRelay(calls, machine, peers);
     this.stopped = stopped;

@@ -16,7 +16,7 @@ import { assert, isCount } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
-import type { SpaceReports } from "../space/space-reports.ts";
+import type { OwnReport } from "../peers/peer.ts";
 import { bytesByKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
 /**
@@ -44,6 +44,12 @@ export interface QuotaOptions {
   readonly onRefresh?: () => void;
 }
 
+/** What the members have reported since their start: see `peers/reports.ts`. */
+export interface QuotaReports {
+  readonly own: OwnReport;
+  of(id: NodeId): OwnReport | undefined;
+}
+
 /** Space for the writes in flight that grow one key, or for any other single command. */
 export interface Reservation {
   readonly key: string | undefined;
@@ -61,7 +67,7 @@ export class Quota {
   /** Undefined while the log is replayed. */
   #replica: MemberReplica | undefined;
   #propose: ((command: Command) => Promise<unknown>) | undefined;
-  #reports: SpaceReports | undefined;
+  #reports: QuotaReports | undefined;
   /** See `noteShortage`. */
   #shortage: string | undefined;
   /** The quota for all data is a share of the volume, so more memory wouldn't raise it. */
@@ -120,7 +126,7 @@ export class Quota {
   start(
     replica: MemberReplica,
     propose: (command: Command) => Promise<unknown>,
-    reports?: SpaceReports,
+    reports?: QuotaReports,
   ): void {
     this.#reports = reports;
     this.#replica = replica;
@@ -214,7 +220,8 @@ export class Quota {
     const replica = this.#replica;
     const others = Array.from(replica.releases.keys(), (id) => {
       const announced = this.#announcedBy(id, replica);
-      return this.#reports?.of(id) ?? announced;
+      const report = this.#reports?.of(id);
+      return report?.quotaBytes === undefined ? announced : report;
     });
     this.#bytes = Math.min(ownBytes, ...others.map((other) => other.quotaBytes || ownBytes));
     const inMemory = others.map((other) => other.memoryQuotaBytes || ownMemoryBytes);

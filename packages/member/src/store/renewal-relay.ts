@@ -24,7 +24,7 @@ import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
-import type { Peers } from "../peers.ts";
+import type { PeerCalls } from "../peer-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit } from "./admission.ts";
 import { EarlyAnswers, type HolderRequest, rangeIn } from "./early-answers.ts";
@@ -56,7 +56,7 @@ interface Waiting {
 export class RenewalRelay {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
-  readonly #peers: Peers | undefined;
+  readonly #peers: PeerCalls | undefined;
   readonly #early: EarlyAnswers;
   readonly #pool: LinePool;
   readonly #waiting = new Set<Waiting>();
@@ -64,7 +64,7 @@ export class RenewalRelay {
   #timer: Timer | undefined;
   #leader: NodeId = NO_NODE;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, peers: Peers | undefined) {
+  constructor(calls: MemberCalls, machine: MemberMachine, peers: PeerCalls | undefined) {
     this.#calls = calls;
     this.#machine = machine;
     this.#peers = peers;

@@ -35,7 +35,7 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     },
   ),
   bug("priority-change-untold", "Only the member itself knows that its priority has changed", {
-    change: ["preferred-leader", "this.exchange.spread();", ""],
+    change: ["peers/reports", " + this.#parts.priorities.own.changes", ""],
     expect: ["priority: all learn a change", "priority: the best member leads"],
   }),
   bug("priority-outlives-restart", "The others keep a changed priority after its member restarts", {

@@ -1,5 +1,6 @@
 /** Planted bugs that let a member exceed its disk or its memory, or stay full after a delete. */
 
+import { posix } from "node:path";
 import type { PlantedBug } from "./bug.ts";
 import { inLibrary, STUCK } from "./checks.ts";
 
@@ -9,7 +10,7 @@ function bug(
   rule: string,
   [file, find, put]: readonly [file: string, find: string, put: string],
 ): PlantedBug {
-  const changes = [{ file: `member/space/${file}.js`, find, put }];
+  const changes = [{ file: posix.join("member/space", `${file}.js`), find, put }];
   return { name, title, cites: [rule], changes, ...inLibrary("space", ["space:"]) };
 }
 
@@ -30,9 +31,9 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     "(dataBytes - movableBytes)",
   ]),
   bug("space-shortage-unreported", "Only the member that is stuck refuses writes", "space-10", [
-    "headroom",
-    "reports.spread();",
-    "",
+    "../peers/reports",
+    "{ ...this.#own, claim,",
+    "{ ...this.#own, lacksMemory: false, lacksDisk: false, claim,",
   ]),
   bug("space-history-kept", "Deleted values keep their space during a shortage", "space-10", [
     "headroom",

@@ -3,7 +3,7 @@
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 
-export interface Peers {
+export interface PeerCalls {
   /** The other members, first those that are connected. */
   others(): readonly NodeId[];
   /** Calls another member, and gives it at least `limitMs`. Rejects with `CallError`. */
