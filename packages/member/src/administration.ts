@@ -10,6 +10,7 @@ import type { Repairs } from "./consistency/repairs.ts";
 import type { Health } from "./health.ts";
 import { Membership, type MembershipParts } from "./membership/membership.ts";
 import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
+import { canStore } from "./peers/peer.ts";
 import { PeerTable } from "./peers/peer-table.ts";
 import { Reports } from "./peers/reports.ts";
 import { Exchange, type ExchangeParts } from "./priorities/exchange.ts";
@@ -78,5 +79,8 @@ function peerPartsOf(
   const fitness = new Fitness(host.replica, health, host.clock);
   const exchange = new Exchange(parts, fitness);
   const table = new PeerTable(parts, exchange);
-  return { ...parts, fitness, exchange, table, reports: new Reports(parts, exchange, table) };
+  const reports = new Reports(parts, exchange, table);
+  host.replica.canStore = (id) =>
+    canStore(reports.of(id)) && !table.hasResigned(id, 3 * exchange.limitMs);
+  return { ...parts, fitness, exchange, table, reports };
 }

@@ -58,8 +58,8 @@ export class Replica<R> {
   readonly formatsFile: FormatsFile;
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => undefined;
-  /** @internal False for a member that is known to lose its data at its next start. */
-  isDurable: (id: NodeId) => boolean = () => true;
+  /** @internal False for a member that lacks disk space, or will lose its data at its next start. */
+  canStore: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
   readonly #appliedFile: AppliedFile;

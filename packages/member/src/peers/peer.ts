@@ -173,6 +173,11 @@ export function isLost(peer: Peer, around: Surroundings): boolean {
   return silentMsOf(peer) >= around.forgetAfterMs || holdsBackRelease(peer, around);
 }
 
+/** Whether the member with this report can take part in a quorum for new data, and keep it. */
+export function canStore(report: OwnReport | undefined): boolean {
+  return report === undefined || !(report.lacksDisk || report.leadership === "resigns");
+}
+
 /** A peer counts as closing until its next start, whatever an answer that was overtaken says. */
 export function isClosing({ closingStart, start = 0 }: Peer): boolean {
   return closingStart !== undefined && closingStart >= start;

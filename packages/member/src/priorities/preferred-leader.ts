@@ -66,10 +66,6 @@ export class PreferredLeader {
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);
     this.#alarm = new Alarm(clock, () => this.look());
     replica.chooseSuccessor = () => this.#successor();
-    replica.isDurable = (id) =>
-      id === replica.coreStatus().id
-        ? !this.#mustResign
-        : this.reports.of(id)?.leadership !== "resigns" && !this.peers.hasResigned(id, 3 * this.exchange.limitMs);
     this.#alarm.by(clock.now());
   }
 
