@@ -26,6 +26,7 @@ import { stopIfBug } from "./guard.ts";
 export type MemberReplica = Pick<
   Replica<unknown>,
   | "propose"
+  | "successors"
   | "outcome"
   | "read"
   | "peek"

@@ -56,8 +56,8 @@ export class Replica<R> {
   readonly backlog: Backlog;
   /** @internal */
   readonly formatsFile: FormatsFile;
-  /** @internal Names the target of a transfer that has none, such as that before closing. */
-  chooseSuccessor: () => NodeId | undefined = () => undefined;
+  /** @internal The targets for a transfer that has none, the best first. The core knows no health. */
+  successors: () => readonly NodeId[] = () => [];
   /** @internal False for a member that lacks disk space, or will lose its data at its next start. */
   canStore: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
@@ -329,10 +329,13 @@ export class Replica<R> {
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
     const { driver, ticks } = this.#parts;
     if (input.kind !== "transfer") return driver.step(input);
-    const to = input.to === undefined ? this.chooseSuccessor() : undefined;
+    const targets = input.to === undefined ? this.successors() : [];
     ticks.beforeLeaving();
-    const chosen = to === undefined ? undefined : driver.step({ ...input, to });
-    return chosen?.ok === true ? chosen : driver.step(input);
+    for (const to of targets) {
+      const result = driver.step({ ...input, to });
+      if (result.ok) return result;
+    }
+    return driver.step(input);
   }
 
   /** @internal For loops: much quicker than `status`, which also judges health and words it. */

@@ -284,9 +284,15 @@ export class Upkeep {
   /** A leader would send its state to members that lag behind (application-15). */
   #handOver(now: number, isLeader: boolean): number {
     const halts = this.#machine.agreement.verdicts.differences.filter(isQuarantined);
+    if (halts.length === 0 || !isLeader) this.#handOvers = 0;
     if (halts.length === 0) return Number.POSITIVE_INFINITY;
+    if (!isLeader) return now + HAND_OVER_MS;
     const { replica } = this.#calls;
-    const right = halts.flatMap(({ others }) => others);
+    const ranked = replica.successors();
+    const bestFirst = (ids: readonly NodeId[]): readonly NodeId[] => [
+      ...new Set([...ranked.filter((id) => ids.includes(id)), ...ids]),
+    ];
+    const right = bestFirst(halts.flatMap(({ others }) => others));
     // Those may be down or gone by now. Then any voter will do that isn't known to be halted too.
     const rest = halts.flatMap(({ changed }) =>
       changed
@@ -294,9 +300,9 @@ export class Upkeep {
         : [],
     );
     const first = this.#handOvers++ % Math.max(1, right.length);
-    const successors = [...right.slice(first), ...right.slice(0, first), ...rest];
+    const successors = [...right.slice(first), ...right.slice(0, first), ...bestFirst(rest)];
     // The core refuses a successor that has no vote, or hasn't answered lately.
-    if (isLeader) successors.some((to) => replica.request({ kind: "transfer", to }).ok);
+    successors.some((to) => replica.request({ kind: "transfer", to }).ok);
     return now + HAND_OVER_MS;
   }
 

@@ -178,6 +178,41 @@ export function canStore(report: OwnReport | undefined): boolean {
   return report === undefined || !(report.lacksDisk || report.leadership === "resigns");
 }
 
+/** A peer that a leader could hand over to. */
+export interface Successor {
+  readonly peer: Peer;
+  readonly priority: number;
+  /** Nothing is known against it. */
+  readonly isHealthy: boolean;
+}
+
+/** What `successors` needs beside the rows. */
+export interface Ranking extends Pick<Moment, "now" | "timeoutMs"> {
+  readonly priorityOf: (id: NodeId) => number;
+  /** Whether the peer has to wait, because hand-overs to it have failed. */
+  readonly isBackedOff: (id: NodeId) => boolean;
+}
+
+/** The voters that keep up, the best first: by health, then by priority, then by length of log. */
+export function successors(voters: readonly Peer[], ranking: Ranking): readonly Successor[] {
+  const isHealthy = (peer: Peer): boolean =>
+    (peer.report?.leadership ?? "fit") === "fit" &&
+    canStore(peer.report) &&
+    !isClosing(peer) &&
+    recentAnswer(peer, ranking)?.objection === undefined &&
+    !ranking.isBackedOff(peer.id);
+  const matchOf = ({ peer }: Successor): number => peer.following?.progress.match ?? 0;
+  return voters
+    .filter(({ following }) => following !== undefined && following.lag === undefined)
+    .map((peer) => ({ peer, priority: ranking.priorityOf(peer.id), isHealthy: isHealthy(peer) }))
+    .sort(
+      (a, b) =>
+        Number(b.isHealthy) - Number(a.isHealthy) ||
+        b.priority - a.priority ||
+        matchOf(b) - matchOf(a),
+    );
+}
+
 /** A peer counts as closing until its next start, whatever an answer that was overtaken says. */
 export function isClosing({ closingStart, start = 0 }: Peer): boolean {
   return closingStart !== undefined && closingStart >= start;

@@ -10,7 +10,7 @@ import { assert } from "@holdfast/raft/internal";
 import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
 import { partOf } from "../membership/member-changes.ts";
-import { recentAnswer } from "../peers/peer.ts";
+import { type Successor, successors } from "../peers/peer.ts";
 import type { Follower, PeerTable } from "../peers/peer-table.ts";
 import type { Reports } from "../peers/reports.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
@@ -65,7 +65,7 @@ export class PreferredLeader {
     this.reports = parts.reports;
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);
     this.#alarm = new Alarm(clock, () => this.look());
-    replica.chooseSuccessor = () => this.#successor();
+    replica.successors = () => this.#successors().map(({ peer }) => peer.id);
     this.#alarm.by(clock.now());
   }
 
@@ -166,15 +166,16 @@ export class PreferredLeader {
     return `leads in place of ${listed([best.id])}, which has a higher priority but ${why}`;
   }
 
-  /** For a leader that leaves anyway, and has no time to ask. Undefined lets the core choose. */
-  #successor(): NodeId | undefined {
-    if (this.priorities.areEqual) return undefined;
+  /** For a leader that has no time to ask, and goes by what its peers have reported. */
+  #successors(): readonly Successor[] {
     this.peers.update();
     const now = this.#parts.clock.now();
-    return this.#rankedVoters().find((one) => {
-      const { objection } = recentAnswer(one, { now, timeoutMs: this.#timeoutMs }) ?? {};
-      return !(one.following.lag ?? objection) && this.#setbacks.waitMs(one.id, now) === 0;
-    })?.id;
+    return successors(this.#rankedVoters(), {
+      now,
+      timeoutMs: this.#timeoutMs,
+      priorityOf: (id) => this.priorities.of(id) ?? 0,
+      isBackedOff: (id) => this.#setbacks.waitMs(id, now) > 0,
+    });
   }
 
   /** The peers that vote and will go on voting: by priority, then by length of log. */
