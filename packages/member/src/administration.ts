@@ -82,5 +82,6 @@ function peerPartsOf(
   const reports = new Reports(parts, exchange, table);
   host.replica.canStore = (id) =>
     canStore(reports.of(id)) && !table.hasResigned(id, 3 * exchange.limitMs);
+  host.replica.trackSilence((id) => table.silentMsOf(id));
   return { ...parts, fitness, exchange, table, reports };
 }

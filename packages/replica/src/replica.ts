@@ -338,6 +338,11 @@ export class Replica<R> {
     return driver.step(input);
   }
 
+  /** @internal Tells the replica for how long a peer has been silent, also in earlier terms. */
+  trackSilence(silentMsOf: (id: NodeId) => number): void {
+    this.#parts.handshakes.records.silentMsOf = silentMsOf;
+  }
+
   /** @internal For loops: much quicker than `status`, which also judges health and words it. */
   coreStatus(): CoreStatus {
     const { driver } = this.#parts;

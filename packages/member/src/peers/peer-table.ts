@@ -7,7 +7,7 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
-import { type Answer, type Following, observe, type Peer, type PeerReport, recentAnswer } from "./peer.ts";
+import { type Answer, type Following, observe, type Peer, type PeerReport, recentAnswer, silentMsOf } from "./peer.ts";
 
 /** A peer of a leader. */
 export type Follower = Peer & { readonly following: Following };
@@ -53,6 +53,12 @@ export class PeerTable {
     }
     this.#rows = rows;
     this.#now = now;
+  }
+
+  /** As of the last update. */
+  silentMsOf(id: NodeId): number {
+    const peer = this.#rows.get(id);
+    return peer === undefined ? 0 : silentMsOf(peer);
   }
 
   noteClosing(id: NodeId, start: number): void {

@@ -228,7 +228,8 @@ export function recentAnswer(
   return now - answer.at <= ANSWER_TIMEOUTS * timeoutMs ? answer : undefined;
 }
 
-function silentMsOf({ awayMs = 0, following }: Peer): number {
+/** An election doesn't restart this time. */
+export function silentMsOf({ awayMs = 0, following }: Peer): number {
   return Math.max(awayMs, following?.unansweredMs ?? 0);
 }
 

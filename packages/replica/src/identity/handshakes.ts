@@ -69,6 +69,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly entrance: Entrance;
   readonly meeting: FoundingMeeting;
   readonly peers: KnownPeers;
+  readonly records: MemberRecords;
   readonly #options: HandshakeOptions;
   readonly #formats: Formats;
   readonly #core: HandshakeCore;
@@ -77,7 +78,6 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #joining: Joining;
   readonly #restored: RestoredFounder;
   readonly #contacts: Contacts;
-  readonly #records: MemberRecords;
   readonly #withdrawals: Withdrawals;
   readonly #places = new Places();
   readonly #startedAt: number;
@@ -103,10 +103,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#joining = new Joining(options, entrance, this.meeting, this.#contacts);
     this.#restored = new RestoredFounder(options, core, entrance);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
-    this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
+    this.records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
     this.peers = new KnownPeers({ ...options, formats }, core, this.meeting);
     this.#startedAt = clock.now();
-    const parts = { contacts: this.#contacts, records: this.#records, entrance };
+    const parts = { contacts: this.#contacts, records: this.records, entrance };
     const fail = (error: Error): void => this.#refuse(error);
     options.neighborhood?.attach({
       identity,
@@ -165,7 +165,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (!this.#restored.isAlone) this.#contacts.follow(this.#core.raft.log.members);
     this.#places.follow(this.#core.raft.log.members, this.#options.clock);
     this.#withdrawals.update();
-    this.#records.update();
+    this.records.update();
     this.#restored.follow();
   }
 
@@ -260,7 +260,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (founding === undefined) return this.#joining.judge(hello);
     if (hello.founding === undefined) {
       if (hello.to !== identity.number) return "other-node";
-      return this.#restored.awaits(hello) ? "joining" : this.#records.judge(hello);
+      return this.#restored.awaits(hello) ? "joining" : this.records.judge(hello);
     }
     if (founding.clusterId !== hello.founding.clusterId) {
       if (this.#restored.isRival(hello)) return "restored-too";
@@ -324,7 +324,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (founding === undefined) return this.#joining.judgeAnswer(peer, answer);
     this.#restored.answered(peer, answer, this.#joining.unasked.size === 0);
     if (verdict === "newcomer") {
-      this.#records.found(peer, hello);
+      this.records.found(peer, hello);
       return verdict;
     }
     if (hello.founding === undefined) return verdict === "welcome" ? "unreadable" : verdict;
@@ -357,7 +357,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #remember(hello: Hello): void {
     const { from, address } = hello;
     const isNewStart = this.peers.remember(hello);
-    if (this.#contacts.heard(from, address) || isNewStart) this.#records.recheck(from);
+    if (this.#contacts.heard(from, address) || isNewStart) this.records.recheck(from);
   }
 
   #refuse(error: Error): void {

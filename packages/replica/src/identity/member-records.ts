@@ -36,7 +36,12 @@ export function isRemoved(raft: Raft, clock: Pick<Clock, "now">): boolean {
   return role.leader === NO_NODE || clock.now() - role.heardAt > config.electionTimeoutMs;
 }
 
+/** Election timeouts for which a new leader must miss a member itself, whatever it knew before. */
+const OWN_SILENCE_TIMEOUTS = 5;
+
 export class MemberRecords {
+  /** For how long a peer has been silent, also in earlier terms. A bare replica doesn't know. */
+  silentMsOf: (id: NodeId) => number = () => 0;
   readonly #core: RecordsCore;
   readonly #contacts: Contacts;
   readonly #replaceAfterMs: number;
@@ -151,7 +156,10 @@ export class MemberRecords {
     if (member === config.id) return false;
     if (role.kind !== "leader") return true;
     const heardAt = role.peers.find(({ id }) => id === member)?.heardAt ?? Number.NEGATIVE_INFINITY;
-    return this.#core.now() - heardAt > this.#replaceAfterMs;
+    const inTermMs = this.#core.now() - heardAt;
+    if (inTermMs > this.#replaceAfterMs) return true;
+    const hasWaited = inTermMs > OWN_SILENCE_TIMEOUTS * config.electionTimeoutMs;
+    return hasWaited && this.silentMsOf(member) > this.#replaceAfterMs;
   }
 
   /** Asks for the same members with other records, and with other ids where `idOf` says so. */
