@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually } from "@holdfast/testkit";
-import { freeBytesAt, volumeBytesOf } from "../src/disk/volume.ts";
+import { availableBytesIn, freeBytesAt } from "../src/disk/volume.ts";
 import { open } from "../src/index.ts";
 
 const [, , dir = ""] = process.argv;
@@ -19,19 +18,17 @@ const quotaBytes = () => Number(/^holdfast_store_quota_bytes (\d+)/m.exec(member
 // Other files have half of the volume.
 writeFileSync(filler, new Uint8Array(16 << 20));
 let member = await open(options);
-assert.equal(quotaBytes(), 1.6e6);
-for (let nth = 0; nth < 15; nth++) await put(nth);
-await assert.rejects(put(15), { reason: "no-space", message: /larger disk/ });
-for (let nth = 0; nth < 200; nth++) await put(nth % 15);
+assert.equal(quotaBytes(), 3.3e6);
+for (let nth = 0; nth < 32; nth++) await put(nth);
+await assert.rejects(put(32), { reason: "no-space", message: /larger disk/ });
+for (let nth = 0; nth < 200; nth++) await put(nth % 32);
 assert.ok(freeBytesAt(dir) > 0);
 
-// The member's own files don't lower the quota of its next start.
+// Neither those files nor the member's own lower the quota of its next start.
 await member.close();
 member = await open(options);
-assert.equal(quotaBytes(), 1.6e6);
-
+assert.equal(quotaBytes(), 3.3e6);
 rmSync(filler);
-await eventually("the quota follows the free space", () => quotaBytes() > 3e6);
 await member.close();
 
 // Version 0.5 had a quota of at least 16 MB on any volume.
@@ -46,4 +43,4 @@ await put(0);
 await member.close();
 
 // A snapshot that was removed while it was still open would be missing here.
-assert.ok(volumeBytesOf(options.dir) > 33e6);
+assert.ok(availableBytesIn(options.dir) > 33e6);

@@ -5,6 +5,9 @@
  * A member needs the most disk space when it returns after a long absence. It then has its own
  * snapshot, a copy of its old data and the leader's snapshot. With history and garbage, these take
  * five to six times the data. The log takes three intervals and three segments, or more under load.
+ *
+ * The lowest quota binds the whole cluster, so the quota follows only what an operator has chosen:
+ * the size of the volume and of the memory. Free space sizes only this member's own log (space-9).
  */
 
 import type { MemberSettings } from "../settings.ts";
@@ -28,7 +31,7 @@ const LARGE_VOLUME_RESERVED_BYTES = 1.7e9;
 const DISK_QUOTA_BYTES_MIN = 100e3;
 /** Backups, transfers and the scrubber take longer with each gigabyte. */
 const DISK_QUOTA_BYTES_MAX = 8e9;
-/** Of the volume, and of the memory, where a leader may have two intervals of the log. */
+/** Of the available space, and of the memory, where a leader may have two intervals of the log. */
 const INTERVAL_SHARE = 1 / 32;
 const INTERVAL_BYTES_MAX = 64 << 20;
 const SEGMENT_SHARE = 1 / 64;
@@ -44,8 +47,10 @@ const SHORT_HISTORY_BYTES = 2 << 20;
 export interface Resources {
   /** What the process may use. */
   readonly memoryBytes: number;
-  /** Measures the free space plus the member's own files. Infinity if that is unknown. */
+  /** Measures the size of the volume. Infinity if that is unknown. */
   readonly volumeBytes: () => number;
+  /** The free space at the start, plus the member's own files. Default: the whole volume. */
+  readonly availableBytes?: number;
 }
 
 export interface Budget {
@@ -65,6 +70,7 @@ export interface Budget {
 export function budgetFor(resources: Resources, given: MemberSettings = {}): Budget {
   const { memoryBytes } = resources;
   const volumeBytes = resources.volumeBytes();
+  const { availableBytes = volumeBytes } = resources;
   const fittingBytes = quotaBytesFor(memoryBytes);
   const cacheShare = rounded((memoryBytes - RESERVED_BYTES) * CACHE_SHARE);
   const { cacheBytes = within(cacheShare, CACHE_BYTES_MIN, CACHE_BYTES_MAX) } = given;
@@ -74,9 +80,9 @@ export function budgetFor(resources: Resources, given: MemberSettings = {}): Bud
     const share = rounded(Math.max(bytes * VOLUME_SHARE, large));
     return within(share, DISK_QUOTA_BYTES_MIN, isInMemory ? fittingBytes : DISK_QUOTA_BYTES_MAX);
   };
-  const interval = Math.ceil(Math.min(memoryBytes, volumeBytes) * INTERVAL_SHARE);
+  const interval = Math.ceil(Math.min(memoryBytes, availableBytes) * INTERVAL_SHARE);
   // With a power of two, the next start most likely has the same size, and can use the spare.
-  const segment = 2 ** Math.round(Math.log2(volumeBytes * SEGMENT_SHARE));
+  const segment = 2 ** Math.round(Math.log2(availableBytes * SEGMENT_SHARE));
   return {
     quotaBytes: given.quotaBytes ?? quotaOn(volumeBytes),
     memoryQuotaBytes: given.quotaBytes ?? fittingBytes,

@@ -148,7 +148,7 @@ export class Headroom {
     if (text === undefined || now >= since + WARNING_MS) machine.quota.noteShortage(text);
   }
 
-  /** The default quota follows a volume that gets more space. Only a start lowers it. */
+  /** The default quota follows a volume that is enlarged. Only a start lowers it. */
   #raiseQuota(): void {
     const { machine, clock } = this.#parts;
     const { quotaBytes: before = 0 } = this.reports.own;

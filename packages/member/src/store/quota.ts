@@ -14,6 +14,7 @@ import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv/internal"
 import type { NodeId } from "@holdfast/raft";
 import { assert, isCount } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
 import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import type { OwnReport } from "../peers/peer.ts";
@@ -31,8 +32,6 @@ const WARNING_SHARE = 0.8;
 const FULL_SHARE = 0.999;
 /** Between two reads of the quotas of the other members, and between two reports to them. */
 const REFRESH_MS = 1000;
-const REMEDY = "delete keys, or give all members more memory or a higher quotaBytes";
-const DISK_REMEDY = "delete keys, or give all members a larger disk or a higher quotaBytes";
 
 export interface QuotaOptions {
   readonly ownBytes: number;
@@ -72,6 +71,8 @@ export class Quota {
   #shortage: string | undefined;
   /** The quota for all data is a share of the volume, so more memory wouldn't raise it. */
   #isOfVolume = false;
+  /** The two quotas of each member, as of the last refresh. */
+  #quotas: readonly { readonly id: NodeId; readonly all: number; readonly memory: number }[] = [];
   #bytes: number;
   #memoryBytes: number;
   #refreshAt = 0;
@@ -219,13 +220,14 @@ export class Quota {
     const { ownMemoryBytes = ownBytes } = this.#options;
     const replica = this.#replica;
     const others = Array.from(replica.releases.keys(), (id) => {
-      const announced = this.#announcedBy(id, replica);
-      const report = this.#reports?.of(id);
-      return report?.quotaBytes === undefined ? announced : report;
+      const [announced, report] = [this.#announcedBy(id, replica), this.#reports?.of(id)];
+      const its = report?.quotaBytes === undefined ? announced : report;
+      return { id, all: its.quotaBytes || ownBytes, memory: its.memoryQuotaBytes || ownMemoryBytes };
     });
-    this.#bytes = Math.min(ownBytes, ...others.map((other) => other.quotaBytes || ownBytes));
-    const inMemory = others.map((other) => other.memoryQuotaBytes || ownMemoryBytes);
-    this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
+    const own = { id: replica.coreStatus().id, all: ownBytes, memory: ownMemoryBytes };
+    this.#quotas = [own, ...others];
+    this.#bytes = Math.min(...this.#quotas.map(({ all }) => all));
+    this.#memoryBytes = Math.min(this.#bytes, ...this.#quotas.map(({ memory }) => memory));
     this.#isOfVolume = ownMemoryBytes !== ownBytes;
     this.#refreshAt = clock.now() + REFRESH_MS;
     this.#options.onRefresh?.();
@@ -350,9 +352,18 @@ export class Quota {
     return `${inMemory} of its quota of ${sizeText(this.#memoryBytes)} in memory`;
   }
 
+  /** Names the members whose quota applies, unless all have the same. */
   get #remedy(): string {
-    const isOfDisk = this.#memoryBytes < this.bytes || this.#isOfVolume;
-    return isOfDisk && !this.#isMemoryTighter ? DISK_REMEDY : REMEDY;
+    const { bytes, memoryBytes } = this;
+    const isOfMemory = this.#isMemoryTighter;
+    const lowest = this.#quotas.filter(({ all, memory }) =>
+      isOfMemory ? memory === memoryBytes : all === bytes,
+    );
+    const isShared = lowest.length === this.#quotas.length;
+    const whom = isShared ? "all members" : listed(lowest.map(({ id }) => id));
+    const isOfDisk = !isOfMemory && (memoryBytes < bytes || this.#isOfVolume);
+    const remedy = `give ${whom} ${isOfDisk ? "a larger disk" : "more memory"} or a higher quotaBytes`;
+    return isShared ? `delete keys, or ${remedy}` : `that is the quota of ${whom}, so delete keys, or ${remedy}`;
   }
 }
 

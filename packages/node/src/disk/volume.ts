@@ -20,24 +20,38 @@ const unitsOfDf = new Map<string, number>();
 
 /** The space that this process may still fill; Infinity if the file system doesn't say. */
 export function freeBytesAt(path: string, statfs: (path: string) => Counts = statfsSync): number {
-  try {
-    const counts = statfs(path);
-    // File systems without a size, such as ramfs and some of FUSE, report zeros.
-    return counts.blocks > 0 ? counts.bavail * unitBytes(path, counts) : Number.POSITIVE_INFINITY;
-  } catch {
-    // A directory that can't be used gets its own error elsewhere.
-    return Number.POSITIVE_INFINITY;
-  }
+  return bytesAt(path, "bavail", statfs);
+}
+
+/** The size of the volume; Infinity if the file system doesn't say. `dir` need not exist yet. */
+export function volumeBytesOf(dir: string): number {
+  return bytesAt(existingPartOf(dir), "blocks", statfsSync);
 }
 
 /**
  * The space that a member in this directory has in all: what is free, and what its log and its
  * snapshots take already. The directory need not exist yet.
  */
-export function volumeBytesOf(dir: string): number {
+export function availableBytesIn(dir: string): number {
+  const ownBytes = bytesIn(dir, OWN_FILE) + bytesIn(join(dir, "differing"), OWN_COPY);
+  return freeBytesAt(existingPartOf(dir)) + ownBytes;
+}
+
+function existingPartOf(dir: string): string {
   let path = resolve(dir);
   while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
-  return freeBytesAt(path) + bytesIn(dir, OWN_FILE) + bytesIn(join(dir, "differing"), OWN_COPY);
+  return path;
+}
+
+function bytesAt(path: string, count: "blocks" | "bavail", statfs: (path: string) => Counts): number {
+  try {
+    const counts = statfs(path);
+    // File systems without a size, such as ramfs and some of FUSE, report zeros.
+    return counts.blocks > 0 ? counts[count] * unitBytes(path, counts) : Number.POSITIVE_INFINITY;
+  } catch {
+    // A directory that can't be used gets its own error elsewhere.
+    return Number.POSITIVE_INFINITY;
+  }
 }
 
 /**

@@ -24,7 +24,7 @@ import { checkBackup } from "../backups/backup-settings.ts";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { openStandIn } from "../clients/stand-in.ts";
-import { volumeBytesOf } from "../disk/volume.ts";
+import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
@@ -160,7 +160,8 @@ async function openOnce<S extends object, C extends object, Q extends object>(
 function budgetOf(options: MemberSettings & { readonly dir: string }, memoryBytes: number): Budget {
   // A `dir` that isn't text gets its own error later.
   const dir = resolve(String(options.dir));
-  return budgetFor({ memoryBytes, volumeBytes: () => volumeBytesOf(dir) }, options);
+  const volumeBytes = (): number => volumeBytesOf(dir);
+  return budgetFor({ memoryBytes, volumeBytes, availableBytes: availableBytesIn(dir) }, options);
 }
 
 /** It has a thread of its own, which ends once the member has a cluster. */

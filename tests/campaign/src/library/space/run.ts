@@ -110,7 +110,9 @@ export class SpaceRun {
     const isEmpty = squeeze === "crowded" && host.starts === 1;
     const bytes = isEmpty ? CROWDING * volumeBytes : volumeBytes;
     faults.capacityBytes = this.#isOfMemory ? LARGE_VOLUME_BYTES : bytes;
-    const budget = budgetFor({ memoryBytes: 8e9, volumeBytes: () => faults.capacityBytes });
+    const availableBytes = faults.capacityBytes;
+    const sizeBytes = squeeze === "crowded" ? CROWDING * volumeBytes : availableBytes;
+    const budget = budgetFor({ memoryBytes: 8e9, volumeBytes: () => sizeBytes, availableBytes });
     return this.#isOfMemory ? { ...budget, ...SMALL_MEMORY } : budget;
   }
 
