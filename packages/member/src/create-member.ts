@@ -100,7 +100,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const backups =
     options.backups &&
     new Backups(
-      { replica, calls, machine, upkeep, random: host.random, deployment },
+      { replica, calls, machine, upkeep, random: host.random, deployment, budget: options.budget },
       options.backups,
     );
   const member = { machine, store, repairs: upkeep.repairs };

@@ -6,6 +6,7 @@ import { type At, machine } from "@holdfast/cluster";
 import { readImage } from "@holdfast/replica/internal";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
+import { budgetFor } from "../src/space/budget.ts";
 import { type MemberScene, type SimulatedMember, withMembers } from "./member-scene.ts";
 
 const EVERY_MS = 30_000;
@@ -77,6 +78,39 @@ for (const isOpaque of [false, true]) {
       assert.deepEqual(codes(), Array(3).fill(isOpaque ? "differs" : ""));
     }));
 }
+
+test("recovery-11 backups on the data's volume give way to the store, except the last good one", () =>
+  withMembers(async (stage) => {
+    stage.memory = { budget: budgetFor({ memoryBytes: 1e9, volumeBytes: () => 4e6 }) };
+    const { target, one, change, wait } = await backedUp(stage, [1], 6);
+    await change(6);
+    const bytes = target.bytesOf(lastOf(one)).length;
+    const { reserve } = one.replica.space;
+    const leave = (spareBytes: number) =>
+      Object.defineProperty(reserve, "spareBytes", {
+        configurable: true,
+        get: () => spareBytes + (6 - target.names().length) * bytes,
+      });
+    // Three intervals and segments of the log, and two snapshots.
+    const needed = 3 * ((128 + 64) << 10) + 2 * bytes;
+    leave(needed - 2.5 * bytes);
+    await change();
+    assert.equal(target.names().length, 6, "another volume is none of its business");
+
+    Object.assign(target, { sharesVolume: true });
+    await change();
+    assert.equal(target.names().length, 3);
+    assert.match(warningsOf(one), /keeps fewer backups .* its data needs the space/);
+    assert.equal(statusOf(one).failures, 0);
+
+    const last = lastOf(one);
+    leave(0);
+    await wait(0.1);
+    assert.deepEqual(target.names(), [last]);
+    await change();
+    assert.deepEqual(target.names(), [last]);
+    assert.match(String(statusOf(one).failure), /The data needs the space .* enlarge the volume/);
+  }));
 
 test("recovery-7 members take turns, and each keeps its newest backups in a shared directory", () =>
   withMembers(async (stage) => {

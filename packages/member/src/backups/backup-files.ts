@@ -57,6 +57,11 @@ export class BackupFiles {
     return this.#found.at(-1);
   }
 
+  /** The number of this member's backups that exist. Valid after `find`. */
+  get count(): number {
+    return this.#found.length;
+  }
+
   isTaken(name: string): boolean {
     assert(this.#names !== undefined, "backups: a name is chosen before the directory is listed");
     return this.#names.has(name) || this.#names.has(name + UNFINISHED);
@@ -95,22 +100,23 @@ export class BackupFiles {
 
   /** Only after `confirm` or `add` has succeeded. */
   async prune(): Promise<void> {
-    await this.#removeOld();
+    await this.#removeOld(this.#keep);
     await this.#save(this.#found);
   }
 
   /**
    * For a full volume, where no new backup can come first: removes the backups beyond `keep`,
    * except the newest that is good and those after it, which may be readable again later. If none
-   * is good, all stay.
+   * is good, all stay. `keep` may be lower than the option.
    */
-  async makeSpace(): Promise<Clearing> {
+  async makeSpace(keep: number = this.#keep): Promise<Clearing> {
+    assert(keep >= 1, "backups: would keep none");
     const unusable: string[] = [];
-    if (this.#found.length <= this.#keep) return { removed: 0, unusable };
+    if (this.#found.length <= keep) return { removed: 0, unusable };
     for (const one of this.#found.toReversed()) {
       if (await this.#isDurable(one)) {
         this.#verified = one;
-        return { removed: await this.#removeOld(), unusable };
+        return { removed: await this.#removeOld(keep), unusable };
       }
       unusable.push(one.name);
     }
@@ -138,9 +144,9 @@ export class BackupFiles {
   }
 
   /** Returns the number of files that it has removed. */
-  async #removeOld(): Promise<number> {
+  async #removeOld(keep: number): Promise<number> {
     assert(this.#verified !== undefined, "backups: removes old ones before one is verified");
-    const old = this.#found.slice(0, -this.#keep).slice(0, this.#found.indexOf(this.#verified));
+    const old = this.#found.slice(0, -keep).slice(0, this.#found.indexOf(this.#verified));
     let removed = 0;
     for (const one of old) {
       // Another file may have got its name.

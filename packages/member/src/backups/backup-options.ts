@@ -40,6 +40,8 @@ export type TargetFile = Omit<DiskFile, "truncate">;
 
 /** The disk port for a directory that others use too. Any call may fail or never return. */
 export interface TargetDisk extends Omit<Disk, "open" | "create"> {
+  /** Whether it is on the same volume as the data directory. Valid after `list`. */
+  readonly sharesVolume?: boolean;
   open(name: string): Promise<TargetFile>;
   create(name: string): Promise<TargetFile>;
   /** No call follows. Doesn't wait for those in flight. */

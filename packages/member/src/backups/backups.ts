@@ -6,6 +6,7 @@ import { type HeldSnapshot, isFull, messageOf, numberOf } from "@holdfast/replic
 import type { Upkeep } from "../consistency/upkeep.ts";
 import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
+import type { Budget } from "../space/budget.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { BackupFiles } from "./backup-files.ts";
 import { backupName, partsOfName, timeOf } from "./backup-names.ts";
@@ -13,6 +14,7 @@ import { BACKUP_DEFAULTS, type BackupStatus, type HostedBackups } from "./backup
 import { overdueMs, retryMs, slotAfter, type Turn, turnOf } from "./backup-times.ts";
 import { Catalog, type Listed } from "./catalog.ts";
 import { contentOf, isSameContent } from "./content.ts";
+import { SharedVolume } from "./shared-volume.ts";
 import { StateCheck } from "./state-check.ts";
 import { TimedDisk } from "./timed-disk.ts";
 
@@ -24,6 +26,7 @@ export interface BackupsParts {
   readonly random: () => number;
   /** See `NameParts`. */
   readonly deployment: string | undefined;
+  readonly budget: Budget | undefined;
 }
 
 /** A call to the target may take as long as the interval, within these bounds. */
@@ -32,6 +35,8 @@ const CALL_MS = { min: 10_000, max: 60_000 };
 const CLOSE_MS = 300;
 /** What a timer can wait for. */
 const PAUSE_MS_MAX = 2 ** 30;
+/** Between two looks at the free space of a volume that the backups share with the data. */
+const VOLUME_POLL_MS = 2000;
 
 const REMEDIES: Partial<Record<DiskErrorCode, string>> = {
   "not-found": "create the directory, or mount its volume",
@@ -48,6 +53,7 @@ export class Backups {
   readonly #catalog: Catalog;
   readonly #files: BackupFiles;
   readonly #state: StateCheck;
+  readonly #volume: SharedVolume;
   readonly #running: Promise<void>;
   #isLoaded = false;
   /** The name of the last good backup. */
@@ -69,6 +75,8 @@ export class Backups {
     this.#catalog = new Catalog(parts.replica.disk);
     this.#files = new BackupFiles(target, this.#catalog, keep, this.#stopped);
     this.#state = new StateCheck(parts, this.#stopped);
+    const warn = (text: string): void => this.#warn(text);
+    this.#volume = new SharedVolume({ ...parts, target: options.target, files: this.#files, warn });
     this.#currentAt = clock.now();
     this.#running = this.#run();
   }
@@ -101,12 +109,12 @@ export class Backups {
   }
 
   async #run(): Promise<void> {
-    const { replica, calls, machine } = this.#parts;
+    const { calls, machine } = this.#parts;
     let dueAt = await this.#firstDueAt();
     while (this.#isRunning) {
       const leftMs = dueAt - calls.clock.now();
       if (leftMs > 0) {
-        await replica.pause(Math.min(Math.ceil(leftMs), PAUSE_MS_MAX), this.#stopped);
+        await this.#wait(Math.ceil(leftMs));
         continue;
       }
       await this.#attempt().catch((error: unknown) => this.#failed(error));
@@ -115,6 +123,14 @@ export class Backups {
       const waitMs = this.#failuresInRow > 0 ? retryMs(calls.clock, this.#failuresInRow) : slotMs;
       dueAt = calls.clock.now() + Math.min(waitMs, slotMs);
     }
+  }
+
+  /** Waits for at most this time, and then makes space for the store if that needs it. */
+  async #wait(ms: number): Promise<void> {
+    const msMax = this.#volume.isShared ? VOLUME_POLL_MS : PAUSE_MS_MAX;
+    await this.#parts.replica.pause(Math.min(ms, msMax), this.#stopped);
+    if (!this.#isRunning || !this.#volume.isCrowded) return;
+    await this.#volume.makeSpace(0).catch((error: unknown) => this.#failed(error));
   }
 
   /** By the local clock. Continues from the backups of earlier processes. */
@@ -203,6 +219,8 @@ export class Backups {
     if (isSame && (await this.#files.confirm(last, date))) return last.name;
     const name = this.#nameAt(date);
     const backup = { name, clusterId, index, payloadCrc, content, addresses, date, isDone: false };
+    await this.#volume.makeSpace(end + payloadBytes);
+    this.#volume.checkFits(end + payloadBytes);
     await this.#files.add(backup, end + payloadBytes, held.file());
     if (isSame) this.#warnOfUnusable(last.name);
     return name;

@@ -19,6 +19,7 @@ const READING = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0);
 const NOT_SYNCED = ["EINVAL", "ENOTSUP", "EROFS"];
 
 export class ThreadDisk implements TargetDisk {
+  sharesVolume = false;
   readonly #dir: string;
   readonly #dataDir: string;
   #thread: Promise<SpareThread> | undefined;
@@ -92,6 +93,8 @@ export class ThreadDisk implements TargetDisk {
     const own = await this.#call<Stats>("statSync", this.#dir);
     // Not `join`, which doesn't follow links.
     const parent = await this.#call<Stats>("statSync", `${this.#dir}/..`);
+    const data = await this.#call<Stats>("statSync", this.#dataDir).catch(() => undefined);
+    this.sharesVolume = own.dev === data?.dev;
     if (own.dev !== parent.dev) this.#wasMountPoint = true;
     else if (this.#wasMountPoint) throw new DiskError("io", "The volume was unmounted");
   }

@@ -1,0 +1,80 @@
+/**
+ * Keeps backups on the data's volume out of the space that the store needs (recovery-11). The store
+ * stops taking writes when its volume runs short, so the member gives up its older backups first.
+ */
+
+import { DiskError, type Replica } from "@holdfast/replica";
+import type { Budget } from "../space/budget.ts";
+import type { BackupFiles } from "./backup-files.ts";
+import type { TargetDisk } from "./backup-options.ts";
+
+interface Parts {
+  readonly replica: Pick<Replica<unknown>, "space" | "status">;
+  readonly target: Pick<TargetDisk, "sharesVolume">;
+  readonly files: BackupFiles;
+  readonly budget: Pick<Budget, "snapshotEveryBytes" | "segmentBytes"> | undefined;
+  readonly warn: (text: string) => void;
+}
+
+/** A member that returns after a long absence has this many snapshots beside its next one. */
+const SNAPSHOTS = 2;
+/** The log may grow to this many intervals and segments. */
+const LOG_STEPS = 3;
+const REMEDY = "enlarge the volume, or put the backups on another one";
+
+export class SharedVolume {
+  readonly #parts: Parts;
+  /** The log of one interval between snapshots, and its next segment. */
+  readonly #stepBytes: number;
+  /** The number of backups at which none could be removed. Trying again would read them all. */
+  #stuckAt = 0;
+
+  constructor(parts: Parts) {
+    const { snapshotEveryBytes = 0, segmentBytes = 0 } = parts.budget ?? {};
+    this.#parts = parts;
+    this.#stepBytes = snapshotEveryBytes + segmentBytes;
+  }
+
+  get isShared(): boolean {
+    return this.#parts.target.sharesVolume === true;
+  }
+
+  /** Whether `makeSpace` has work, as the store or other files have grown since the last backup. */
+  get isCrowded(): boolean {
+    const { count } = this.#parts.files;
+    return this.isShared && count > 1 && count !== this.#stuckAt && this.#missingBytes(0) > 0;
+  }
+
+  /**
+   * Removes old backups until the store would keep its space beside a new one of this size. The
+   * newest good backup stays in any case. Call it after `BackupFiles.find`.
+   */
+  async makeSpace(bytes: number): Promise<void> {
+    const { replica, files, warn } = this.#parts;
+    while (this.isShared && files.count > 1 && this.#missingBytes(bytes) > 0) {
+      const surplus = Math.ceil(this.#missingBytes(bytes) / (replica.status().snapshotBytes + 1));
+      const { removed } = await files.makeSpace(Math.max(1, files.count - surplus));
+      this.#stuckAt = removed === 0 ? files.count : 0;
+      if (removed === 0) return;
+      warn(`keeps fewer backups than keep says, because its data needs the space: ${REMEDY}`);
+    }
+  }
+
+  /** Throws `DiskError` if a backup of this size would stop the writes of the store. */
+  checkFits(bytes: number): void {
+    if (!this.isShared || this.#spareBytes - bytes >= this.#stepBytes) return;
+    const size = `${Math.ceil(bytes / 1e5) / 10} MB`;
+    throw new DiskError("no-space", `The data needs the space for a backup of ${size}; ${REMEDY}`);
+  }
+
+  get #spareBytes(): number {
+    const { reserve } = this.#parts.replica.space;
+    reserve.measure();
+    return reserve.spareBytes;
+  }
+
+  #missingBytes(backupBytes: number): number {
+    const { snapshotBytes } = this.#parts.replica.status();
+    return backupBytes + SNAPSHOTS * snapshotBytes + LOG_STEPS * this.#stepBytes - this.#spareBytes;
+  }
+}
