@@ -78,7 +78,7 @@ function peerPartsOf(
   const parts = { ...host, priorities: new Priorities(host.replica, machine) };
   const fitness = new Fitness(host.replica, health, host.clock);
   const exchange = new Exchange(parts, fitness);
-  const table = new PeerTable(parts, exchange);
+  const table = new PeerTable(parts, exchange, health.loop);
   const reports = new Reports(parts, exchange, table);
   host.replica.canStore = (id) =>
     canStore(reports.of(id)) && !table.hasResigned(id, 3 * exchange.limitMs);

@@ -11,12 +11,15 @@
  * - `fit`: it is.
  * - `waits`: not while the condition lasts. At each failover, all members have one of these.
  * - `unfit`: nor for ten election timeouts afterwards, as after a start or a pause of the process.
+ * - `yields`: it gets a vote as usual, but leadership only from a leader that is about as slow.
+ *   If it leads, it hands over to a faster voter.
  * - `resigns`: like `unfit`, and if it leads, it hands over to a healthy voter of any priority.
  *   No member counts it in `spareVoters`.
  */
 
 import type { Replica, ReplicaStatus } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
+import { LoopDelay } from "./priorities/loop-delay.ts";
 
 /** Readiness, leadership and remedy by code. The first unready condition becomes `trouble`. */
 export const CONDITIONS = {
@@ -38,6 +41,7 @@ export const CONDITIONS = {
   "disk-low": ["ready", "unfit", "Free enough space for a snapshot, or enlarge the disk."],
   "disk-slow": ["ready", "unfit", "Use a faster disk, or a longer election timeout."],
   "directory-lost": ["unready", "resigns", "Put it back, or restart this member only."],
+  "process-slow": ["ready", "yields", "Move long work off the event loop, or add CPU."],
   "peer-unreachable": ["ready", "fit", "Start that member, or check its address and firewall."],
   certificate: ["ready", "fit", "Renew or correct the TLS files."],
   // It lasts until the next snapshot, which may never come, so it must not bar leadership.
@@ -94,6 +98,8 @@ const REMOVABLE =
 export class Health {
   /** The host sets this to add what only it can know, such as that the directory is lost. */
   ofHost: (status: CoreStatus) => readonly Condition[] = () => NONE;
+  /** `priorities/fitness.ts` feeds it. */
+  readonly loop: LoopDelay = new LoopDelay();
   readonly #sources: Sources;
 
   constructor(sources: Sources) {
@@ -107,6 +113,7 @@ export class Health {
       ...(status.troubleCode ? raise(status.troubleCode, status.trouble) : NONE),
       ...this.sample(status),
       ...warningsIn(status, backups?.status.failure),
+      ...raise("process-slow", this.loop.warning),
       ...raise("quota", machine?.quota.warning),
     ].sort((one, other) => CODES.indexOf(one.code) - CODES.indexOf(other.code));
     const disk = all.find(({ code }) => code.startsWith("disk-"));

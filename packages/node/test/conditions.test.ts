@@ -51,8 +51,8 @@ test("the status, explain, the page, metrics and the leader see each condition",
       `holdfast_condition{code="${code}"}`,
       ...(code.startsWith("differs") ? ["holdfast_differs"] : []),
     ]);
-    assert.equal(flaw === undefined, leadership === "fit", code);
-    if (leadership !== "fit" && leadership !== "waits") assert(hasRestartedWait, code);
+    assert.equal(flaw === undefined, leadership === "fit" || leadership === "yields", code);
+    if (leadership === "unfit" || leadership === "resigns") assert(hasRestartedWait, code);
   }
 
   const several = ["differs", "disk-slow", "directory-lost", "disk-silent"] as const;

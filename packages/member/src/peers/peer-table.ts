@@ -7,6 +7,7 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
+import { type LoopDelay, NOTICEABLE_MS } from "../priorities/loop-delay.ts";
 import { type Answer, type Following, observe, type Peer, type PeerReport, recentAnswer, silentMsOf } from "./peer.ts";
 
 /** A peer of a leader. */
@@ -15,13 +16,15 @@ export type Follower = Peer & { readonly following: Following };
 export class PeerTable {
   readonly #parts: ExchangeParts;
   readonly #exchange: Pick<Exchange, "ask">;
+  readonly #loop: LoopDelay;
   readonly #timeoutMs: number;
   /** The peers with a poll in flight. */
   readonly #asked = new Set<NodeId>();
   #rows = new Map<NodeId, Peer>();
   #now: number;
 
-  constructor(parts: ExchangeParts, exchange: Pick<Exchange, "ask">) {
+  constructor(parts: ExchangeParts, exchange: Pick<Exchange, "ask">, loop: LoopDelay) {
+    this.#loop = loop;
     this.#parts = parts;
     this.#exchange = exchange;
     this.#timeoutMs = parts.replica.standing.electionTimeoutMs;
@@ -133,7 +136,10 @@ export class PeerTable {
     );
   }
 
-  #objectionTo(peer: Peer, { applied, reaches }: Candidacy): string | undefined {
+  #objectionTo(peer: Peer, { applied, reaches, delayMs = 0 }: Candidacy): string | undefined {
+    // A leader with priority 0 is meant to hand over even to a slow voter.
+    const isSlower = delayMs >= Math.max(NOTICEABLE_MS, 2 * this.#loop.medianMs);
+    if (isSlower && this.#parts.priorities.own.priority > 0) return "has a slow event loop";
     if (applied === undefined || reaches === undefined) return undefined;
     const { ms } = this.#parts.replica.lagAfter(applied);
     if (ms > this.#timeoutMs) return "applies entries too slowly";

@@ -5,6 +5,7 @@ import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
 import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
 import type { Leadership } from "../peers/peer.ts";
+import { type LoopDelay, NOTICEABLE_MS } from "./loop-delay.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {
@@ -12,6 +13,8 @@ export interface FitnessReport {
   readonly flaw: string | undefined;
   /** Time since its start, its last pause, or the last flaw of its disk or its state. */
   readonly fitForMs: number;
+  /** See `LoopDelay`. Versions up to 0.6 don't say. */
+  readonly delayMs?: number;
   readonly applied: Index;
   /** The other members that it is connected to. */
   readonly reaches: readonly NodeId[];
@@ -40,10 +43,23 @@ export class Fitness {
     this.#dueAt = this.#fitSince;
   }
 
-  /** Call this again after `againMs`. A much later call means that the process was paused. */
-  sample(status: CoreStatus, againMs: number): void {
+  get loop(): LoopDelay {
+    return this.#health.loop;
+  }
+
+  /**
+   * Returns when to call this again, in about `againMs`. A later call means that the process is
+   * slow, and a much later one that it was paused.
+   */
+  sample(status: CoreStatus, againMs: number): number {
+    const now = this.#clock.now();
+    // A member that is alone holds up no other process.
+    const hasPeers = this.#replica.releases.size > 0;
+    if (now >= this.#dueAt) this.loop.note(hasPeers ? this.#dueAt : now, now);
     this.#flawIn(this.#health.sample(status));
-    this.#dueAt = this.#clock.now() + againMs;
+    if (now >= this.#dueAt || this.#dueAt > now + 2 * againMs)
+      this.#dueAt = now + this.loop.vary(againMs);
+    return this.#dueAt;
   }
 
   report(): FitnessReport {
@@ -51,16 +67,18 @@ export class Fitness {
     const status = replica.status();
     const flaw = this.#flawIn(this.#health.conditions(status));
     const reaches = [...replica.releases.keys()].filter((id) => replica.reaches(id));
-    return { flaw, fitForMs: this.#clock.now() - this.#fitSince, applied: status.applied, reaches };
+    const fitForMs = this.#clock.now() - this.#fitSince;
+    return { flaw, fitForMs, delayMs: this.loop.medianMs, applied: status.applied, reaches };
   }
 
   /** Also restarts the time for which this member has been fit, unless it only has to wait. */
   #flawIn(conditions: readonly Condition[]): string | undefined {
     const now = this.#clock.now();
-    const flaws = conditions.filter((one) => leadershipWith(one) !== "fit");
+    const flaws = conditions.filter((one) => !["fit", "yields"].includes(leadershipWith(one)));
     const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
     if (flaws.some((one) => leadershipWith(one) === "resigns")) this.leadership = "resigns";
-    else this.leadership = lasting === undefined ? "fit" : "unfit";
+    else if (lasting !== undefined || this.loop.medianMs >= NOTICEABLE_MS) this.leadership = "unfit";
+    else this.leadership = "fit";
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
     if (lasting === undefined && !wasPaused) return flaws[0]?.text;
     this.#fitSince = now;

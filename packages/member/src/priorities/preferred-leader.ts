@@ -1,7 +1,7 @@
 /**
- * Moves leadership to the voter with the highest priority, by the transfer of thesis §3.10. Votes
- * and elections know nothing of priorities, so no setting can cost safety or leave a majority
- * without a leader.
+ * Moves leadership to the voter with the highest priority, and away from a leader that is slow, by
+ * the transfer of thesis §3.10. Votes and elections know nothing of either, so no setting can cost
+ * safety or leave a majority without a leader.
  */
 
 import type { Observe, OperatorRequest } from "@holdfast/cluster/internal";
@@ -19,6 +19,7 @@ import type { Fitness } from "./fitness.ts";
 import { OldLeader } from "./old-leader.ts";
 import type { Priorities } from "./priorities.ts";
 import { Setbacks } from "./setbacks.ts";
+import { SlowLeader } from "./slow-leader.ts";
 
 /** Election timeouts for which a member must be fit before it takes over. */
 export const STABLE_TIMEOUTS = 10;
@@ -45,6 +46,7 @@ export class PreferredLeader {
   readonly #fitness: Fitness;
   readonly #setbacks: Setbacks;
   readonly #oldLeader: OldLeader;
+  readonly #slowLeader = new SlowLeader();
   readonly #alarm: Alarm;
   readonly #timeoutMs: number;
   readonly #stableMs: number;
@@ -95,15 +97,16 @@ export class PreferredLeader {
     const now = clock.now();
     const isIdle = priorities.areEqual && priorities.own.priority === PRIORITY_DEFAULT;
     const againMs = isIdle ? this.#timeoutMs / 2 : replica.standing.heartbeatMs / 2;
-    this.#fitness.sample(status, againMs);
-    this.#alarm.by(now + againMs);
+    this.#alarm.by(this.#fitness.sample(status, againMs));
     this.reports.noteLeadership(this.#fitness.leadership);
     this.reports.spread();
     if (status.leader !== NO_NODE) this.#setbacks.noteLeader(status.leader, now);
     this.#followTransfer(status, now);
     this.#oldLeader.look(status, now);
     this.peers.update();
-    if (status.role === "leader") this.#lead(now);
+    if (status.role !== "leader") return;
+    this.#lead(now);
+    this.#yieldIfSlow(now);
   }
 
   #followTransfer({ leader }: CoreStatus, now: number): void {
@@ -136,7 +139,22 @@ export class PreferredLeader {
     // Only on a fresh answer: each failed transfer pauses writes for an election timeout.
     const answeredAt = due?.following.answer?.at ?? 0;
     const isFresh = now - answeredAt <= this.#parts.replica.standing.heartbeatMs;
-    if (due !== undefined && isFresh && this.#transfer === undefined) this.#handOver(due.id, now);
+    if (due === undefined || !isFresh || this.#transfer !== undefined) return;
+    assert(this.#priorityOf(due) >= own, "priorities: hands over downward");
+    this.#handOver(due.id, now, this.#mustResign ? "is healthy" : "has a higher priority");
+  }
+
+  /** A slow process may need seconds for a poll, so it goes by the reports of its peers. */
+  #yieldIfSlow(now: number): void {
+    const { slowSince } = this.#fitness.loop;
+    if (slowSince === undefined || this.#transfer !== undefined) return;
+    if (!this.#slowLeader.isDue(slowSince, now)) return;
+    const next = this.#successors().find(
+      ({ peer, priority, isHealthy }) =>
+        isHealthy && priority > 0 && now - peer.upSince >= this.#stableMs,
+    );
+    if (next !== undefined && this.#handOver(next.peer.id, now, "has a faster event loop"))
+      this.#slowLeader.noteHandOver(slowSince, now);
   }
 
   /** `rank` is the number of fit candidates before this one. */
@@ -150,14 +168,13 @@ export class PreferredLeader {
     return Math.max(afterSetbacksMs, dueAt - now);
   }
 
-  #handOver(to: NodeId, now: number): void {
-    const { priorities } = this.#parts;
-    assert((priorities.of(to) ?? 0) >= this.#ownPriority, "priorities: hands over downward");
-    if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return;
+  /** Returns whether the transfer has begun. */
+  #handOver(to: NodeId, now: number, why: string): boolean {
+    if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return false;
     this.#transfer = { to, until: now + TRANSFER_TIMEOUTS * this.#timeoutMs };
-    const why = this.#mustResign ? "is healthy" : "has a higher priority";
     const text = `hands over to ${listed([to])}, which ${why}`;
     this.#observe({ kind: "priority", subject: `${numberOf(to)}`, text });
+    return true;
   }
 
   #delayFor(best: Follower, now: number): string {
