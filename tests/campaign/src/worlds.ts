@@ -29,6 +29,7 @@ export const WORLDS: readonly World[] = [
     "api",
     "deploys",
     "malformed",
+    "minority",
     "mishaps",
     "operators",
     "requests",

@@ -4,6 +4,7 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import type { Setting } from "./checks/checker.ts";
+import { MinorityRun } from "./minority/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
 import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
@@ -16,6 +17,7 @@ interface Script {
 }
 
 const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
+  minority: (setting) => new MinorityRun(setting).play(),
   mishaps: playMishaps,
   api: playApi,
   versions: (setting) => new VersionsRun(setting).play(),
