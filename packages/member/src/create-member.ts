@@ -110,7 +110,9 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const { budget } = options;
   machine.attach({
     headroom:
-      budget && reports && new Headroom({ replica, machine, store, reports, clock, stopped }, budget),
+      budget &&
+      reports &&
+      new Headroom({ replica, machine, store, reports, clock, stopped }, budget),
     replica,
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),

@@ -48,7 +48,9 @@ async function put(disk: SimDisk, name: string, bytes: Uint8Array): Promise<void
 }
 
 for (const isOpaque of [false, true]) {
-  const outcome = isOpaque ? "stop the backups of a machine with its own snapshot" : "stop no backup";
+  const outcome = isOpaque
+    ? "stop the backups of a machine with its own snapshot"
+    : "stop no backup";
   test(`recovery-8 results that differ ${outcome}, and are reported while they recur`, () =>
     withMembers(async (stage) => {
       const target = new SimDisk({ random: () => 0.5, clock: stage.clock });
@@ -59,7 +61,10 @@ for (const isOpaque of [false, true]) {
       const start = (id: number) => {
         stage.backups.set(id, { target, pathOf: String, everyMs: 4000 });
         const commands = { order: (state: { orders: number }) => [++state.orders, id] };
-        return stage.start(id, machine({ state: () => ({ orders: 0 }), commands, ...(isOpaque && own) }));
+        return stage.start(
+          id,
+          machine({ state: () => ({ orders: 0 }), commands, ...(isOpaque && own) }),
+        );
       };
       const all = [await start(1), await start(2), await start(3)] as const;
       const order = () => all[0].cluster.do.order().then(() => stage.clock.sleep(500));

@@ -310,7 +310,10 @@ test("a slow leader hands over, not to priority 0, and returns once it has staye
     assert.equal(cluster.term, term);
     const [condition] = cluster.at(1).member.port.health.conditions();
     assert.equal(condition?.code, "process-slow");
-    assert.match(String(cluster.at(3).member.port.preferred?.delay), /member 1, .* slow event loop/);
+    assert.match(
+      String(cluster.at(3).member.port.preferred?.delay),
+      /member 1, .* slow event loop/,
+    );
 
     delayMs = 0;
     assert((await cluster.untilLeads(1, 30_000)) > 10_000);

@@ -172,7 +172,10 @@ test("a range that is broken off to make space gets the code for exhausted resou
 
     await eventually("one is broken off", () => streams.some(({ closed }) => closed));
 
-    assert.equal(streams.find(({ closed }) => closed)?.rstCode, constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    assert.equal(
+      streams.find(({ closed }) => closed)?.rstCode,
+      constants.NGHTTP2_ENHANCE_YOUR_CALM,
+    );
   }));
 
 test("the long keys of watches are limited, and short ones still pass", async () => {

@@ -241,7 +241,11 @@ export class Commands {
     return needsKey && this.#keys.find(key) === NONE ? "key-not-found" : undefined;
   }
 
-  whyUnreadable(revision: number, newest: number = this.#revision, oldest: number = this.#keys.compactedTo): StoreErrorCode | undefined {
+  whyUnreadable(
+    revision: number,
+    newest: number = this.#revision,
+    oldest: number = this.#keys.compactedTo,
+  ): StoreErrorCode | undefined {
     if (revision > newest) return "future-revision";
     if (this.#keys.gapAt(revision) !== undefined) return "compacted";
     return revision < oldest ? "compacted" : undefined;

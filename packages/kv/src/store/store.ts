@@ -86,7 +86,12 @@ export class Store {
     this.#complete = { keys: this.#keys, revision: 1 };
     this.#commands = this.#makeCommands();
     this.#watches = new Watches(this.#complete, options);
-    this.reads = new StoreReads(this.#complete, () => this.#commands, options.onRelease, this.#watches);
+    this.reads = new StoreReads(
+      this.#complete,
+      () => this.#commands,
+      options.onRelease,
+      this.#watches,
+    );
   }
 
   /** The revision of the last complete command that has changed a key. */

@@ -106,7 +106,12 @@ function named(commands: readonly string[] = []): string {
   return `${names.length === 1 ? "the command" : "one of the commands"} ${names.join(", ")}`;
 }
 
-function differing(kind: DifferenceKind, index: Index, { subject, others }: Tally, rest: string): Difference {
+function differing(
+  kind: DifferenceKind,
+  index: Index,
+  { subject, others }: Tally,
+  rest: string,
+): Difference {
   const text = `differs from ${listed(others)} in ${subject} (entry ${index})${rest}`;
   return { kind, subject, index, others, text };
 }

@@ -8,7 +8,15 @@ import type { PeerStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
 import { type LoopDelay, NOTICEABLE_MS } from "../priorities/loop-delay.ts";
-import { type Answer, type Following, observe, type Peer, type PeerReport, recentAnswer, silentMsOf } from "./peer.ts";
+import {
+  type Answer,
+  type Following,
+  observe,
+  type Peer,
+  type PeerReport,
+  recentAnswer,
+  silentMsOf,
+} from "./peer.ts";
 
 /** A peer of a leader. */
 export type Follower = Peer & { readonly following: Following };

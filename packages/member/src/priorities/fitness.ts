@@ -77,7 +77,8 @@ export class Fitness {
     const flaws = conditions.filter((one) => !["fit", "yields"].includes(leadershipWith(one)));
     const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
     if (flaws.some((one) => leadershipWith(one) === "resigns")) this.leadership = "resigns";
-    else if (lasting !== undefined || this.loop.medianMs >= NOTICEABLE_MS) this.leadership = "unfit";
+    else if (lasting !== undefined || this.loop.medianMs >= NOTICEABLE_MS)
+      this.leadership = "unfit";
     else this.leadership = "fit";
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
     if (lasting === undefined && !wasPaused) return flaws[0]?.text;

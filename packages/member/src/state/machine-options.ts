@@ -42,7 +42,9 @@ export interface MemberMachineOptions extends MemberSettings {
 /** What the machine gets once the log has been replayed: the replica doesn't exist before. */
 export interface Runtime {
   readonly replica: MemberReplica;
-  readonly headroom?: { readonly reports: QuotaReports; noteWritten(bytes: number): void } | undefined;
+  readonly headroom?:
+    | { readonly reports: QuotaReports; noteWritten(bytes: number): void }
+    | undefined;
   /** Tells the consistency checker that there is work. */
   wake(isUrgent: boolean): void;
   /** Has the leader compact the store. Resolves with whether this member has done that. */

@@ -222,7 +222,11 @@ export class Quota {
     const others = Array.from(replica.releases.keys(), (id) => {
       const [announced, report] = [this.#announcedBy(id, replica), this.#reports?.of(id)];
       const its = report?.quotaBytes === undefined ? announced : report;
-      return { id, all: its.quotaBytes || ownBytes, memory: its.memoryQuotaBytes || ownMemoryBytes };
+      return {
+        id,
+        all: its.quotaBytes || ownBytes,
+        memory: its.memoryQuotaBytes || ownMemoryBytes,
+      };
     });
     const own = { id: replica.coreStatus().id, all: ownBytes, memory: ownMemoryBytes };
     this.#quotas = [own, ...others];
@@ -363,7 +367,9 @@ export class Quota {
     const whom = isShared ? "all members" : listed(lowest.map(({ id }) => id));
     const isOfDisk = !isOfMemory && (memoryBytes < bytes || this.#isOfVolume);
     const remedy = `give ${whom} ${isOfDisk ? "a larger disk" : "more memory"} or a higher quotaBytes`;
-    return isShared ? `delete keys, or ${remedy}` : `that is the quota of ${whom}, so delete keys, or ${remedy}`;
+    return isShared
+      ? `delete keys, or ${remedy}`
+      : `that is the quota of ${whom}, so delete keys, or ${remedy}`;
   }
 }
 

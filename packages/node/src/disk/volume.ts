@@ -43,7 +43,11 @@ function existingPartOf(dir: string): string {
   return path;
 }
 
-function bytesAt(path: string, count: "blocks" | "bavail", statfs: (path: string) => Counts): number {
+function bytesAt(
+  path: string,
+  count: "blocks" | "bavail",
+  statfs: (path: string) => Counts,
+): number {
   try {
     const counts = statfs(path);
     // File systems without a size, such as ramfs and some of FUSE, report zeros.

@@ -215,7 +215,14 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   versions: { ...SCRIPTED, script: "versions", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
-  minority: { ...SCRIPTED, script: "minority", members: 3, clients: 1, latencyMs: 2, snapshotEvery: 0 },
+  minority: {
+    ...SCRIPTED,
+    script: "minority",
+    members: 3,
+    clients: 1,
+    latencyMs: 2,
+    snapshotEvery: 0,
+  },
   mishaps: { ...SCRIPTED, script: "mishaps", members: 3 },
   space: { ...SCRIPTED, snapshotEvery: 0 },
   clients: {

@@ -91,7 +91,8 @@ function keepCrashing(cluster: ScriptedCluster, host: Host): void {
   const { dice, clock, world } = cluster;
   const crash = async (): Promise<void> => {
     for (; !world.isOver; await clock.sleep(dice.between(100, 4000))) {
-      if (host.program !== undefined) await cluster.injectFor(host, "crash", dice.between(10, 1000));
+      if (host.program !== undefined)
+        await cluster.injectFor(host, "crash", dice.between(10, 1000));
     }
   };
   void crash();

@@ -108,7 +108,11 @@ export class MinorityRun {
     const { name, isUseless } = this.#illness;
     const tookMs = await this.#timeOfCalls(well);
     const times = `${name}: ${Math.round(tookMs)} ms instead of ${Math.round(usualMs)}`;
-    cluster.expect("minority: calls are as fast as without it", tookMs <= SLOWDOWN_MAX * usualMs, times);
+    cluster.expect(
+      "minority: calls are as fast as without it",
+      tookMs <= SLOWDOWN_MAX * usualMs,
+      times,
+    );
     for (const { signal } of locks)
       cluster.expect("minority: locks stay", !signal.aborted, `${name}: ${signal.reason}`);
     const idleMs = cluster.clock.now() - this.#ranAt;
@@ -117,7 +121,8 @@ export class MinorityRun {
       const backup = parts?.port.backups?.status;
       const isCurrent = backup !== undefined && backup.ageMs <= 2 * BACKUP_MS;
       cluster.expect("minority: backups are current", isCurrent, { name, backup });
-      if (isUseless) cluster.equal("minority: it is no spare", parts?.replica.status().spareVoters, 0);
+      if (isUseless)
+        cluster.equal("minority: it is no spare", parts?.replica.status().spareVoters, 0);
     }
   }
 
