@@ -10,8 +10,8 @@ import type { Repairs } from "./consistency/repairs.ts";
 import type { Health } from "./health.ts";
 import { Membership, type MembershipParts } from "./membership/membership.ts";
 import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
-import { canStore } from "./peers/peer.ts";
 import { PeerTable } from "./peers/peer-table.ts";
+import { canStore } from "./peers/report.ts";
 import { Reports } from "./peers/reports.ts";
 import { Exchange, type ExchangeParts } from "./priorities/exchange.ts";
 import { Fitness } from "./priorities/fitness.ts";
@@ -78,7 +78,7 @@ function peerPartsOf(
   const parts = { ...host, priorities: new Priorities(host.replica, machine) };
   const fitness = new Fitness(host.replica, health, host.clock);
   const exchange = new Exchange(parts, fitness);
-  const table = new PeerTable(parts, exchange, health.loop);
+  const table = new PeerTable(parts, exchange, fitness);
   const reports = new Reports(parts, exchange, table);
   host.replica.canStore = (id) =>
     canStore(reports.of(id)) && !table.hasResigned(id, 3 * exchange.limitMs);

@@ -42,7 +42,7 @@ const PLACES: Record<string, (one: One, two: One, stage: ClientScene) => Promise
     return two.cluster.do.add();
   },
   "in the timer of priorities"({ port }) {
-    (port.preferred ?? assert.fail()).exchange.spread = fail;
+    (port.preferred ?? assert.fail()).reports.spread = fail;
     return Promise.resolve();
   },
   "in a query"({ parts, cluster }) {

@@ -334,6 +334,18 @@ test("a slow leader stays if the others are slow too, or have priority 0", async
   }
 });
 
+test("a leader that loses its directory resigns even to a slower voter", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    const { leader = 0 } = cluster;
+    for (const id of IDS) if (id !== leader) slowDown(cluster, id, () => 30);
+    await clock.sleep(10_000);
+
+    cluster.at(leader).member.port.health.ofHost = () => raise("directory-lost", "lost");
+    await clock.sleep(3000);
+
+    assert.notEqual(cluster.leader ?? leader, leader);
+  }));
+
 test("if leading makes each member slow, hand-overs become rare", () =>
   withPriorities([1, 1, 1], async (cluster, { clock }) => {
     for (const id of IDS) slowDown(cluster, id, () => (cluster.leader === id ? 100 : 0));

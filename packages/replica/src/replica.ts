@@ -338,6 +338,15 @@ export class Replica<R> {
     return driver.step(input);
   }
 
+  /**
+   * @internal Calls `listener` at the next answer of that follower, in place of any earlier one.
+   * The core hands over only to a voter that has answered within two heartbeats, and on a slow event
+   * loop each answer is older than that by the time a timer runs.
+   */
+  atNextAnswer(from: NodeId, listener: () => void): void {
+    this.#parts.driver.awaited = { from, listener };
+  }
+
   /** @internal Tells the replica for how long a peer has been silent, also in earlier terms. */
   trackSilence(silentMsOf: (id: NodeId) => number): void {
     this.#parts.handshakes.records.silentMsOf = silentMsOf;

@@ -7,32 +7,37 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
-import { type LoopDelay, NOTICEABLE_MS } from "../priorities/loop-delay.ts";
+import type { Fitness } from "../priorities/fitness.ts";
+import { NOTICEABLE_MS } from "../priorities/loop-delay.ts";
 import {
   type Answer,
   type Following,
   observe,
   type Peer,
-  type PeerReport,
   recentAnswer,
+  reportOf,
   silentMsOf,
 } from "./peer.ts";
+import type { PeerReport } from "./report.ts";
 
 /** A peer of a leader. */
 export type Follower = Peer & { readonly following: Following };
 
+/** A round trip takes up to three turns of the event loop, and a timer waits for half of one. */
+const DELAYS_PER_ROUND_TRIP = 6;
+
 export class PeerTable {
   readonly #parts: ExchangeParts;
   readonly #exchange: Pick<Exchange, "ask">;
-  readonly #loop: LoopDelay;
+  readonly #fitness: Pick<Fitness, "loop" | "leadership">;
   readonly #timeoutMs: number;
   /** The peers with a poll in flight. */
   readonly #asked = new Set<NodeId>();
   #rows = new Map<NodeId, Peer>();
   #now: number;
 
-  constructor(parts: ExchangeParts, exchange: Pick<Exchange, "ask">, loop: LoopDelay) {
-    this.#loop = loop;
+  constructor(parts: ExchangeParts, exchange: Pick<Exchange, "ask">, fitness: Fitness) {
+    this.#fitness = fitness;
     this.#parts = parts;
     this.#exchange = exchange;
     this.#timeoutMs = parts.replica.standing.electionTimeoutMs;
@@ -83,14 +88,13 @@ export class PeerTable {
     this.update();
     const peer = this.#rows.get(id);
     if (peer?.start === undefined || peer.start !== report.start) return false;
-    if (report.serial > (peer.report?.serial ?? 0)) this.#rows.set(id, { ...peer, report });
+    if (report.serial > (reportOf(peer)?.serial ?? 0)) this.#rows.set(id, { ...peer, report });
     return true;
   }
 
   /** Needs no update. Undefined if that peer has reported nothing since its start. */
   reportOf(id: NodeId): PeerReport | undefined {
-    const report = this.#rows.get(id)?.report;
-    return report?.start === this.#parts.replica.startOf(id) ? report : undefined;
+    return reportOf(this.#rows.get(id), this.#parts.replica.startOf(id));
   }
 
   noteResigned(id: NodeId): void {
@@ -145,9 +149,11 @@ export class PeerTable {
   }
 
   #objectionTo(peer: Peer, { applied, reaches, delayMs = 0 }: Candidacy): string | undefined {
-    // A leader with priority 0 is meant to hand over even to a slow voter.
-    const isSlower = delayMs >= Math.max(NOTICEABLE_MS, 2 * this.#loop.medianMs);
-    if (isSlower && this.#parts.priorities.own.priority > 0) return "has a slow event loop";
+    const { loop, leadership } = this.#fitness;
+    // Even a slow voter is better than a leader with priority 0, or one that must resign.
+    const mayStay = this.#parts.priorities.own.priority > 0 && leadership !== "resigns";
+    if (mayStay && delayMs >= Math.max(NOTICEABLE_MS, 2 * loop.medianMs))
+      return "has a slow event loop";
     if (applied === undefined || reaches === undefined) return undefined;
     const { ms } = this.#parts.replica.lagAfter(applied);
     if (ms > this.#timeoutMs) return "applies entries too slowly";
@@ -167,11 +173,16 @@ export class PeerTable {
   #lagOf(progress: PeerStatus): string | undefined {
     const { match, flow } = progress;
     if (!this.#answers(progress)) return "doesn't answer";
-    const isClose = match > 0 && this.#parts.replica.lagAfter(match).ms <= this.#timeoutMs / 2;
+    const isClose = match > 0 && this.#parts.replica.lagAfter(match).ms <= this.#slackMs;
     return flow === "stream" && isClose ? undefined : "hasn't caught up";
   }
 
   #answers({ heardMsAgo }: PeerStatus): boolean {
-    return heardMsAgo <= this.#parts.replica.standing.heartbeatMs + this.#timeoutMs / 2;
+    return heardMsAgo <= this.#parts.replica.standing.heartbeatMs + this.#slackMs;
+  }
+
+  /** A follower isn't to blame for the time that this member's own event loop adds to a round trip. */
+  get #slackMs(): number {
+    return this.#timeoutMs / 2 + DELAYS_PER_ROUND_TRIP * this.#fitness.loop.medianMs;
   }
 }

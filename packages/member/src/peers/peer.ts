@@ -21,6 +21,7 @@ import type { Release } from "@holdfast/cluster/internal";
 import type { NodeId, Term } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
 import type { Candidacy } from "../priorities/exchange.ts";
+import type { PeerReport } from "./report.ts";
 
 export interface Peer {
   readonly id: NodeId;
@@ -35,31 +36,12 @@ export interface Peer {
   readonly upSince: number;
   /** The number of the start in which it has said that it closes. */
   readonly closingStart: number | undefined;
-  /** The last report of its current process. A healthy process never sends one. */
+  /** Its last report, which may be from an earlier process: see `reportOf`. */
   readonly report: PeerReport | undefined;
   /** When a process of version 0.6, whose reports lack this, has last said that it resigns. */
   readonly resignedAt: number | undefined;
   /** Undefined unless this member leads. */
   readonly following: Following | undefined;
-}
-
-/** The worst that a member's conditions say about its leading: see `health.ts`. */
-export type Leadership = "fit" | "unfit" | "resigns";
-
-/** What a member says about itself: see `reports.ts`. */
-export interface OwnReport {
-  readonly leadership: Leadership;
-  readonly lacksMemory: boolean;
-  readonly lacksDisk: boolean;
-  /** They replace the quotas in the member's hello. A member without a budget has none. */
-  readonly quotaBytes?: number;
-  readonly memoryQuotaBytes?: number;
-}
-
-/** A report is valid for one start of a member, and `serial` counts its changes since then. */
-export interface PeerReport extends OwnReport {
-  readonly start: number;
-  readonly serial: number;
 }
 
 /** What only a leader sees of a peer. Each term begins without it. */
@@ -152,7 +134,7 @@ export function observe(last: Peer | undefined, seen: Sighting, moment: Moment):
   const stalledMs = Math.max(awayMs ?? 0, heardMsAgo);
   const upSince = isSameProcess && stalledMs <= STALL_TIMEOUTS * timeoutMs ? last.upSince : now;
   const resignedAt = isSameProcess && isThere ? last.resignedAt : undefined;
-  const [closingStart, report] = [last?.closingStart, isSameProcess ? last.report : undefined];
+  const [closingStart, report] = [last?.closingStart, last?.report];
   return { id, start, awayMs, upSince, closingStart, report, resignedAt, following };
 }
 
@@ -173,9 +155,12 @@ export function isLost(peer: Peer, around: Surroundings): boolean {
   return silentMsOf(peer) >= around.forgetAfterMs || holdsBackRelease(peer, around);
 }
 
-/** Whether the member with this report can take part in a quorum for new data, and keep it. */
-export function canStore(report: OwnReport | undefined): boolean {
-  return report === undefined || !(report.lacksDisk || report.leadership === "resigns");
+/** Undefined if the peer has reported nothing since that start, as a healthy one never does. */
+export function reportOf(
+  peer: Peer | undefined,
+  start: number | undefined = peer?.start,
+): PeerReport | undefined {
+  return peer?.report?.start === start ? peer?.report : undefined;
 }
 
 /** A peer that a leader could hand over to. */
@@ -189,6 +174,7 @@ export interface Successor {
 /** What `successors` needs beside the rows. */
 export interface Ranking extends Pick<Moment, "now" | "timeoutMs"> {
   readonly priorityOf: (id: NodeId) => number;
+  readonly canStore: (id: NodeId) => boolean;
   /** Whether the peer has to wait, because hand-overs to it have failed. */
   readonly isBackedOff: (id: NodeId) => boolean;
 }
@@ -196,8 +182,8 @@ export interface Ranking extends Pick<Moment, "now" | "timeoutMs"> {
 /** The voters that keep up, the best first: by health, then by priority, then by length of log. */
 export function successors(voters: readonly Peer[], ranking: Ranking): readonly Successor[] {
   const isHealthy = (peer: Peer): boolean =>
-    (peer.report?.leadership ?? "fit") === "fit" &&
-    canStore(peer.report) &&
+    (reportOf(peer)?.leadership ?? "fit") === "fit" &&
+    ranking.canStore(peer.id) &&
     !isClosing(peer) &&
     recentAnswer(peer, ranking)?.objection === undefined &&
     !ranking.isBackedOff(peer.id);

@@ -12,8 +12,8 @@ import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { backoffMs } from "@holdfast/replica/internal";
 import type { Exchange, ExchangeParts } from "../priorities/exchange.ts";
-import type { Leadership, OwnReport, PeerReport } from "./peer.ts";
 import type { PeerTable } from "./peer-table.ts";
+import type { Leadership, OwnReport, PeerReport } from "./report.ts";
 
 const CALL_MS = 2000;
 const RETRY_MS = 100;
@@ -119,7 +119,7 @@ export class Reports {
     }
   }
 
-  /** Resolves with whether the peer has noted all that it can read. */
+  /** Resolves with false if the peer has to be told again. */
   async #deliver(id: NodeId, serial: number): Promise<boolean> {
     const { replica, priorities } = this.#parts;
     const [from, claim] = [replica.coreStatus().id, priorities.own];
@@ -129,6 +129,8 @@ export class Reports {
       .catch((error: unknown) => error instanceof CallError && error.reason === "unknown-call");
     if (answer !== true) return answer === ALL_NOTED;
     const mustResign = report.leadership === "resigns";
-    return (claim.changes === 0 && !mustResign) || (await this.#exchange.announce(id, mustResign));
+    if (claim.changes === 0 && !mustResign) return true;
+    // Version 0.6 forgets a resignation after a few seconds, unless it is told again.
+    return (await this.#exchange.announce(id, mustResign)) && !mustResign;
   }
 }

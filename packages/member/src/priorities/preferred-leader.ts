@@ -144,17 +144,29 @@ export class PreferredLeader {
     this.#handOver(due.id, now, this.#mustResign ? "is healthy" : "has a higher priority");
   }
 
-  /** A slow process may need seconds for a poll, so it goes by the reports of its peers. */
   #yieldIfSlow(now: number): void {
+    const [to] = this.#fasterVoters(now);
+    if (to === undefined) return;
+    const { replica, clock } = this.#parts;
+    replica.atNextAnswer(to, () => {
+      const [{ slowSince }, at] = [this.#fitness.loop, clock.now()];
+      if (this.#isClosed || slowSince === undefined || !this.#fasterVoters(at).includes(to)) return;
+      if (this.#handOver(to, at, "has a faster event loop"))
+        this.#slowLeader.noteHandOver(slowSince, at);
+    });
+  }
+
+  /**
+   * The voters to which this leader could hand over because it is slow. A slow process may need
+   * seconds for a poll, so it goes by the reports of its peers.
+   */
+  #fasterVoters(now: number): readonly NodeId[] {
     const { slowSince } = this.#fitness.loop;
-    if (slowSince === undefined || this.#transfer !== undefined) return;
-    if (!this.#slowLeader.isDue(slowSince, now)) return;
-    const next = this.#successors().find(
-      ({ peer, priority, isHealthy }) =>
-        isHealthy && priority > 0 && now - peer.upSince >= this.#stableMs,
-    );
-    if (next !== undefined && this.#handOver(next.peer.id, now, "has a faster event loop"))
-      this.#slowLeader.noteHandOver(slowSince, now);
+    if (slowSince === undefined || this.#transfer !== undefined) return [];
+    if (!this.#slowLeader.isDue(slowSince, now)) return [];
+    return this.#successors()
+      .filter(({ priority, isHealthy }) => isHealthy && priority > 0)
+      .flatMap(({ peer }) => (now - peer.upSince >= this.#stableMs ? peer.id : []));
   }
 
   /** `rank` is the number of fit candidates before this one. */
@@ -191,6 +203,7 @@ export class PreferredLeader {
       now,
       timeoutMs: this.#timeoutMs,
       priorityOf: (id) => this.priorities.of(id) ?? 0,
+      canStore: this.#parts.replica.canStore,
       isBackedOff: (id) => this.#setbacks.waitMs(id, now) > 0,
     });
   }

@@ -13,6 +13,7 @@ import {
   type Effects,
   type Input,
   InvariantError,
+  type NodeId,
   type Raft,
   type RaftEvent,
   type StepResult,
@@ -76,6 +77,11 @@ export interface DriverOptions {
   readonly onFailure: (error: Error) => void;
 }
 
+interface AwaitedAnswer {
+  readonly from: NodeId;
+  readonly listener: () => void;
+}
+
 /**
  * Applied entries are packed in groups of this size, before V8 moves them to its old generation. As
  * many stay unpacked, for followers that lag a little.
@@ -108,6 +114,8 @@ export class Driver implements Core, DiskQueueEvents {
   readonly catchUp: CatchUp = new CatchUp();
   readonly pacing: AppendPacing;
   isRunning = false;
+  /** Is called once, right after the core has got the next answer of that follower. */
+  awaited: AwaitedAnswer | undefined;
   readonly #options: DriverOptions;
   readonly #timer: DeadlineTimer;
   readonly #recent = new RecentInputs();
@@ -181,12 +189,20 @@ export class Driver implements Core, DiskQueueEvents {
       return STOPPED;
     }
     probe?.stepped?.(input, now);
+    if (this.awaited !== undefined) this.#notify(this.awaited, input);
     // A refused proposal has no effects. Some are retried in each turn, which would never end.
     if (kind === "propose" && !result.ok) return result;
     // `applied` has no effects, and the rest of the current turn does what depends on the state.
     if (this.#isTurnDue || (kind === "applied" && this.#isApplying)) return result;
     if (kind !== "persisted" || this.#awaitsDisk(parts)) this.requestTurn();
     return result;
+  }
+
+  #notify({ from, listener }: AwaitedAnswer, input: Input): void {
+    if (input.kind !== "received") return;
+    if (input.message.kind !== "append-response" || input.message.from !== from) return;
+    this.awaited = undefined;
+    listener();
   }
 
   /**

@@ -1,0 +1,24 @@
+/** What a member tells its peers about itself. `reports.ts` sends and receives it. */
+
+/** The worst that a member's conditions say about its leading: see `health.ts`. */
+export type Leadership = "fit" | "unfit" | "resigns";
+
+export interface OwnReport {
+  readonly leadership: Leadership;
+  readonly lacksMemory: boolean;
+  readonly lacksDisk: boolean;
+  /** They replace the quotas in the member's hello. A member without a budget has none. */
+  readonly quotaBytes?: number;
+  readonly memoryQuotaBytes?: number;
+}
+
+/** A report is valid for one start of a member, and `serial` counts its changes since then. */
+export interface PeerReport extends OwnReport {
+  readonly start: number;
+  readonly serial: number;
+}
+
+/** Whether the member with this report can take part in a quorum for new data, and keep it. */
+export function canStore(report: OwnReport | undefined): boolean {
+  return report === undefined || !(report.lacksDisk || report.leadership === "resigns");
+}
