@@ -30,6 +30,18 @@ test("the lowest quota outlasts a restart while its member is away, until that o
     assert.equal((await stage.start(1)).parts.quota.bytes, Number.POSITIVE_INFINITY);
   }));
 
+test("a refusal doesn't blame a member whose quota is unknown", () =>
+  withMembers(async (stage) => {
+    stage.quotas.set(1, 10_000).set(2, 1e9).set(3, 1e9);
+    await stage.startAll();
+    await stage.crash(3);
+    await stage.crash(1);
+    const { kv } = (await stage.start(1)).cluster;
+
+    const message = /that is the quota of member 1,/;
+    await assert.rejects(kv.put("a", "x".repeat(20_000)), { message });
+  }));
+
 test("members warn before the lowest quota, then refuse only what grows the store", () =>
   withMembers(async (stage) => {
     stage.quotas.set(1, 1e9).set(3, 10_000);
@@ -53,7 +65,8 @@ test("members warn before the lowest quota, then refuse only what grows the stor
       ["fulfilled", "fulfilled", "rejected"],
     );
     const { lastIndex } = replica.status();
-    const message = /^No space for 65 bytes more, the store has 10.0 kB of its quota .*: delete/;
+    const message =
+      /^No space for 65 bytes more, the store has 10.0 kB .*: that is the quota of member 3, so delete/;
     await assert.rejects(kv.put("a", ""), { ...NO_SPACE, message });
     await assert.rejects(kv.put("k0", `${VALUE}x`), NO_SPACE);
     await assert.rejects(kv.txn({ else: [{ put: "a", value: "" }] }), NO_SPACE);

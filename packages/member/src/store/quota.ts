@@ -17,7 +17,7 @@ import type { Clock } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
-import type { OwnReport } from "../peers/peer.ts";
+import type { OwnReport } from "../peers/report.ts";
 import { bytesByKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
 /**
@@ -71,7 +71,7 @@ export class Quota {
   #shortage: string | undefined;
   /** The quota for all data is a share of the volume, so more memory wouldn't raise it. */
   #isOfVolume = false;
-  /** The two quotas of each member, as of the last refresh. */
+  /** The two quotas of each member, as of the last refresh. Infinity if they are unknown. */
   #quotas: readonly { readonly id: NodeId; readonly all: number; readonly memory: number }[] = [];
   #bytes: number;
   #memoryBytes: number;
@@ -224,8 +224,8 @@ export class Quota {
       const its = report?.quotaBytes === undefined ? announced : report;
       return {
         id,
-        all: its.quotaBytes || ownBytes,
-        memory: its.memoryQuotaBytes || ownMemoryBytes,
+        all: its.quotaBytes || Number.POSITIVE_INFINITY,
+        memory: its.memoryQuotaBytes || Number.POSITIVE_INFINITY,
       };
     });
     const own = { id: replica.coreStatus().id, all: ownBytes, memory: ownMemoryBytes };
