@@ -149,6 +149,32 @@ test("a slow call puts off the move, and holds up no call with little time", () 
     assert.equal(client.member, leader());
   }));
 
+test("a client leaves a member that is slow for all calls", () =>
+  withClients(6, async (stage) => {
+    const { members, leader, follower, client } = await atFollower(stage);
+    const { store } = members[ADDRESSES.indexOf(follower)]?.port ?? assert.fail();
+    const range = store.range.bind(store);
+    store.range = (...args) => stage.clock.sleep(800).then(() => range(...args));
+
+    for (let calls = 0; calls < 20; calls++) await client.store.range({ key: KEY });
+
+    assert.equal(client.member, leader());
+  }));
+
+test("a client leaves a follower that has fallen behind because its disk is full", () =>
+  withClients(6, async (stage) => {
+    const { members, follower, client } = await atFollower(stage);
+    const at = ADDRESSES.indexOf(follower);
+    stage.disks.get(at + 1)?.faults.fill(0);
+    await add(client);
+    const { store } = members[at]?.port ?? assert.fail();
+    store.range = () => new Promise(() => {});
+
+    await client.store.range({ key: KEY });
+
+    assert.notEqual(client.member, follower);
+  }));
+
 test("watches move without a gap, and not while the leader lacks their history", () =>
   withClients(7, async (stage) => {
     const { members, leader, follower, client } = await atFollower(stage);

@@ -31,7 +31,7 @@ test("a change of members or a look at the backups isn't ended for the lack of a
   client.received(encodePacket(2, "operate", { call: "snapshot" }));
   // The member that answers this one is empty, so it never has a leader.
   client.received(encodePacket(3, "operate", { call: "backups" }));
-  client.sendAway();
+  client.sendAway("This member has no leader");
   assert.deepEqual(sent, [
     [0, "welcome"],
     [2, "later"],

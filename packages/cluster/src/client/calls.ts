@@ -97,6 +97,8 @@ export class Calls {
   /** Those that have one answer. */
   #single = 0;
   #move: Move | undefined;
+  /** How long the last two answers have taken. The quicker one counts as usual for the member. */
+  readonly #answersMs = { last: 0, before: 0 };
   #onSettled: () => void = () => {};
   #lastId = 0;
   #isClosed = false;
@@ -284,8 +286,9 @@ export class Calls {
       const watch = item && request(tries);
       if (watch !== undefined) this.link.sendToLeader(encodePacket(id, ...watch));
     }
+    const usualMs = Math.min(this.#answersMs.last, this.#answersMs.before);
     if (awaited.size === 0) this.link.move();
-    else this.#move = new Move(this.clock, awaited, (...end) => this.#endMove(...end));
+    else this.#move = new Move(this.clock, awaited, usualMs, (...end) => this.#endMove(...end));
   }
 
   #endMove(hasMoved: boolean, items: readonly Packet[]): void {
@@ -314,12 +317,18 @@ export class Calls {
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
     else {
       this.#remove(id, waiting);
+      if (waiting.item === undefined) this.#noteAnswer(waiting);
       if (word === "done") waiting.done(first);
       else if (first === REFUSED) waiting.failed(new Refused(String(second)));
       else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
     }
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
+  }
+
+  #noteAnswer({ sentAt }: Waiting): void {
+    this.#answersMs.before = this.#answersMs.last;
+    this.#answersMs.last = this.clock.now() - sentAt;
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {

@@ -8,7 +8,7 @@ import type { Clock } from "@holdfast/replica";
 import { Alarm } from "@holdfast/replica/internal";
 import type { Packet } from "./packets.ts";
 
-/** If it takes longer, the client stays. */
+/** If it takes this much longer than two of the old member's usual answers, the client stays. */
 const MOVE_MS = 500;
 /** A new call waits for a move at most this share of its time. */
 const HOLD_SHARE = 0.25;
@@ -25,13 +25,13 @@ export class Move {
   readonly #alarm: Alarm;
   readonly #onEnd: MoveEnd;
 
-  /** `awaited` must not be empty. */
-  constructor(clock: Clock, awaited: Set<number>, onEnd: MoveEnd) {
+  /** `awaited` must not be empty. With a fixed limit, a client could never leave a slow member. */
+  constructor(clock: Clock, awaited: Set<number>, usualMs: number, onEnd: MoveEnd) {
     this.#clock = clock;
     this.#awaited = awaited;
     this.#onEnd = onEnd;
     this.#alarm = new Alarm(clock, () => this.giveUp());
-    this.#alarm.by(clock.now() + MOVE_MS);
+    this.#alarm.by(clock.now() + MOVE_MS + 2 * usualMs);
   }
 
   /** A new call with this time limit waits. */

@@ -10,6 +10,8 @@ export interface ClientHost {
   readonly members: readonly string[];
   /** Whether the member knows the leader. Otherwise clients go to another member. */
   readonly isLed: boolean;
+  /** It follows another member, but has no space for the log. Clients go elsewhere then too. */
+  readonly isFull?: boolean;
   /** See `Standing`. Clients must use other members then. */
   readonly isRemoved?: boolean;
   /** Where clients that make many calls should go. An address is one of `members`. */

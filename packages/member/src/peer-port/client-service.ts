@@ -16,6 +16,8 @@ const CHECK_MS = 500;
 const LOST_CHECKS = 4;
 /** A former leader sends its clients away sooner: it has probably lost its majority. */
 const LOST_CHECKS_OF_LEADER = 2;
+const NO_LEADER = "This member has no leader";
+const NO_SPACE = "This member has no space left on its disk";
 
 export class ClientService {
   readonly #host: ClientHost;
@@ -74,13 +76,13 @@ export class ClientService {
 
   #check(): void {
     this.#timer = this.#clock.setTimer(CHECK_MS, () => {
-      const { isLed, leader } = this.#host;
-      if (!isLed) this.#checksLeft--;
+      const { isLed, isFull, leader } = this.#host;
+      if (!isLed || isFull) this.#checksLeft--;
       else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
       const view = this.#view();
       for (const client of this.#clients) {
         if (client.turnAway()) continue;
-        if (this.#checksLeft <= 0) client.sendAway();
+        if (this.#checksLeft <= 0) client.sendAway(isFull ? NO_SPACE : NO_LEADER);
         client.tell(view);
       }
       this.#check();

@@ -73,6 +73,11 @@ export class PeerPort implements ClientHost {
     return this.#replica.status().leader !== NO_NODE;
   }
 
+  get isFull(): boolean {
+    const { isDiskFull, role } = this.#replica.coreStatus();
+    return isDiskFull && role !== "leader";
+  }
+
   get isRemoved(): boolean {
     return this.#replica.standing.isRemoved;
   }

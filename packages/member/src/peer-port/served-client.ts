@@ -101,11 +101,11 @@ export class ServedClient {
     this.#line.send(encodePacket(0, "members", members, leader));
   }
 
-  /** This member has lost the cluster, and can't finish what the client waits for. */
-  sendAway(): void {
+  /** This member can't follow the cluster, so it can't finish what the client waits for. */
+  sendAway(why: string): void {
     for (const call of this.#calls.values()) {
       if (call.word === "operate" && !operatorCall(operatorRequest(call)).needsLeader) continue;
-      this.#end(call, [call.id, "later", "no-leader", "This member has no leader"]);
+      this.#end(call, [call.id, "later", "no-leader", why]);
     }
   }
 
