@@ -109,12 +109,42 @@ test("recovery-11 backups on the data's volume give way to the store, except the
     assert.equal(statusOf(one).failures, 0);
 
     const last = lastOf(one);
-    leave(0);
+    const [oldest = ""] = target.names().toSorted();
+    await target.remove(oldest);
+    leave(needed - 4.5 * bytes);
     await wait(0.1);
-    assert.deepEqual(target.names(), [last]);
+    assert.deepEqual(target.names(), [last], "it misses no file that an operator has removed");
+    assert.equal(statusOf(one).failures, 0);
+    leave(0);
     await change();
     assert.deepEqual(target.names(), [last]);
     assert.match(String(statusOf(one).failure), /The data needs the space .* enlarge the volume/);
+  }));
+
+test("recovery-11 a member removes no more backups than helps its store", () =>
+  withMembers(async (stage) => {
+    stage.memory = { budget: budgetFor({ memoryBytes: 1e9, volumeBytes: () => 4e6 }) };
+    const { target, one, change, wait } = await backedUp(stage, [1], 6);
+    await one.cluster.kv.put("large", "x".repeat(50_000));
+    await change(5);
+    await one.cluster.kv.delete("large");
+    await one.cluster.kv.compact();
+    await change();
+    const used = () => target.names().reduce((sum, name) => sum + target.bytesOf(name).length, 0);
+    const usedBefore = used();
+    let missingBytes = 10 * usedBefore;
+    const needed = 3 * ((128 + 64) << 10) + 2 * one.replica.status().snapshotBytes;
+    Object.defineProperty(one.replica.space.reserve, "spareBytes", {
+      get: () => needed - missingBytes + usedBefore - used(),
+    });
+    Object.assign(target, { sharesVolume: true });
+    await wait(1);
+    assert.equal(target.names().length, 6, "all of them together would make no difference");
+
+    missingBytes = 70_000;
+    await change();
+
+    assert.equal(target.names().length, 5, "two large ones went, and a small one came");
   }));
 
 test("recovery-7 members take turns, and each keeps its newest backups in a shared directory", () =>
@@ -396,7 +426,10 @@ test("recovery-8 a wrong state that no comparison has shown yet pushes no backup
     // An entry that leads to a new snapshot, but to no comparison.
     await one.port.store.execute({ kind: "lease-grant", id: 5n, ttl: 1000 });
     await wait();
-    assert.match(warningsOf(one), /^can't back up to \/backup\/: This member .*state\.total/);
+    assert.match(
+      warningsOf(one),
+      /^can't back up to \/backup\/: .* this member differs .*state\.total/,
+    );
     await wait();
     assert.deepEqual([one.state.total, target.names()], [1, [good]]);
     assert.equal(statusOf(one).failure, undefined);

@@ -62,6 +62,17 @@ export class BackupFiles {
     return this.#found.length;
   }
 
+  /** The size of all backups but the newest. Valid after `find`. */
+  async bytesOfOld(): Promise<number> {
+    let bytes = 0;
+    for (const { name } of this.#found.slice(0, -1)) {
+      const file = await this.#disk.open(name);
+      bytes += file.size;
+      await file.close();
+    }
+    return bytes;
+  }
+
   isTaken(name: string): boolean {
     assert(this.#names !== undefined, "backups: a name is chosen before the directory is listed");
     return this.#names.has(name) || this.#names.has(name + UNFINISHED);
@@ -107,16 +118,16 @@ export class BackupFiles {
   /**
    * For a full volume, where no new backup can come first: removes the backups beyond `keep`,
    * except the newest that is good and those after it, which may be readable again later. If none
-   * is good, all stay. `keep` may be lower than the option.
+   * is good, all stay. With `isEnough` it keeps fewer, and removes the oldest until that holds.
    */
-  async makeSpace(keep: number = this.#keep): Promise<Clearing> {
-    assert(keep >= 1, "backups: would keep none");
+  async makeSpace(isEnough?: () => boolean): Promise<Clearing> {
+    const keep = isEnough === undefined ? this.#keep : 1;
     const unusable: string[] = [];
     if (this.#found.length <= keep) return { removed: 0, unusable };
     for (const one of this.#found.toReversed()) {
       if (await this.#isDurable(one)) {
         this.#verified = one;
-        return { removed: await this.#removeOld(keep), unusable };
+        return { removed: await this.#removeOld(keep, isEnough), unusable };
       }
       unusable.push(one.name);
     }
@@ -144,11 +155,15 @@ export class BackupFiles {
   }
 
   /** Returns the number of files that it has removed. */
-  async #removeOld(keep: number): Promise<number> {
+  async #removeOld(keep: number, isEnough?: () => boolean): Promise<number> {
     assert(this.#verified !== undefined, "backups: removes old ones before one is verified");
     const old = this.#found.slice(0, -keep).slice(0, this.#found.indexOf(this.#verified));
     let removed = 0;
-    for (const one of old) {
+    for (const [at, one] of old.entries()) {
+      if (isEnough?.() === true) {
+        old.length = at;
+        break;
+      }
       // Another file may have got its name.
       const isOurs = await this.#isAsListed(one, (file) => readImageHeader(file, undefined));
       if (!isOurs) continue;

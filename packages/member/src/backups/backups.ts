@@ -130,7 +130,14 @@ export class Backups {
     const msMax = this.#volume.isShared ? VOLUME_POLL_MS : PAUSE_MS_MAX;
     await this.#parts.replica.pause(Math.min(ms, msMax), this.#stopped);
     if (!this.#isRunning || !this.#volume.isCrowded) return;
-    await this.#volume.makeSpace(0).catch((error: unknown) => this.#failed(error));
+    // An operator may have removed some of the files since the last backup.
+    await this.#files
+      .find(this.#parts.replica.status().clusterId)
+      .then(() => this.#volume.makeSpace(0))
+      .catch((error: unknown) => {
+        this.#volume.giveUp();
+        this.#failed(error);
+      });
   }
 
   /** By the local clock. Continues from the backups of earlier processes. */

@@ -20,13 +20,15 @@ interface Parts {
 const SNAPSHOTS = 2;
 /** The log may grow to this many intervals and segments. */
 const LOG_STEPS = 3;
+/** Backups stay if removing them would free less than this share of the missing space. */
+const USEFUL_SHARE = 0.1;
 const REMEDY = "enlarge the volume, or put the backups on another one";
 
 export class SharedVolume {
   readonly #parts: Parts;
   /** The log of one interval between snapshots, and its next segment. */
   readonly #stepBytes: number;
-  /** The number of backups at which none could be removed. Trying again would read them all. */
+  /** The number of backups at which none was removed. Only the next backup tries that again. */
   #stuckAt = 0;
 
   constructor(parts: Parts) {
@@ -50,14 +52,20 @@ export class SharedVolume {
    * newest good backup stays in any case. Call it after `BackupFiles.find`.
    */
   async makeSpace(bytes: number): Promise<void> {
-    const { replica, files, warn } = this.#parts;
-    while (this.isShared && files.count > 1 && this.#missingBytes(bytes) > 0) {
-      const surplus = Math.ceil(this.#missingBytes(bytes) / (replica.status().snapshotBytes + 1));
-      const { removed } = await files.makeSpace(Math.max(1, files.count - surplus));
-      this.#stuckAt = removed === 0 ? files.count : 0;
-      if (removed === 0) return;
-      warn(`keeps fewer backups than keep says, because its data needs the space: ${REMEDY}`);
-    }
+    const { files, warn } = this.#parts;
+    const isEnough = (): boolean => this.#missingBytes(bytes) <= 0;
+    this.#stuckAt = 0;
+    if (!this.isShared || files.count <= 1 || isEnough()) return;
+    this.giveUp();
+    if ((await files.bytesOfOld()) < USEFUL_SHARE * this.#missingBytes(bytes)) return;
+    if ((await files.makeSpace(isEnough)).removed === 0) return;
+    this.#stuckAt = 0;
+    warn(`keeps fewer backups than keep says, because its data needs the space: ${REMEDY}`);
+  }
+
+  /** Until the next backup, `isCrowded` is false. */
+  giveUp(): void {
+    this.#stuckAt = this.#parts.files.count;
   }
 
   /** Throws `DiskError` if a backup of this size would stop the writes of the store. */

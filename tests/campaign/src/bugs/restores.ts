@@ -159,7 +159,7 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
     ["restore: earlier"],
     {
       file: "member/backups/backup-files.js",
-      find: "await this.#removeOld();",
+      find: "await this.#removeOld(this.#keep);",
       put: "for (const name of [...this.#names].slice(0, -this.#keep)) await this.#disk.remove(name);",
     },
   ),
