@@ -8,22 +8,22 @@ import { counter } from "./three-scene.ts";
 
 const PATIENT = { timeoutMs: 30_000 };
 
-function start(stage: MemberScene, id: number, list: readonly number[]) {
+function start(stage: MemberScene, id: number, list: readonly number[], replaceAfterMs = 2000) {
   stage.founding = undefined;
   stage.voters = list;
   stage.options = {
     addresses: Object.fromEntries(list.map((one) => [one, `${one}`])),
-    replaceAfterMs: 2000,
+    replaceAfterMs,
   };
   return stage.start(id, counter);
 }
 
-async function startFounders(stage: MemberScene) {
+async function startFounders(stage: MemberScene, replaceAfterMs?: number) {
   const list = [1, 2, 3];
   return [
-    await start(stage, 1, list),
-    await start(stage, 2, list),
-    await start(stage, 3, list),
+    await start(stage, 1, list, replaceAfterMs),
+    await start(stage, 2, list, replaceAfterMs),
+    await start(stage, 3, list, replaceAfterMs),
   ] as const;
 }
 
@@ -85,3 +85,26 @@ for (const isCalled of [true, false]) {
       assert.equal(outcome, isCalled ? "NotDone" : 1);
     }));
 }
+
+test("an election doesn't restart the wait before an empty directory replaces a silent member", (t) =>
+  withMembers(async (stage) => {
+    const replaceAfterMs = 60_000;
+    const call = () => Promise.reject(new Error("no connection"));
+    for (const id of [1, 2, 3]) stage.peers.set(id, { random: () => 1, hash: String, call });
+    const members = await startFounders(stage, replaceAfterMs);
+    await members[0].cluster.kv.put("key", "value", PATIENT);
+    const leader = members.find((one) => one.replica.status().role === "leader") ?? assert.fail();
+    const [lost = 0, other = 0] = [1, 2, 3].filter((id) => id !== leader.replica.status().id);
+    await stage.crash(lost);
+    stage.disks.delete(lost);
+    // The simulated network doesn't tell whether a connection works.
+    for (const { replica } of members)
+      t.mock.method(replica, "reaches", (id: number) => id !== lost);
+    await stage.clock.sleep(replaceAfterMs + 5000);
+    assert.ok(leader.replica.request({ kind: "transfer", to: other }).ok);
+    await stage.clock.sleep(1000);
+
+    const { cluster } = await start(stage, lost, [1, 2, 3], replaceAfterMs);
+
+    assert.equal((await cluster.kv.get("key", { timeoutMs: 15_000 }))?.value, "value");
+  }));
