@@ -113,6 +113,11 @@ test("operators change the members, adopt a file, read large values and import k
   for (const seed of [21, 22, 23, 25]) await passes(seed, profile);
 });
 
+test("a leader that stays ill harms no caller on the other members", async () => {
+  // One seed for each illness.
+  for (let seed = 9; seed < 18; seed++) await passes(seed, { recipe: "minority" });
+});
+
 test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
   const profile = { recipe: "runs" };
   for (const seed of [4, 5, 6, 7, 8]) await passes(seed, profile);

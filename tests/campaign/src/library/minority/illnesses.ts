@@ -1,15 +1,13 @@
 /** The ways in which one member of the recipe `minority` falls ill. None of them ever ends. */
 
 import { assert } from "@holdfast/raft/internal";
-import type { SimDisk } from "@holdfast/virtual";
+import type { Link, SimDisk } from "@holdfast/virtual";
 import { programOf, type ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
 
 export interface Illness {
   readonly name: string;
   begin(cluster: ScriptedCluster, host: Host): void;
-  /** The cluster can't count on this member for new data, so it has no spare voter. */
-  readonly isUseless?: true;
   /** The member may stop with an error, and then can't start again. */
   readonly isFatal?: true;
 }
@@ -19,8 +17,9 @@ const THIN_BYTES_PER_SECOND = 1e6;
 
 export const ILLNESSES: readonly Illness[] = [
   { name: "busy event loop", begin: keepBusy },
-  { name: "crowded disk", begin: (_, host) => fill(host, 300e3), isUseless: true },
-  { name: "full disk", begin: (_, host) => fill(host, 0), isUseless: true },
+  { name: "crowded disk", begin: (cluster, host) => keepFilling(cluster, host, 300e3) },
+  // The other program also takes the reserve once it is free, and a start needs a new file.
+  { name: "full disk", begin: (cluster, host) => keepFilling(cluster, host, 0), isFatal: true },
   {
     name: "slow disk",
     begin: ({ dice }, host) => diskOf(host).faults.slow(dice.between(100, 900)),
@@ -44,11 +43,6 @@ export const ILLNESSES: readonly Illness[] = [
   { name: "crash loop", begin: keepCrashing },
 ];
 
-interface Link {
-  readonly from: number;
-  readonly to: number;
-}
-
 function linksFrom({ members }: ScriptedCluster, { node }: Host): readonly Link[] {
   return members.flatMap((other) => (other.node === node ? [] : { from: node, to: other.node }));
 }
@@ -62,23 +56,28 @@ function diskOf({ disk }: Host): SimDisk {
   return disk;
 }
 
-/** Other files take all of the volume except for what the member has, and these bytes. */
-function fill(host: Host, freeBytes: number): void {
-  const disk = diskOf(host);
-  const usedBytes = disk.names().reduce((sum, name) => sum + disk.bytesOf(name).length, 0);
-  disk.faults.fill(usedBytes + freeBytes);
+/** Another program takes all of the volume except for these bytes, also when the member frees some. */
+function keepFilling({ clock, world }: ScriptedCluster, host: Host, freeBytes: number): void {
+  const fill = async (): Promise<void> => {
+    for (; !world.isOver; await clock.sleep(2000)) {
+      const disk = diskOf(host);
+      const usedBytes = disk.names().reduce((sum, name) => sum + disk.bytesOf(name).length, 0);
+      disk.faults.fill(usedBytes + freeBytes);
+    }
+  };
+  void fill();
 }
 
-/** The application works in long steps, in this process and in each later one. */
+/** The application does a long step in each turn of the event loop, also after a restart. */
 function keepBusy({ dice, clock, world }: ScriptedCluster, host: Host): void {
-  const stepMs = dice.between(80, 300);
+  const stepMs = dice.between(80, 400);
   const work = async (): Promise<void> => {
     for (let busy: unknown; !world.isOver; await clock.sleep(100)) {
       if (host.program === undefined || host.program === busy) continue;
       const program = programOf(host);
       const step = (): void => {
         program.process.spend(stepMs);
-        program.after(stepMs, step);
+        program.process.deliver("soon", step);
       };
       busy = program;
       program.after(0, step);

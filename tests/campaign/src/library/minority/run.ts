@@ -14,7 +14,6 @@ import { ILLNESSES, type Illness } from "./illnesses.ts";
 /** From this long after a change on, the checks apply. */
 const SETTLING_MS = 20_000;
 const VOLUME_BYTES = 32e6;
-/** More than a tenth of what a crowded disk has left. */
 const DATA = { keys: 8, valueBytes: 25_000 };
 const BACKUP_MS = 10_000;
 const SCHEDULE_MS = 2000;
@@ -72,7 +71,27 @@ export class MinorityRun {
     await this.#lead(second);
     await clock.sleep(SETTLING_MS);
     await this.#check(well, locks, usualMs);
+    await this.#checkQuota(first);
+    await this.#checkSpare(second, first);
     world.end();
+  }
+
+  async #checkQuota(host: Host): Promise<void> {
+    const { quota } = programOf(host).member?.parts?.port.machine ?? {};
+    const detail = `${this.#illness.name}: ${quota?.bytes}`;
+    this.#cluster.expect("minority: the quota stays", quota?.bytes === VOLUME_BYTES / 10, detail);
+  }
+
+  /** An operator who reads that one more voter may fail will stop one. */
+  async #checkSpare(leader: Host, follower: Host): Promise<void> {
+    const cluster = this.#cluster;
+    const program = programOf(leader);
+    if (program.member?.parts?.replica.status().spareVoters === 0) return;
+    await cluster.inject(follower, "crash");
+    await cluster.clock.sleep(SETTLING_MS);
+    const error = await program.cluster.kv.put("spare", "", PATIENT).then(() => undefined, String);
+    const detail = `${this.#illness.name}: ${error}`;
+    cluster.expect("minority: a spare voter may fail", error === undefined, detail);
   }
 
   async #timeWithout(ill: Host, well: readonly Host[]): Promise<number> {
@@ -105,7 +124,7 @@ export class MinorityRun {
 
   async #check(well: readonly Host[], locks: readonly Lease[], usualMs: number): Promise<void> {
     const cluster = this.#cluster;
-    const { name, isUseless } = this.#illness;
+    const { name } = this.#illness;
     const tookMs = await this.#timeOfCalls(well);
     const times = `${name}: ${Math.round(tookMs)} ms instead of ${Math.round(usualMs)}`;
     cluster.expect(
@@ -121,8 +140,6 @@ export class MinorityRun {
       const backup = parts?.port.backups?.status;
       const isCurrent = backup !== undefined && backup.ageMs <= 2 * BACKUP_MS;
       cluster.expect("minority: backups are current", isCurrent, { name, backup });
-      if (isUseless)
-        cluster.equal("minority: it is no spare", parts?.replica.status().spareVoters, 0);
     }
   }
 
