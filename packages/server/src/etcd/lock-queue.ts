@@ -145,7 +145,10 @@ export class LockQueue {
   async #deletionOf(keys: readonly Uint8Array[], after: number): Promise<void> {
     const over = new JoinedSignal(this.#call.signal);
     const watches = keys.map((key) =>
-      this.#service.store.reads.openWatch({ key, startRevision: after + 1, noPut: true }, this.#call),
+      this.#service.store.reads.openWatch(
+        { key, startRevision: after + 1, noPut: true },
+        this.#call,
+      ),
     );
     const stopListening = this.#service.store.onAuthChange(over.fire);
     try {
