@@ -515,15 +515,17 @@ class Slabs {
 
 class StoreReads {
     #private;
-    constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined);
+    constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined, watches: Pick<Watches, "keep">);
     get responseBytesMax(): number;
     rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
     range(request: RangeRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
     query(txn: TxnRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): CommandResponse | Promise<CommandResponse>;
     readAhead(write: Operation, caller: Caller | undefined, waiter?: Waiter): Promise<void> | undefined;
+    keep(revision: number): () => void;
     newLateValues(): LateValues;
     part(request: RangeRequest & {
         readonly revision: number;
+        readonly isKept?: boolean;
     }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean, shared?: LateValues): RangePart | Refusal;
     lastChanges<T>(key: Uint8Array, countMax: number, summarize: (kv: KeyValue) => T): Promise<readonly T[]>;
     hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;

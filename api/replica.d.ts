@@ -226,8 +226,8 @@ export class Replica<R> {
     readonly clients: ClientCommands<R>;
     readonly backlog: Backlog;
     readonly formatsFile: FormatsFile;
-    chooseSuccessor: () => NodeId | undefined;
-    isDurable: (id: NodeId) => boolean;
+    successors: () => readonly NodeId[];
+    canStore: (id: NodeId) => boolean;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
     get secret(): string | undefined;
     get origin(): Origin | undefined;
@@ -274,6 +274,8 @@ export class Replica<R> {
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
+    atNextAnswer(from: NodeId, listener: () => void): void;
+    trackSilence(silentMsOf: (id: NodeId) => number): void;
     coreStatus(): CoreStatus;
     status(): ReplicaStatus;
     lagAfter(index: Index): Lag;
