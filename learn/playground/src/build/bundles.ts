@@ -14,12 +14,12 @@ import { commonEnds, type Excerpt, type Patch, type Workers } from "../game/work
 const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 
 /**
- * The playground has no damaged file, no packs, no long log and no directory of version 0.1, so the
- * modules for those cases are left out. Their functions throw, except those that ask whether such a
- * case has come.
+ * The playground has no damaged file or packet, no packs, no long log and no directory of version
+ * 0.1, so the modules for those cases are left out. Their functions throw, except those that ask
+ * whether such a case has come.
  */
 const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]])[] = [
-  [/virtual.dist.src.disk.damage\.js$/, []],
+  [/virtual.dist.src.(disk|network).damage\.js$/, []],
   [/replica.dist.src.legacy.(convert|format-1)\.js$/, []],
   [/store.(space.entry-loader|wal.read-entries)\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
