@@ -80,7 +80,7 @@ function peerPartsOf(
   const exchange = new Exchange(parts, fitness);
   const table = new PeerTable(parts, exchange, fitness);
   const reports = new Reports(parts, exchange, table);
-  host.replica.canStore = (id) =>
+  host.replica.isDurable = (id) =>
     canStore(reports.of(id)) && !table.hasResigned(id, 3 * exchange.limitMs);
   host.replica.trackSilence((id) => table.silentMsOf(id));
   return { ...parts, fitness, exchange, table, reports };

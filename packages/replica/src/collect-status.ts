@@ -18,7 +18,7 @@ import { describeDamage } from "./store/store-errors.ts";
 interface ReplicaView {
   coreStatus(): CoreStatus;
   reaches(id: NodeId): boolean;
-  readonly canStore: (id: NodeId) => boolean;
+  readonly isDurable: (id: NodeId) => boolean;
 }
 
 interface StoreAndErrors {
@@ -80,7 +80,7 @@ export function collectStatus<R>(
   };
   if (failure !== undefined) status.failure = failure.message;
   if (catchUp.ledAt !== undefined) status.leaderHeardMsAgo = now - catchUp.ledAt;
-  const spare = spareVotersOf(raft, (id) => replica.reaches(id), replica.canStore);
+  const spare = spareVotersOf(raft, (id) => replica.reaches(id), replica.isDurable);
   if (spare !== undefined && core.state === "running") status.spareVoters = spare;
   if (progress !== undefined) status.snapshotProgress = progress;
   if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;

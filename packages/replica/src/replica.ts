@@ -56,10 +56,12 @@ export class Replica<R> {
   readonly backlog: Backlog;
   /** @internal */
   readonly formatsFile: FormatsFile;
-  /** @internal The targets for a transfer that has none, the best first. The core knows no health. */
+  /** @internal The voters that could take over, the best first. The core knows no health. */
   successors: () => readonly NodeId[] = () => [];
+  /** @internal Names the target of a transfer that has none, such as that before closing. */
+  chooseSuccessor: () => NodeId | undefined = () => this.successors()[0];
   /** @internal False for a member that lacks disk space, or will lose its data at its next start. */
-  canStore: (id: NodeId) => boolean = () => true;
+  isDurable: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
   readonly #appliedFile: AppliedFile;
@@ -329,13 +331,10 @@ export class Replica<R> {
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
     const { driver, ticks } = this.#parts;
     if (input.kind !== "transfer") return driver.step(input);
-    const targets = input.to === undefined ? this.successors() : [];
+    const to = input.to === undefined ? this.chooseSuccessor() : undefined;
     ticks.beforeLeaving();
-    for (const to of targets) {
-      const result = driver.step({ ...input, to });
-      if (result.ok) return result;
-    }
-    return driver.step(input);
+    const chosen = to === undefined ? undefined : driver.step({ ...input, to });
+    return chosen?.ok === true ? chosen : driver.step(input);
   }
 
   /**

@@ -10,12 +10,12 @@ import { lagAfter } from "./status.ts";
 export function spareVotersOf(
   raft: Raft,
   reaches: (id: NodeId) => boolean,
-  canStore: (id: NodeId) => boolean,
+  isDurable: (id: NodeId) => boolean,
 ): number | undefined {
   if (leaderOf(raft) === NO_NODE || isOutside(raft)) return undefined;
   const isUp = (id: NodeId): boolean => id === raft.config.id || (reaches(id) && keepsUp(raft, id));
   const spareIn = (ids: readonly NodeId[]): number =>
-    ids.filter(isUp).filter(canStore).length - majorityOf(ids.length);
+    ids.filter(isUp).filter(isDurable).length - majorityOf(ids.length);
   const { voters, outgoing } = raft.log.members;
   // A joint configuration needs a majority of each half, so the weaker one decides (thesis §4.3).
   const halves = outgoing.length === 0 ? [voters] : [voters, outgoing];

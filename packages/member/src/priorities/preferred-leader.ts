@@ -203,7 +203,7 @@ export class PreferredLeader {
       now,
       timeoutMs: this.#timeoutMs,
       priorityOf: (id) => this.priorities.of(id) ?? 0,
-      canStore: this.#parts.replica.canStore,
+      canStore: this.#parts.replica.isDurable,
       isBackedOff: (id) => this.#setbacks.waitMs(id, now) > 0,
     });
   }

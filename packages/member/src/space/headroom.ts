@@ -133,7 +133,7 @@ export class Headroom {
     const { voters } = replica.members;
     const voting = reached.filter((id) => voters.includes(id));
     const full = voting.filter((id) => reports.of(id)?.lacksDisk);
-    const hasQuorum = voting.filter((id) => replica.canStore(id)).length > voters.length / 2;
+    const hasQuorum = voting.filter((id) => replica.isDurable(id)).length > voters.length / 2;
     if (hasQuorum || full[0] === undefined) return undefined;
     return `member ${numberOf(full[0])} ${NO_DISK}`;
   }

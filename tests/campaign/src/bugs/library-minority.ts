@@ -38,7 +38,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "full-voter-is-spare",
     "A voter without disk space counts as a spare one",
-    ["replica/spare-voters", ".filter(canStore)", ""],
+    ["replica/spare-voters", ".filter(isDurable)", ""],
     "a spare voter may fail",
   ),
 ];
