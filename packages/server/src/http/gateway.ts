@@ -46,6 +46,7 @@ async function answer(
   body: string,
   call: Call,
 ): Promise<ApiResponse> {
+  let isRead = false;
   try {
     // Clients of 17fdeedd may send anything here, such as the `[]` that PHP makes of no fields.
     const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
@@ -53,12 +54,13 @@ async function answer(
       calls.deadlines.add(call, reject);
       calls.answer(method, request, call).then(resolve, reject);
     });
-    const isRead = method.isRead === true;
+    isRead = method.isRead === true;
     const json = method.response.toJson(response, toBase64);
     return { status: 200, isRead, headers: METADATA, body: json };
   } finally {
-    // The memory of a large response counts until it has been sent, which also fires the signal.
-    if (call.debtor === undefined) call.signal.fire();
+    // A large response holds memory, and a range its revision, until it has been sent. That also
+    // fires the signal.
+    if (call.debtor === undefined && !isRead) call.signal.fire();
   }
 }
 
