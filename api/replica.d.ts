@@ -227,7 +227,8 @@ export class Replica<R> {
     readonly backlog: Backlog;
     readonly formatsFile: FormatsFile;
     successors: () => readonly NodeId[];
-    canStore: (id: NodeId) => boolean;
+    chooseSuccessor: () => NodeId | undefined;
+    isDurable: (id: NodeId) => boolean;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
     get secret(): string | undefined;
     get origin(): Origin | undefined;
