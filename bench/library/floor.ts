@@ -2,7 +2,7 @@
  * The least that the everyday calls need of disk and network, if a follower makes them. There are
  * three processes, without checksums or state. A write takes four hops: the caller forwards it, the
  * leader sends it to both followers, each acknowledges it, and the leader reports it as committed
- * once two of the three have synced it. A read is one round trip, and a lock or a job is two writes.
+ * once two of the three have synced it. A read is one round trip. A lock or a job is two writes.
  */
 
 import { once } from "node:events";

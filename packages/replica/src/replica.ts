@@ -60,7 +60,7 @@ export class Replica<R> {
   successors: () => readonly NodeId[] = () => [];
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => this.successors()[0];
-  /** @internal False for a member that lacks disk space, or will lose its data at its next start. */
+  /** @internal False for a member that lacks disk space, or loses its data at its next start. */
   isDurable: (id: NodeId) => boolean = () => true;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
@@ -339,8 +339,8 @@ export class Replica<R> {
 
   /**
    * @internal Calls `listener` at the next answer of that follower, in place of any earlier one.
-   * The core hands over only to a voter that has answered within two heartbeats, and on a slow event
-   * loop each answer is older than that by the time a timer runs.
+   * The core hands over only to a voter that has answered within two heartbeats, and on a slow
+   * event loop each answer is older than that by the time a timer runs.
    */
   atNextAnswer(from: NodeId, listener: () => void): void {
     this.#parts.driver.awaited = { from, listener };

@@ -76,8 +76,8 @@ export interface ReplicaStatus {
   /**
    * How many more voters may fail before writes stop. The leader counts those that answer and keep
    * up. Other members count those that they are connected to, so they may count too many. A voter
-   * that has reported a full disk or a lost directory doesn't count. Absent while this node knows no
-   * leader, or isn't a member.
+   * that has reported a full disk or a lost directory doesn't count. Absent while this node knows
+   * no leader, or isn't a member.
    */
   readonly spareVoters?: number;
   readonly commit: Index;

@@ -181,7 +181,7 @@ export class PeerTable {
     return heardMsAgo <= this.#parts.replica.standing.heartbeatMs + this.#slackMs;
   }
 
-  /** A follower isn't to blame for the time that this member's own event loop adds to a round trip. */
+  /** A follower isn't to blame for what this member's own event loop adds to a round trip. */
   get #slackMs(): number {
     return this.#timeoutMs / 2 + DELAYS_PER_ROUND_TRIP * this.#fitness.loop.medianMs;
   }

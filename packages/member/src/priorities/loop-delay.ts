@@ -6,7 +6,7 @@
  * changes a median. An application that works in steps of 200 ms makes it about 100 ms.
  */
 
-/** From this delay on, a member is a worse leader than others. Windows' timers can be 15 ms late. */
+/** From this delay on, other members are better leaders. Windows' timers can be 15 ms late. */
 export const NOTICEABLE_MS = 16;
 /** From this delay on, a member is slow, until its delay is no longer noticeable. */
 const SLOW_MS = 24;
@@ -29,7 +29,7 @@ export class LoopDelay {
     return `is slow, because its event loop keeps timers waiting for about ${Math.round(this.medianMs)} ms`;
   }
 
-  /** A delay near `ms`. With a fixed one, the timer could always be due between two steps of work. */
+  /** A delay near `ms`. With a fixed one, the timer could always be due between two steps. */
   vary(ms: number): number {
     this.#phase = (this.#phase + PHASE_STEP) % 1;
     return Math.round(ms * (0.8 + 0.4 * this.#phase));

@@ -22,7 +22,7 @@ export interface Situations {
   readonly lastCopy: boolean;
   /** It hasn't caught up yet, or calls wait for a check of its replay, or that failed. */
   readonly doubtfulReplay: boolean;
-  /** It hasn't compared its whole state with the others since its start, or since results differ. */
+  /** It hasn't compared its whole state with the others since its start, or a differing result. */
   readonly unchecked: boolean;
   /** It knows of a difference that puts its state in doubt: see `consistency/effects.ts`. */
   readonly differing: boolean;

@@ -56,7 +56,7 @@ function diskOf({ disk }: Host): SimDisk {
   return disk;
 }
 
-/** Another program takes all of the volume except for these bytes, also when the member frees some. */
+/** Another program takes the volume except for these bytes, also when the member frees some. */
 function keepFilling({ clock, world }: ScriptedCluster, host: Host, freeBytes: number): void {
   const fill = async (): Promise<void> => {
     for (; !world.isOver; await clock.sleep(2000)) {
