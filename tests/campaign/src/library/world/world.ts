@@ -217,6 +217,7 @@ export class World {
     });
     member.open().catch(stopped);
     return () => {
+      for (const connection of this.connectionsOf(program)) connection.reset();
       process.kill();
       this.network.detach(host.node);
     };
