@@ -146,14 +146,16 @@ export async function diverge(
   await cluster.stop(3, 2);
   cpSync(cluster.dir(2), copy, { recursive: true });
   cluster.start(2);
-  await cluster.makesProgress(3);
+  // A loss goes unnoticed if the cluster gets past the lost entries in the same term. The old copy
+  // may use this term again, and its members write about 20 entries of their own at each start.
+  await cluster.makesProgress(120);
   await cluster.stopClients();
   await servers.caughtUp(1);
   const ofMember = cluster.acknowledged();
   const { term } = (await servers.status(1)) ?? assert.fail();
   await cluster.stop(1, 2);
   cluster.edit(2, { dir: copy });
-  // The reference says that a loss may go unnoticed if its term is used again.
+  // For the same reason, the clients write again only in a later term.
   for (;;) {
     for (const id of [2, 3]) cluster.start(id);
     if (((await servers.status(await servers.leader()))?.term ?? 0) > term) break;
