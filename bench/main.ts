@@ -29,6 +29,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "watches",
   ],
   server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped", "reads"],
+  minority: ["minority"],
   simulator: ["sim", "playground"],
 };
 const LONG = [
@@ -44,7 +45,7 @@ const LONG = [
   "capped",
   "reads",
 ];
-const WITH_ETCD = ["rival", "grpc", "failover", "growth", "puts"];
+const WITH_ETCD = ["rival", "grpc", "failover", "growth", "puts", "minority"];
 /** These run only if they are named. */
 const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];
 const NAMES = Object.values(FOLDERS)
@@ -66,7 +67,7 @@ Runs the given benchmarks, or all except those that
 --redis FILE adds redis-server to clients, and --postgres DIR the Postgres with initdb in DIR.
 --scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
---only WORD,... runs only the rows of release that have these words, such as client,ask,64.
+--only WORD,... runs only the rows of release or minority that have these words, such as client,ask,64.
   For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.
   For clients it names the callers (follower, client, leader).
   For overload it names loads (commands, locks, jobs, schedules, watches).

@@ -41,10 +41,14 @@ export async function etcdVersion(): Promise<string> {
   return stdout.split("\n")[0] ?? "";
 }
 
-/** `command` is a program with its first arguments. Resolves when all are healthy. */
+/**
+ * `command` is a program with its first arguments, and `wrapper` precedes it for the first server.
+ * Resolves when all are healthy.
+ */
 export async function startServers(
   dir: string,
   command: readonly string[] = [ETCD],
+  wrapper: readonly string[] = [],
 ): Promise<EtcdServers> {
   const addresses = await freeAddresses(2 * NAMES.length);
   const urls = addresses.map((address) => `http://${address}`);
@@ -53,7 +57,7 @@ export async function startServers(
   for (const [at, name] of NAMES.entries()) {
     const [peerUrl = "", clientUrl = ""] = [urls[at], urls[at + NAMES.length]];
     const place = { name, dir: join(dir, `server-${name}`), peerUrl, clientUrl };
-    group.start(name, [...command, ...flagsOf(place, peers)]);
+    group.start(name, [...(at === 0 ? wrapper : []), ...command, ...flagsOf(place, peers)]);
   }
   const healthy = async (): Promise<void> => {
     for (const url of urls.slice(NAMES.length)) {
@@ -71,13 +75,25 @@ export async function startServers(
     pids,
     cpuUs: sum(usedUs),
     residentBytes: sum(residentBytes),
-    kill: (at) => group.stop(`${NAMES[at]}`),
+    kill: async (at) => {
+      // etcd ends by itself on a full disk.
+      if (!group.get(`${NAMES[at]}`).hasExited) await group.stop(`${NAMES[at]}`);
+    },
     restart: (at) => {
       group.restart(`${NAMES[at]}`);
       return healthy();
     },
     end: () => group.killAll(),
   };
+}
+
+/** The index of the server that leads. Rejects if none does. */
+export async function leaderOf(addresses: readonly string[]): Promise<number> {
+  for (const [at, address] of addresses.entries()) {
+    const metrics = await (await fetch(`http://${address}/metrics`)).text();
+    if (/^etcd_server_is_leader 1$/m.test(metrics)) return at;
+  }
+  throw new Error("No server leads");
 }
 
 /** `peers` is the initial cluster, as `name=url,...`. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GrpcClient, GrpcStatusError, PUT } from "@holdfast/server/internal";
 import { CLI } from "@holdfast/testkit";
-import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
+import { type EtcdServers, etcdVersion, leaderOf, startServers } from "../harness/etcd-servers.ts";
 import { grouped, handOver, printTable } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
@@ -31,14 +31,6 @@ interface Side {
 async function start(dir: string, from: string, command?: readonly string[]): Promise<Side> {
   const servers = await startServers(join(dir, from), command);
   return { from, servers, gapsMs: [], settled: sleep(SETTLE_MS) };
-}
-
-async function leaderOf({ addresses }: EtcdServers): Promise<number> {
-  for (const [at, address] of addresses.entries()) {
-    const metrics = await (await fetch(`http://${address}/metrics`)).text();
-    if (/^etcd_server_is_leader 1$/m.test(metrics)) return at;
-  }
-  throw new Error("No server leads");
 }
 
 /** False if it fails, or isn't acknowledged in time. */
@@ -95,7 +87,7 @@ async function run(dir: string): Promise<readonly Side[]> {
       for (const side of sides) {
         const { servers } = side;
         await side.settled;
-        const leader = await leaderOf(servers);
+        const leader = await leaderOf(servers.addresses);
         side.gapsMs.push(await measureGap(servers, leader));
         await servers.restart(leader);
         side.settled = sleep(SETTLE_MS);
