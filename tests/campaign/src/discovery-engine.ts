@@ -18,6 +18,7 @@ import { SERVICE_EPISODES } from "./discovery/service/plan.ts";
 import { Service } from "./discovery/service/service.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
+import { playMinority } from "./minority/in-discovery.ts";
 
 /** Much shorter than the default, so that a run takes less CPU time. */
 const REPLACE_AFTER_MS = 8000;
@@ -57,9 +58,10 @@ function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
     const service = plan.service && new Service(plan.service, prod);
     judge.uses("discovery");
     if (restores !== undefined) judge.uses("restore");
+    const counted = { started: site.started, operations: prod.operations };
+    if (plan.isMinority) return { ...counted, begin: () => playMinority(prod, plan), async play() {} };
     return {
-      started: site.started,
-      operations: prod.operations,
+      ...counted,
       async begin() {
         await episodes.begin();
         await service?.check();

@@ -39,7 +39,7 @@ export const WORLDS: readonly World[] = [
     "waits",
   ]),
   world("deployments", DEPLOYMENTS_ENGINE, ["activation"]),
-  world("discovery", DISCOVERY_ENGINE),
+  world("discovery", DISCOVERY_ENGINE, ["minority"]),
 ];
 
 function world(flag: string, engine: string, recipes: readonly string[] = []): World {

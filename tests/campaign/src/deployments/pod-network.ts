@@ -31,8 +31,8 @@ interface Link {
   /** Set while there is a connection. `from` is the id that this node has proved. */
   open: { readonly target: PodNetwork; readonly from: NodeId } | undefined;
   acknowledgedAt: number;
-  /** When the lane for snapshots has carried all that it was given. */
-  freeAt: number;
+  /** When each lane has carried all that it was given. */
+  readonly freeAt: Partial<Record<Lane, number>>;
   lastChunk?: { readonly packet: Uint8Array; readonly sentAt: number };
 }
 
@@ -42,6 +42,8 @@ export class PodNetwork implements Network {
   cut: "none" | "out" | "both" = "none";
   /** The time that each chunk of a snapshot takes to get here. */
   chunkMs = 0;
+  /** The bandwidth of each connection from and to this process. */
+  bytesPerSecond: number = Number.POSITIVE_INFINITY;
   readonly sent: { packets: number; bytes: number } = { packets: 0, bytes: 0 };
   /** When a connection to each peer was last alive, or else first wanted. */
   readonly reachedAt: Map<NodeId, number> = new Map();
@@ -68,7 +70,7 @@ export class PodNetwork implements Network {
     if (addresses.length === 0) this.#links.delete(id);
     else if (known !== undefined) known.addresses = addresses;
     else {
-      const link = { addresses, attempts: 0, open: undefined, acknowledgedAt: 0, freeAt: 0 };
+      const link = { addresses, attempts: 0, open: undefined, acknowledgedAt: 0, freeAt: {} };
       this.#links.set(id, link);
       if (!this.reachedAt.has(id)) this.reachedAt.set(id, this.#scheduler.now);
       this.#own.clock.soon(() => this.#dial(id, link));
@@ -82,15 +84,18 @@ export class PodNetwork implements Network {
     this.sent.bytes += packet.length;
     const { target, from } = link.open;
     const { now } = this.#scheduler;
+    let takesMs = (1000 * packet.length) / Math.min(this.bytesPerSecond, target.bytesPerSecond);
     if (lane === "snapshot") {
       // A rare path sends a packet twice, in place of a network that repeats it on the way. If such
       // copies took time, this unbounded queue would grow, and still deliver long after a kill.
       const { lastChunk } = link;
       const isCopy = lastChunk?.sentAt === now && Buffer.compare(lastChunk.packet, packet) === 0;
-      if (!isCopy) link.freeAt = Math.max(now, link.freeAt) + target.chunkMs;
+      if (!isCopy) takesMs += target.chunkMs;
       link.lastChunk = { packet, sentAt: now };
     }
-    const waitMs = lane === "snapshot" ? link.freeAt - now : 0;
+    const freeAt = Math.max(now, link.freeAt[lane] ?? 0) + takesMs;
+    link.freeAt[lane] = freeAt;
+    const waitMs = freeAt - now;
     this.carry(target, () => target.#receiver?.received(from, lane, packet), waitMs);
     return true;
   }

@@ -3,6 +3,7 @@
 import type { Profile } from "@holdfast/sim/internal";
 import { drawsDefaults, type PodsPlan } from "../deployments/hardware.ts";
 import { drawRealism } from "../members/realism.ts";
+import { membersFor } from "../minority/illnesses.ts";
 import type { Episode } from "./plan.ts";
 import { type Disaster, drawRestorePlan, type RestorePlan } from "./restore-plan.ts";
 import {
@@ -15,6 +16,8 @@ import {
 export interface RunPlan extends RestorePlan, PodsPlan {
   /** Default: the replicas have only the store. */
   readonly service?: ServicePlan;
+  /** One replica falls ill and stays ill. The run has no episodes. */
+  readonly isMinority?: true;
 }
 
 export type Step = Episode | Disaster | ServiceEpisode;
@@ -22,6 +25,7 @@ export type Step = Episode | Disaster | ServiceEpisode;
 /** Odd seeds have a service. All seeds do if the recipe is `service`, or one of its episodes. */
 export function drawRunPlan(seed: number, profile: Profile): RunPlan {
   const { recipe, ...free } = profile;
+  if (recipe === "minority") return drawMinorityPlan(seed);
   const only = SERVICE_EPISODES.find((episode) => episode === recipe);
   const isChosen = only !== undefined || recipe === "service";
   return {
@@ -35,4 +39,9 @@ export function drawRunPlan(seed: number, profile: Profile): RunPlan {
 export function stepsOf({ disasters, episodes, service }: RunPlan): readonly Step[] {
   const steps = disasters ?? episodes;
   return [...steps.slice(0, 1), ...(service?.episodes ?? []), ...steps.slice(1)];
+}
+
+function drawMinorityPlan(seed: number): RunPlan {
+  const { service: _, ...plan } = drawRunPlan(seed, { recipe: "scale", faults: "none" });
+  return { ...plan, size: membersFor(seed), episodes: [], isMinority: true };
 }

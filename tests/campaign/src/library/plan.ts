@@ -1,5 +1,6 @@
 /** What a seed determines before a run of the library. Each seed enables a subset of it all. */
 
+import { membersFor } from "../minority/illnesses.ts";
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
@@ -218,7 +219,6 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   minority: {
     ...SCRIPTED,
     script: "minority",
-    members: 3,
     clients: 1,
     latencyMs: 2,
     snapshotEvery: 0,
@@ -351,6 +351,7 @@ function drawRest(seed: number, profile: Profile): LibraryPlan {
         : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")])),
     ...(recipe === "server" && dice.chance(30) && { quotaBytes: dice.spreadWhole(300, 3000) }),
     ...drawDeploys(dice, recipe),
+    ...(recipe === "minority" && { members: membersFor(seed) }),
     ...drawPacks(new Dice(new Random(seed).fork("packs"))),
     ...drawLogMemory(new Dice(new Random(seed).fork("log memory"))),
     ...(typeof nodes === "number" && { members: nodes }),

@@ -1,10 +1,10 @@
 /** Runs that only a recipe selects. Each makes its own calls and faults, and has its own checks. */
 
 import { PlanError, type RunFigures } from "@holdfast/sim";
+import { playMinority } from "../minority/in-library.ts";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import type { Setting } from "./checks/checker.ts";
-import { MinorityRun } from "./minority/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
 import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
@@ -17,7 +17,7 @@ interface Script {
 }
 
 const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
-  minority: (setting) => new MinorityRun(setting).play(),
+  minority: playMinority,
   mishaps: playMishaps,
   api: playApi,
   versions: (setting) => new VersionsRun(setting).play(),

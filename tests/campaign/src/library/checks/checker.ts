@@ -22,6 +22,7 @@ export interface Setting {
   readonly figures: { -readonly [Name in keyof RunFigures]?: RunFigures[Name] };
 }
 
+type Surroundings = Pick<Setting, "scheduler" | "judge"> & { plan: Pick<LibraryPlan, "script"> };
 type Found<T> = Exclude<NonNullable<Awaited<T>>, false>;
 
 export class Checker {
@@ -29,7 +30,7 @@ export class Checker {
   readonly clock: VirtualClock;
   readonly #subject: string | undefined;
 
-  constructor({ plan, scheduler, judge }: Setting) {
+  constructor({ plan, scheduler, judge }: Surroundings) {
     this.judge = judge;
     this.clock = new VirtualClock(scheduler);
     this.#subject = plan.script;

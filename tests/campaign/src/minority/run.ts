@@ -1,0 +1,199 @@
+/**
+ * A run of the recipe `minority`. One member falls ill, and stays ill through a restart and an
+ * election. Callers on the others must be served as well as they were while it was switched off.
+ */
+
+import type { Lease } from "@holdfast/cluster";
+import { troubleIn } from "@holdfast/member/internal";
+import { assert } from "@holdfast/raft/internal";
+import { type Checker, PATIENT } from "../library/checks/checker.ts";
+import { type Case, caseOf } from "./illnesses.ts";
+import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from "./testbed.ts";
+
+/** From this long after a change on, the checks apply. */
+const SETTLING_MS = 20_000;
+/** For the others to notice that a follower is switched off. */
+const NOTICE_MS = 3000;
+const DATA = { keys: 4, valueBytes: 25_000 };
+const SCHEDULE_MS = 5000;
+const ROUNDS = 3;
+/** How many times as long the calls may take as with the ill member switched off. */
+const SLOWDOWN_MAX = 1.5;
+const WAIT = { waitMs: 5000 };
+
+export class MinorityRun {
+  readonly #testbed: Testbed;
+  readonly #checker: Checker;
+  readonly #case: Case;
+  readonly #ill: Machine;
+  readonly #well: readonly Machine[];
+  #locks: readonly Lease[] = [];
+  #usualMs = 0;
+  #calls = 0;
+  #ranAt = 0;
+
+  constructor(testbed: Testbed, seed: string) {
+    const { machines, dice, checker } = testbed;
+    this.#testbed = testbed;
+    this.#checker = checker;
+    this.#case = caseOf(seed);
+    const part = this.#case.role === "learner" ? "learners" : "voters";
+    this.#ill = dice.pick(machines.filter((one) => isAmong(part, one)));
+    this.#well = machines.filter((one) => one !== this.#ill);
+  }
+
+  async play(): Promise<void> {
+    const [ill, { illness, role }, { clock, judge }] = [this.#ill, this.#case, this.#checker];
+    const [first, second] = this.#well.filter((one) => isAmong("voters", one));
+    assert(first !== undefined && second !== undefined, "minority: too few voters");
+    await this.#timeWithoutIll(first);
+    await this.#lead(role === "leader" ? ill : first);
+    await this.#beginLastingCalls();
+
+    judge.say(ill.program(), `falls ill as a ${role}: ${illness.name}`);
+    if (illness.isFatal) ill.allowStops();
+    illness.begin(ill, this.#testbed);
+    await this.#checkService();
+    if (illness.largeBytes !== undefined) await this.#checkLargePut(first, illness.largeBytes);
+
+    ill.kill();
+    await clock.sleep(500);
+    ill.start();
+    await this.#lead(second);
+    await this.#checkService();
+    const quotaBytes = callerOf(first).member?.machine.quota.bytes;
+    this.#expect("the quota stays", quotaBytes === VOLUME_BYTES / 10, quotaBytes);
+    await this.#checkNewcomer();
+    await this.#checkSpare(second, first);
+  }
+
+  async #timeWithoutIll(leader: Machine): Promise<void> {
+    const { kv } = callerOf(leader).cluster;
+    for (let nth = 0; nth < DATA.keys; nth++)
+      await kv.put(`data/${nth}`, "x".repeat(DATA.valueBytes), PATIENT);
+    await this.#lead(leader);
+    this.#ill.kill();
+    await this.#checker.clock.sleep(NOTICE_MS);
+    this.#usualMs = await this.#timeOfCalls();
+    this.#ill.start();
+    await this.#checker.until("minority: a member returns", () => isReady(this.#ill));
+  }
+
+  async #lead(machine: Machine): Promise<void> {
+    const { replica } = callerOf(machine).member ?? {};
+    assert(replica !== undefined, "minority: a client is to lead");
+    await this.#checker.until("minority: a healthy member can take over", () => {
+      const { id: to, role } = replica.coreStatus();
+      if (role === "leader") return true;
+      // All except the leader refuse this.
+      for (const other of this.#testbed.machines)
+        other.caller()?.member?.replica.request({ kind: "transfer", to });
+      return false;
+    });
+  }
+
+  async #beginLastingCalls(): Promise<void> {
+    const locks = this.#well.map((one, at) => callerOf(one).cluster.lock(`held ${at}`));
+    this.#locks = await Promise.all(locks);
+    for (const machine of this.#testbed.machines) {
+      callerOf(machine).cluster.schedule("tick", { everyMs: SCHEDULE_MS }, () => {
+        this.#ranAt = this.#checker.clock.now();
+      });
+    }
+  }
+
+  async #checkService(): Promise<void> {
+    const { clock } = this.#checker;
+    await clock.sleep(SETTLING_MS);
+    const tookMs = await this.#timeOfCalls();
+    const times = `${Math.round(tookMs)} ms instead of ${Math.round(this.#usualMs)}`;
+    this.#expect("calls are as fast as without it", tookMs <= SLOWDOWN_MAX * this.#usualMs, times);
+    for (const { signal } of this.#locks) this.#expect("locks stay", !signal.aborted, signal.reason);
+    const idleMs = clock.now() - this.#ranAt;
+    this.#expect("schedules run", idleMs <= 2 * SCHEDULE_MS, `${idleMs} ms`);
+    for (const { backups } of this.#well.flatMap((one) => callerOf(one).member ?? [])) {
+      const isCurrent = backups !== undefined && backups.status.ageMs <= 2 * BACKUP_MS;
+      this.#expect("backups are current", isCurrent, JSON.stringify(backups?.status));
+    }
+  }
+
+  async #checkLargePut(machine: Machine, bytes: number): Promise<void> {
+    const { cluster, member } = callerOf(machine);
+    const term = member?.replica.term;
+    const put = cluster.kv.put("large", new Uint8Array(bytes), { timeoutMs: SETTLING_MS });
+    await this.#succeeds("each call succeeds", put);
+    await this.#succeeds("each call succeeds", cluster.kv.delete("large"));
+    await this.#checker.clock.sleep(NOTICE_MS);
+    this.#expect("a large entry causes no election", member?.replica.term === term, term);
+  }
+
+  async #checkNewcomer(): Promise<void> {
+    const newcomer = this.#testbed.scaleUp?.();
+    if (newcomer === undefined) return;
+    await this.#checker.until("minority: a new replica joins", () => isReady(newcomer), this.#title);
+  }
+
+  /** An operator who reads that one more voter may fail will stop one. */
+  async #checkSpare(leader: Machine, follower: Machine): Promise<void> {
+    const { cluster, member } = callerOf(leader);
+    if (member?.replica.status().spareVoters === 0) return;
+    follower.kill();
+    await this.#checker.clock.sleep(NOTICE_MS);
+    await this.#succeeds("a spare voter may fail", cluster.kv.put("spare", "", PATIENT));
+  }
+
+  /** The median time in which the healthy processes make each kind of call, one after the other. */
+  async #timeOfCalls(): Promise<number> {
+    const { clock } = this.#checker;
+    const timesMs: number[] = [];
+    while (timesMs.length < ROUNDS) {
+      const began = clock.now();
+      for (const machine of this.#well)
+        await this.#succeeds("each call succeeds", this.#callAll(callerOf(machine)));
+      timesMs.push(clock.now() - began);
+    }
+    return timesMs.sort((a, b) => a - b)[ROUNDS >> 1] ?? 0;
+  }
+
+  async #callAll({ cluster }: Caller): Promise<void> {
+    const id = ++this.#calls;
+    const key = `new/${id}`;
+    await cluster.do.write({ id });
+    await cluster.ask.count();
+    const changes = cluster.kv.watch(key);
+    await cluster.kv.put(key, "value");
+    for await (const _ of changes) break;
+    await cluster.kv.get(key);
+    await cluster.lock(`lock ${id}`, () => {}, WAIT);
+    await cluster.once(`job ${id}`, () => {}, WAIT);
+  }
+
+  async #succeeds(check: string, call: Promise<unknown>): Promise<void> {
+    const error = await call.then(() => undefined, String);
+    this.#expect(check, error === undefined, error);
+  }
+
+  #expect(check: string, isKept: boolean, detail: unknown): void {
+    this.#checker.expect(`minority: ${check}`, isKept, `${this.#title}: ${detail}`);
+  }
+
+  get #title(): string {
+    return `${this.#case.illness.name} of a ${this.#case.role}`;
+  }
+}
+
+function callerOf(machine: Machine): Caller {
+  const caller = machine.caller();
+  assert(caller !== undefined, "minority: a healthy machine is down");
+  return caller;
+}
+
+function isAmong(part: "voters" | "learners", machine: Machine): boolean {
+  const replica = machine.caller()?.member?.replica;
+  return replica?.members[part].includes(replica.coreStatus().id) === true;
+}
+
+function isReady(machine: Machine): boolean {
+  const health = machine.caller()?.member?.health;
+  return health !== undefined && troubleIn(health.conditions()) === undefined;
+}
