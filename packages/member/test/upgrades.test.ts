@@ -130,8 +130,26 @@ test("application-2 a member that has heard nobody yet writes nothing that the o
     const other = await restart(stage, 1, later);
     const waiting = other.cluster.with({ timeoutMs: 9000 }).do.more();
     await assert.rejects(waiting, { reason: "old-members", message: /start or remove member 2/ });
+    assert.match(
+      `${other.port.application.rollout}`,
+      /commands yet: update, start or remove member 2$/,
+    );
     const two = await stage.start(2, first);
     assert.deepEqual([await two.cluster.ask.count(), two.failures, one.failures], [2, [], []]);
+    await restart(stage, 2, later);
+    await other.cluster.do.more();
+    assert.equal(other.port.application.rollout, undefined);
+  }));
+
+test("the calls and the status name a member whose release of Holdfast is unknown", () =>
+  withMembers(async (stage) => {
+    const { port } = await stage.start(1, first);
+    await stage.start(2, first);
+    const message = /release of Holdfast( yet)?: update, start or remove member 3$/;
+
+    await assert.rejects(port.repairs.adopt(1), { message });
+    await assert.rejects(port.store.skipTo(100, {}), { message });
+    assert.match(`${port.application.rollout}`, message);
   }));
 
 test("application-8 the first state is the one in the log, whatever state() returns later", () =>

@@ -99,11 +99,7 @@ export function troubleOf(
     return ["disk-silent", "gets no response from its disk"];
   const silence = leader === 0 ? leaderless(circumstances) : silenceOf(circumstances);
   if (silence !== undefined) return causeOf(silence, circumstances);
-  if (isJoining(raft))
-    return [
-      "joining",
-      "is still joining: keep all members running, and start or remove other new ones",
-    ];
+  if (isJoining(raft)) return ["joining", joining(raft)];
   if (pump.busySince !== undefined && now - pump.busySince > silenceMs(raft)) {
     return pump.restoring === undefined
       ? ["busy", `is still busy applying what follows entry ${applied}`]
@@ -180,6 +176,14 @@ function isJoining({ log, config }: Raft): boolean {
   const { voters, outgoing, goal } = log.members;
   const current = outgoing.length > 0 ? outgoing : voters;
   return goal.includes(config.id) && !current.includes(config.id);
+}
+
+/** The members of one change get their votes together, so each waits for the others. */
+function joining({ log, config }: Raft): string {
+  const { voters, goal } = log.members;
+  const others = goal.filter((id) => id !== config.id && !voters.includes(id));
+  const rest = others.length > 0 ? `, and start or remove ${listed(others)}` : "";
+  return `is still joining: keep all members running${rest}`;
 }
 
 function silenceMs({ config }: Raft): number {

@@ -108,7 +108,7 @@ function versionLines(statuses: readonly EndpointStatus[]): readonly string[] {
 /** Problems that the table has no column for. */
 function problemsOf(statuses: readonly EndpointStatus[]): readonly string[] {
   return statuses.flatMap(({ endpoint, status: page, error }) =>
-    [error, ...(page?.explanation ?? []), page?.handOver].flatMap((text) =>
+    [error, ...(page?.explanation ?? []), page?.handOver, page?.rollout].flatMap((text) =>
       text ? `${endpoint}: ${text}` : [],
     ),
   );

@@ -54,5 +54,4 @@ export function checkActivation(
     new NotDone(OLD_MEMBERS, `Version ${version} needs all members to have it: ${remedy}`);
   if (lacking.length > 0) throw notYet(`deploy it to ${listed(lacking)}`);
   if (absent.length > 0) throw notYet(`start or remove ${listed(absent)}`);
-  if (agreed === undefined) throw notYet("update Holdfast on all of them");
 }

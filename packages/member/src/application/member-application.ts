@@ -117,6 +117,10 @@ export class MemberApplication implements ApplicationPort {
     return (await answer) as Uint8Array;
   }
 
+  get rollout(): string | undefined {
+    return this.#releases.rollout;
+  }
+
   get versions(): Versions | undefined {
     return this.#releases.versions;
   }

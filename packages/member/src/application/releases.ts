@@ -28,6 +28,7 @@ import type { MemberCalls } from "../member-calls.ts";
 import { DATES_FORMAT } from "../state/calendar.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { checkActivation, type Versions } from "./activation.ts";
+import { ledgerAwaits, rolloutAwaits } from "./awaited-members.ts";
 
 /** In a new cluster, a member may learn of the leader before it has heard all other founders. */
 const FOUNDERS_MS = 1000;
@@ -92,6 +93,11 @@ export class Releases {
     return logVersion > 0 && unheardIn(heard).length > 0 ? Math.min(version, logVersion) : version;
   }
 
+  /** See `rolloutAwaits`. */
+  get rollout(): string | undefined {
+    return rolloutAwaits(this.#calls.replica, this.#machine.application);
+  }
+
   /** For the status. Undefined if this member has no machine. */
   get versions(): Versions | undefined {
     const { running, release, agreed } = this.#machine.application;
@@ -121,6 +127,8 @@ export class Releases {
     members.set(replica.coreStatus().id, application.release);
     for (const [id, one] of heard) members.set(id, replica.reaches(id) ? one : undefined);
     checkActivation(version, application, members);
+    if (application.agreed === undefined)
+      throw new NotDone(OLD_MEMBERS, ledgerAwaits(this.#calls.replica));
     const entry = this.#prepared(this.#entryFor(version, heard));
     assert(entry !== undefined, "releases: an activation is taken for a retry");
     if (entry.failure === undefined) return this.#machine.ledgerEntry(entry);

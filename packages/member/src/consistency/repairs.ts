@@ -11,6 +11,7 @@ import {
 import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { backoffMs, listed } from "@holdfast/replica/internal";
+import { ledgerAwaits } from "../application/awaited-members.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import type { Difference } from "./difference.ts";
@@ -136,7 +137,7 @@ export class Repairs {
     await this.#calls.read(() => {}, { timeoutMs: WRITE_MS });
     check?.();
     if (this.#machine.application.agreed === undefined) {
-      throw new NotDone("old-members", "All members must have run this release of Holdfast first");
+      throw new NotDone("old-members", ledgerAwaits(this.#calls.replica));
     }
   }
 

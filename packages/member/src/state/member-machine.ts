@@ -206,6 +206,11 @@ export class MemberMachine {
     );
   }
 
+  /** Undefined while the log is replayed. */
+  get replica(): Runtime["replica"] | undefined {
+    return this.#runtime?.replica;
+  }
+
   /** The bytes to propose. Throws `ValueError` if the input can't be sent. */
   call(call: Call): Uint8Array {
     return this.combined.command("app", encodeCall(call));

@@ -6,6 +6,7 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Caller, Command } from "@holdfast/kv";
 import { hasExtras, normalizeTxn, withoutExtras } from "@holdfast/kv/internal";
+import { ledgerAwaits } from "../application/awaited-members.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import { readsMarked } from "../state/format-mark.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -39,7 +40,7 @@ export function admit(
     throw storeRefused("permission-denied");
   }
   if (machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
-    throw new NotDone("unknown-call", "Not all members are known to run this release");
+    throw new NotDone("unknown-call", ledgerAwaits(machine.replica));
   }
   const normal = command.kind === "txn" ? normalizeTxn(command) : command;
   const entry = machine.storeCommand(normal, caller, normal === command ? encoded : undefined);

@@ -19,6 +19,7 @@ import type { Command, CommandResponse, Store, WatchRequest } from "@holdfast/kv
 import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { SNAPSHOTS_KEPT } from "@holdfast/replica/internal";
+import { ledgerAwaits } from "../application/awaited-members.ts";
 import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import type { Quarantine } from "../consistency/quarantine.ts";
@@ -238,8 +239,7 @@ export class MemberStore implements StorePort {
    */
   async skipTo(revision: number, options: CallOptions): Promise<void> {
     if (this.#calls.replica.status().format < LEDGER_FORMAT) {
-      const remedy = "update, start or remove the others";
-      throw new NotDone("old-members", `Not all members are known to run this release: ${remedy}`);
+      throw new NotDone("old-members", ledgerAwaits(this.#calls.replica));
     }
     await this.#calls.propose(this.#machine.ledgerEntry({ kind: "skip", revision }), options);
   }

@@ -25,6 +25,8 @@ export interface StatusPage {
   readonly priority?: number;
   /** Why it leads although another member has a higher priority, as a sentence. */
   readonly handOver?: string;
+  /** The members for which a new release, version or command waits, as a sentence. */
+  readonly rollout?: string;
   readonly term: number;
   /** Id of the leader, or 0 if this node doesn't know one. */
   readonly leader: number;

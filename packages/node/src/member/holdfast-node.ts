@@ -238,7 +238,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const conditions = health.conditions(own);
     const trouble = troubleIn(conditions);
     const problems = conditions.filter(isMachineProblem);
-    const versions = this.#machineCalls?.versions;
+    const { versions, rollout } = this.#machineCalls ?? {};
     return {
       ...numberedStatus(own),
       ...(preferred && { priority: preferred.priorities.own.priority }),
@@ -247,6 +247,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       ...(conditions.length > 0 && { conditions }),
       ...(problems.length > 0 && { machineProblems: problems.map(({ text }) => text) }),
       ...(versions && { versions }),
+      ...(rollout && { rollout }),
       address: network.address,
       dir: disk.dir,
       upMs: performance.now() - this.#openedAt,

@@ -36,6 +36,8 @@ export interface NodeStatus extends ReplicaStatus {
   readonly priority?: number;
   /** Why this member leads although another has a higher priority. Worded like `trouble`. */
   readonly handOver?: string;
+  /** The members for which a new release, version or command waits. Worded like `trouble`. */
+  readonly rollout?: string;
   /** Present only with the option `trace`. */
   readonly trace?: TraceStats;
 }

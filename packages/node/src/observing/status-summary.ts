@@ -30,6 +30,7 @@ export function summaryOf(
     role: status.role,
     ...(priority !== undefined && { priority }),
     ...(handOver !== undefined && { handOver: sentence(id, handOver) }),
+    ...(status.rollout && { rollout: sentence(id, status.rollout) }),
     term: status.term,
     leader: status.leader,
     ...(status.spareVoters !== undefined && { spareVoters: status.spareVoters }),

@@ -1,0 +1,46 @@
+/**
+ * Names the members for which a newer format, version or command has to wait. A majority isn't
+ * enough for these, because a member stops at an entry that it can't read or apply.
+ */
+
+import type { ApplicationMachine } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
+import { FORMATS, listed } from "@holdfast/replica/internal";
+import { decodeCapabilities } from "../capabilities.ts";
+import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
+import type { MemberReplica } from "../member-calls.ts";
+
+type Peers = Pick<MemberReplica, "releases" | "formatsFile">;
+
+/** The message for a call that needs the ledger, which begins once all members have been heard. */
+export function ledgerAwaits(replica: Peers | undefined): string {
+  const awaited = [...(replica?.releases ?? [])].flatMap(([id, release]) =>
+    release === undefined || (replica?.formatsFile.newestOf(id) ?? 0) < LEDGER_FORMAT ? id : [],
+  );
+  const remedy = awaited.length > 0 ? remedyFor(awaited) : "try again";
+  return `Not all members are known to run this release of Holdfast: ${remedy}`;
+}
+
+/** What this member has but can't use yet, as the predicate of a sentence for its status. */
+export function rolloutAwaits(
+  { releases, formatsFile }: Peers,
+  { release, agreed }: Pick<ApplicationMachine, "release" | "agreed">,
+): string | undefined {
+  const peers = [...releases.keys()];
+  const older = peers.filter((id) => (formatsFile.newestOf(id) ?? 0) < FORMATS.newest);
+  if (older.length > 0)
+    return `can't use all features of its release of Holdfast yet: ${remedyFor(older)}`;
+  const isBehind = (other: Pick<typeof release, "version" | "commands"> | undefined): boolean =>
+    other === undefined ||
+    other.version < release.version ||
+    (other.version === release.version &&
+      [...release.commands].some((name) => !other.commands.has(name)));
+  if (release.version === 0 || !isBehind(agreed)) return undefined;
+  const lacking = peers.filter((id) => isBehind(decodeCapabilities(releases.get(id))));
+  if (lacking.length === 0) return undefined;
+  return `can't use its newest version or commands yet: ${remedyFor(lacking)}`;
+}
+
+function remedyFor(ids: readonly NodeId[]): string {
+  return `update, start or remove ${listed(ids)}`;
+}
