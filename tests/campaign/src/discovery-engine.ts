@@ -59,7 +59,8 @@ function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
     judge.uses("discovery");
     if (restores !== undefined) judge.uses("restore");
     const counted = { started: site.started, operations: prod.operations };
-    if (plan.isMinority) return { ...counted, begin: () => playMinority(prod, plan), async play() {} };
+    if (plan.isMinority)
+      return { ...counted, begin: () => playMinority(prod, plan), async play() {} };
     return {
       ...counted,
       async begin() {

@@ -113,9 +113,9 @@ test("operators change the members, adopt a file, read large values and import k
   for (const seed of [21, 22, 23, 25]) await passes(seed, profile);
 });
 
-test("a leader that stays ill harms no caller on the other members", async () => {
-  // One seed for each illness.
-  for (let seed = 9; seed < 18; seed++) await passes(seed, { recipe: "minority" });
+test("a member that stays ill harms no caller on the other members", async () => {
+  // One seed for each illness of a leader, and one for a learner.
+  for (let seed = 9; seed <= 18; seed++) await passes(seed, { recipe: "minority" });
 });
 
 test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {

@@ -2,8 +2,16 @@
 
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority } from "@holdfast/raft/internal";
-import { isClosing, isLost, presenceOf, recentAnswer, type Surroundings } from "../peers/peer.ts";
+import {
+  isClosing,
+  isLost,
+  presenceOf,
+  recentAnswer,
+  reportOf,
+  type Surroundings,
+} from "../peers/peer.ts";
 import type { Follower } from "../peers/peer-table.ts";
+import { canStore } from "../peers/report.ts";
 import { DIFFERING } from "../priorities/fitness.ts";
 import { STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import type { Health, MemberView } from "./policy.ts";
@@ -15,8 +23,12 @@ export interface Outlook extends Surroundings {
 /** In election timeouts: how long a newcomer may take to connect, and a long run (votes-11). */
 const CONNECT_TIMEOUTS = 5;
 const LONG_TIMEOUTS = 60;
-/** A member that never catches up, as with a full disk, must not keep all others out. */
-const LOADING_MS_MAX = 600_000;
+/**
+ * A member that never catches up must not keep all others out. A large snapshot takes minutes, but
+ * a member that stays behind in the log is just too slow.
+ */
+const SNAPSHOT_MS_MAX = 600_000;
+const LAG_MS_MAX = 15_000;
 
 /** A member without a recent answer counts as if it had reported no flaw. */
 export function viewOf(
@@ -92,10 +104,12 @@ function healthOf(peer: Follower, outlook: Outlook): Health {
   return fitMsOf(peer, outlook.now) >= STABLE_TIMEOUTS * outlook.timeoutMs ? "stable" : "fit";
 }
 
-function isLoading({ following }: Follower, { now, timeoutMs }: Outlook): boolean {
+function isLoading(peer: Follower, { now, timeoutMs }: Outlook): boolean {
+  const { following } = peer;
   const { match, flow, heardMsAgo } = following.progress;
-  const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs;
+  const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs && canStore(reportOf(peer));
   const isBehind =
     match === 0 || flow === "snapshot" || (heardMsAgo <= timeoutMs && following.lag !== undefined);
-  return isBehind && isExpected && now - following.caughtUpAt < LOADING_MS_MAX;
+  const limitMs = flow === "snapshot" ? SNAPSHOT_MS_MAX : LAG_MS_MAX;
+  return isBehind && isExpected && now - following.caughtUpAt < limitMs;
 }

@@ -41,4 +41,13 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     ["replica/spare-voters", ".filter(isDurable)", ""],
     "a spare voter may fail",
   ),
+  {
+    ...bug(
+      "slow-member-keeps-others-out",
+      "No replica is admitted while one member lags behind",
+      ["member/votes/views", ": LAG_MS_MAX", ": SNAPSHOT_MS_MAX"],
+      "a new replica joins",
+    ),
+    engine: "discovery-engine.js",
+  },
 ];

@@ -3,7 +3,7 @@
 import type { Profile } from "@holdfast/sim/internal";
 import { drawsDefaults, type PodsPlan } from "../deployments/hardware.ts";
 import { drawRealism } from "../members/realism.ts";
-import { membersFor } from "../minority/illnesses.ts";
+import { membersFor } from "../minority/plan.ts";
 import type { Episode } from "./plan.ts";
 import { type Disaster, drawRestorePlan, type RestorePlan } from "./restore-plan.ts";
 import {

@@ -1,10 +1,10 @@
 /** What a seed determines before a run of the library. Each seed enables a subset of it all. */
 
-import { membersFor } from "../minority/illnesses.ts";
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
 import type { Realism } from "../members/realism.ts";
+import { membersFor } from "../minority/plan.ts";
 import { type CostsByRole, drawOverload, type Overload } from "./overload/plan.ts";
 import { drawSpace, type Space } from "./space/plan.ts";
 
@@ -350,8 +350,7 @@ function drawRest(seed: number, profile: Profile): LibraryPlan {
         ? drawOperations(new Dice(new Random(seed)))
         : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")])),
     ...(recipe === "server" && dice.chance(30) && { quotaBytes: dice.spreadWhole(300, 3000) }),
-    ...drawDeploys(dice, recipe),
-    ...(recipe === "minority" && { members: membersFor(seed) }),
+    ...drawSize(seed, dice, recipe),
     ...drawPacks(new Dice(new Random(seed).fork("packs"))),
     ...drawLogMemory(new Dice(new Random(seed).fork("log memory"))),
     ...(typeof nodes === "number" && { members: nodes }),
@@ -366,7 +365,8 @@ export function hasDisasters({ disasters = [] }: LibraryPlan): boolean {
   return disasters.length > 0;
 }
 
-function drawDeploys(dice: Dice, recipe: string | undefined): Partial<LibraryPlan> {
+function drawSize(seed: number, dice: Dice, recipe: string | undefined): Partial<LibraryPlan> {
+  if (recipe === "minority") return { members: membersFor(seed) };
   return recipe === "deploys" ? { members: dice.pick([1, 3]), clients: dice.between(0, 1) } : {};
 }
 

@@ -2,10 +2,10 @@
 
 import { assert } from "@holdfast/raft/internal";
 import type { SimDisk } from "@holdfast/virtual";
+import type { Case } from "./plan.ts";
 import type { Machine, Testbed } from "./testbed.ts";
 
-export interface Illness {
-  readonly name: string;
+interface Illness {
   /** A promise that it returns never resolves. */
   begin(machine: Machine, testbed: Testbed): unknown;
   /** The member may stop with an error, and then can't start again. */
@@ -14,44 +14,27 @@ export interface Illness {
   readonly largeBytes?: number;
 }
 
-export interface Case {
-  readonly illness: Illness;
-  readonly role: (typeof ROLES)[number];
-}
-
 /** The lowest bandwidth that the manual allows, 8 Mbit/s. */
 const THIN_BYTES_PER_SECOND = 1e6;
-const ROLES = ["follower", "leader", "learner", "leader"] as const;
 
-const ILLNESSES: readonly Illness[] = [
-  { name: "busy event loop", begin: keepBusy },
-  { name: "crowded disk", begin: (machine, testbed) => keepFilling(machine, testbed, 300e3) },
+export const ILLNESSES: Readonly<Record<Case["illness"], Illness>> = {
+  "busy event loop": { begin: keepBusy },
+  "crowded disk": { begin: (machine, testbed) => keepFilling(machine, testbed, 300e3) },
   // The other program also takes the reserve once it is free, and a start needs a new file.
-  { name: "full disk", begin: (machine, testbed) => keepFilling(machine, testbed, 0), isFatal: true },
-  { name: "slow disk", begin: (machine, { dice }) => diskOf(machine).faults.slow(dice.between(100, 900)) },
-  { name: "hanging disk", begin: (machine) => diskOf(machine).faults.hang() },
-  { name: "failing disk", begin: (machine) => diskOf(machine).faults.die(), isFatal: true },
-  {
-    name: "thin link",
+  "full disk": { begin: (machine, testbed) => keepFilling(machine, testbed, 0), isFatal: true },
+  "slow disk": {
+    begin: (machine, { dice }) => diskOf(machine).faults.slow(dice.between(100, 900)),
+  },
+  "hanging disk": { begin: (machine) => diskOf(machine).faults.hang() },
+  "failing disk": { begin: (machine) => diskOf(machine).faults.die(), isFatal: true },
+  "thin link": {
     begin: (machine) => machine.throttle(THIN_BYTES_PER_SECOND),
     // It takes longer on that link than the longest election timeout.
     largeBytes: 2.2 * THIN_BYTES_PER_SECOND,
   },
-  { name: "one-way link", begin: (machine) => machine.cutOneWay() },
-  { name: "crash loop", begin: keepCrashing },
-];
-
-/** Consecutive seeds go through all illnesses of one role, and then of the next. */
-export function caseOf(seed: number | string): Case {
-  const illness = ILLNESSES[Number(seed) % ILLNESSES.length];
-  const role = ROLES[Math.floor(Number(seed) / ILLNESSES.length) % ROLES.length];
-  assert(illness !== undefined && role !== undefined, "illnesses: the seed is no whole number");
-  return { illness, role };
-}
-
-export function membersFor(seed: number): number {
-  return caseOf(seed).role === "learner" ? 4 : 3;
-}
+  "one-way link": { begin: (machine) => machine.cutOneWay() },
+  "crash loop": { begin: keepCrashing },
+};
 
 function diskOf(machine: Machine): SimDisk {
   const disk = machine.disk();
@@ -60,7 +43,11 @@ function diskOf(machine: Machine): SimDisk {
 }
 
 /** Another program takes the volume except for these bytes, also when the member frees some. */
-async function keepFilling(machine: Machine, { checker }: Testbed, freeBytes: number): Promise<void> {
+async function keepFilling(
+  machine: Machine,
+  { checker }: Testbed,
+  freeBytes: number,
+): Promise<void> {
   for (; ; await checker.clock.sleep(2000)) {
     const disk = diskOf(machine);
     const usedBytes = disk.names().reduce((sum, name) => sum + disk.bytesOf(name).length, 0);

@@ -7,7 +7,8 @@ import type { Lease } from "@holdfast/cluster";
 import { troubleIn } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import { type Checker, PATIENT } from "../library/checks/checker.ts";
-import { type Case, caseOf } from "./illnesses.ts";
+import { ILLNESSES } from "./illnesses.ts";
+import { type Case, caseOf } from "./plan.ts";
 import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from "./testbed.ts";
 
 /** From this long after a change on, the checks apply. */
@@ -43,14 +44,15 @@ export class MinorityRun {
   }
 
   async play(): Promise<void> {
-    const [ill, { illness, role }, { clock, judge }] = [this.#ill, this.#case, this.#checker];
+    const { clock, judge } = this.#checker;
+    const [ill, illness] = [this.#ill, ILLNESSES[this.#case.illness]];
     const [first, second] = this.#well.filter((one) => isAmong("voters", one));
     assert(first !== undefined && second !== undefined, "minority: too few voters");
     await this.#timeWithoutIll(first);
-    await this.#lead(role === "leader" ? ill : first);
+    await this.#lead(this.#case.role === "leader" ? ill : first);
     await this.#beginLastingCalls();
 
-    judge.say(ill.program(), `falls ill as a ${role}: ${illness.name}`);
+    judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();
     illness.begin(ill, this.#testbed);
     await this.#checkService();
@@ -62,8 +64,8 @@ export class MinorityRun {
     await this.#lead(second);
     await this.#checkService();
     const quotaBytes = callerOf(first).member?.machine.quota.bytes;
-    this.#expect("the quota stays", quotaBytes === VOLUME_BYTES / 10, quotaBytes);
-    await this.#checkNewcomer();
+    this.#expect("minority: the quota stays", quotaBytes === VOLUME_BYTES / 10, quotaBytes);
+    await this.#checkNewcomer(second);
     await this.#checkSpare(second, first);
   }
 
@@ -107,13 +109,18 @@ export class MinorityRun {
     await clock.sleep(SETTLING_MS);
     const tookMs = await this.#timeOfCalls();
     const times = `${Math.round(tookMs)} ms instead of ${Math.round(this.#usualMs)}`;
-    this.#expect("calls are as fast as without it", tookMs <= SLOWDOWN_MAX * this.#usualMs, times);
-    for (const { signal } of this.#locks) this.#expect("locks stay", !signal.aborted, signal.reason);
+    this.#expect(
+      "minority: calls are as fast as without it",
+      tookMs <= SLOWDOWN_MAX * this.#usualMs,
+      times,
+    );
+    for (const { signal } of this.#locks)
+      this.#expect("minority: locks stay", !signal.aborted, signal.reason);
     const idleMs = clock.now() - this.#ranAt;
-    this.#expect("schedules run", idleMs <= 2 * SCHEDULE_MS, `${idleMs} ms`);
+    this.#expect("minority: schedules run", idleMs <= 2 * SCHEDULE_MS, `${idleMs} ms`);
     for (const { backups } of this.#well.flatMap((one) => callerOf(one).member ?? [])) {
       const isCurrent = backups !== undefined && backups.status.ageMs <= 2 * BACKUP_MS;
-      this.#expect("backups are current", isCurrent, JSON.stringify(backups?.status));
+      this.#expect("minority: backups are current", isCurrent, JSON.stringify(backups?.status));
     }
   }
 
@@ -121,16 +128,22 @@ export class MinorityRun {
     const { cluster, member } = callerOf(machine);
     const term = member?.replica.term;
     const put = cluster.kv.put("large", new Uint8Array(bytes), { timeoutMs: SETTLING_MS });
-    await this.#succeeds("each call succeeds", put);
-    await this.#succeeds("each call succeeds", cluster.kv.delete("large"));
+    await this.#succeeds("minority: each call succeeds", put);
+    await this.#succeeds("minority: each call succeeds", cluster.kv.delete("large"));
     await this.#checker.clock.sleep(NOTICE_MS);
-    this.#expect("a large entry causes no election", member?.replica.term === term, term);
+    this.#expect("minority: a large entry causes no election", member?.replica.term === term, term);
   }
 
-  async #checkNewcomer(): Promise<void> {
+  async #checkNewcomer(leader: Machine): Promise<void> {
     const newcomer = this.#testbed.scaleUp?.();
     if (newcomer === undefined) return;
-    await this.#checker.until("minority: a new replica joins", () => isReady(newcomer), this.#title);
+    const hasJoined = async (): Promise<boolean> => {
+      // Without writes, even a slow member would catch up.
+      await callerOf(leader).cluster.kv.put("steady", "");
+      await this.#checker.clock.sleep(100);
+      return isReady(newcomer);
+    };
+    await this.#checker.until("minority: a new replica joins", hasJoined, this.#title);
   }
 
   /** An operator who reads that one more voter may fail will stop one. */
@@ -139,7 +152,7 @@ export class MinorityRun {
     if (member?.replica.status().spareVoters === 0) return;
     follower.kill();
     await this.#checker.clock.sleep(NOTICE_MS);
-    await this.#succeeds("a spare voter may fail", cluster.kv.put("spare", "", PATIENT));
+    await this.#succeeds("minority: a spare voter may fail", cluster.kv.put("spare", "", PATIENT));
   }
 
   /** The median time in which the healthy processes make each kind of call, one after the other. */
@@ -149,7 +162,7 @@ export class MinorityRun {
     while (timesMs.length < ROUNDS) {
       const began = clock.now();
       for (const machine of this.#well)
-        await this.#succeeds("each call succeeds", this.#callAll(callerOf(machine)));
+        await this.#succeeds("minority: each call succeeds", this.#callAll(callerOf(machine)));
       timesMs.push(clock.now() - began);
     }
     return timesMs.sort((a, b) => a - b)[ROUNDS >> 1] ?? 0;
@@ -174,11 +187,11 @@ export class MinorityRun {
   }
 
   #expect(check: string, isKept: boolean, detail: unknown): void {
-    this.#checker.expect(`minority: ${check}`, isKept, `${this.#title}: ${detail}`);
+    this.#checker.expect(check, isKept, `${this.#title}: ${detail}`);
   }
 
   get #title(): string {
-    return `${this.#case.illness.name} of a ${this.#case.role}`;
+    return `${this.#case.illness} of a ${this.#case.role}`;
   }
 }
 
