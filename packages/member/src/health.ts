@@ -11,6 +11,7 @@
  * - `fit`: it is.
  * - `waits`: not while the condition lasts. At each failover, all members have one of these.
  * - `unfit`: nor for ten election timeouts afterwards, as after a start or a pause of the process.
+ *   If it leads, and its disk stays slow or short of space, it hands over to a healthy voter.
  * - `yields`: it gets a vote as usual, but leadership only from a leader that is about as slow.
  *   If it leads, it hands over to a faster voter.
  * - `resigns`: like `unfit`, and if it leads, it hands over to a healthy voter of any priority.
@@ -20,9 +21,12 @@
 import type { Replica, ReplicaStatus } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
 import { LoopDelay } from "./priorities/loop-delay.ts";
+import { RecentDelay } from "./priorities/recent-delay.ts";
 
 /** Readiness, leadership and remedy by code. The first unready condition becomes `trouble`. */
 export const CONDITIONS = {
+  // It comes first, because it explains why the member knows no leader.
+  "values-stuck": ["unready", "resigns", "Free some space, or repair the disk."],
   // The replica finds these, one at a time. A full or silent disk hides those that it may cause.
   stopped: ["unready", "waits", "Correct the error, and restart the process."],
   closed: ["unready", "waits", "Open the member again."],
@@ -91,6 +95,10 @@ const CODES = Object.keys(CONDITIONS);
 const NONE: readonly Condition[] = [];
 /** A disk is silent after an election timeout, and slow after this share of one. */
 const SLOW_SHARE = 0.25;
+/** The shares for a wait that is typical, and not just that of one write: see `RecentDelay`. */
+const TYPICAL_SHARES = { noticeable: 0.1, slow: 0.2 };
+const STUCK =
+  "ignores the leader, because its memory is full of values that it can't move to its disk";
 const REMOVABLE =
   "; if the cluster's data is right, you may remove files that end in .damaged or .lost, and " +
   "those in the folder differing";
@@ -98,12 +106,18 @@ const REMOVABLE =
 export class Health {
   /** The host sets this to add what only it can know, such as that the directory is lost. */
   ofHost: (status: CoreStatus) => readonly Condition[] = () => NONE;
-  /** `priorities/fitness.ts` feeds it. */
+  /** `priorities/fitness.ts` feeds these two. */
   readonly loop: LoopDelay = new LoopDelay();
+  readonly disk: RecentDelay;
   readonly #sources: Sources;
 
   constructor(sources: Sources) {
+    const [{ noticeable, slow }, { electionTimeoutMs }] = [
+      TYPICAL_SHARES,
+      sources.replica.standing,
+    ];
     this.#sources = sources;
+    this.disk = new RecentDelay(noticeable * electionTimeoutMs, slow * electionTimeoutMs);
   }
 
   /** All present conditions, in the order of the table. */
@@ -122,8 +136,10 @@ export class Health {
 
   /** Enough of the conditions to see whether the member is `unfit`. Cheap enough for a loop. */
   sample(status: CoreStatus): readonly Condition[] {
-    const disk = status.state === "running" ? this.#ofDisk(status) : NONE;
-    return disk.concat(this.ofHost(status), this.#sources.machine?.problems ?? NONE);
+    const { replica, machine } = this.#sources;
+    const stuck = raise("values-stuck", replica.space.receiver.ignoresLeader && STUCK);
+    const own = status.state === "running" ? stuck.concat(this.#ofDisk(status)) : NONE;
+    return own.concat(this.ofHost(status), machine?.problems ?? NONE);
   }
 
   #ofDisk({ isDiskFull, diskWaitMs }: CoreStatus): readonly Condition[] {
@@ -132,7 +148,7 @@ export class Health {
     // The log's current segment is preallocated, so its writes succeed for a while on a full disk.
     if (space.reserve.spareBytes < 0) return raise("disk-low", "has too little space on its disk");
     const isSlow = diskWaitMs > SLOW_SHARE * standing.electionTimeoutMs;
-    return raise("disk-slow", isSlow && "has a slow disk");
+    return raise("disk-slow", (isSlow || this.disk.slowSince !== undefined) && "has a slow disk");
   }
 }
 

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
+import { DiskError } from "@holdfast/replica";
 import { FORMATS } from "@holdfast/replica/internal";
 import { type Budget, budgetFor } from "../src/internal.ts";
 import { Cached } from "./cache-scene.ts";
@@ -98,3 +99,32 @@ for (const [name, cause] of Object.entries(CAUSES)) {
       await cluster.kv.put("again", VALUE, { timeoutMs: 20_000 });
     }));
 }
+
+test("space-10 a member that can't save its values stops writes only if the majority needs it", (t) =>
+  withMembers(async (stage) => {
+    const all = new Cached(stage);
+    stage.packSizes = { thresholdBytes: 1, packBytes: 100_000 };
+    await startAll(all, "aaa", { isStuck: false });
+    await all.at(1).cluster.kv.put("first", VALUE);
+    await all.save();
+    const { leader } = all.at(1).replica.status();
+    const [well = 0, other = 0] = stage.voters.filter((id) => id !== leader);
+    const fill = async (id: number): Promise<void> => {
+      const create = all.disk(id).create.bind(all.disk(id));
+      t.mock.method(all.disk(id), "create", (name: string) =>
+        name.endsWith(".pack") ? Promise.reject(new DiskError("no-space", name)) : create(name),
+      );
+      for (let nth = 0; nth < PUTS; nth++) await all.at(well).cluster.kv.put(`${id}/${nth}`, VALUE);
+    };
+
+    await fill(leader);
+
+    assert.equal(all.at(leader).port.health.conditions()[0]?.code, "values-stuck");
+    assert.equal(all.at(well).replica.status().spareVoters, 0);
+    await assert.rejects(fill(other), { reason: "no-space", message: /member \d has no memory/ });
+
+    t.mock.restoreAll();
+    await stage.clock.sleep(10_000);
+    await all.at(leader).cluster.kv.put("again", VALUE);
+    assert.deepEqual(all.at(leader).port.health.conditions(), []);
+  }));

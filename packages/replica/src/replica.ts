@@ -255,8 +255,14 @@ export class Replica<R> {
 
   /** @internal For a member that holds writes back before the disk is full. */
   get space(): {
-    readonly reserve: { readonly spareBytes: number; measure(): void; takeEarly(): Promise<void> };
+    readonly reserve: {
+      readonly spareBytes: number;
+      readonly lacksSpace: boolean;
+      measure(): void;
+      takeEarly(): Promise<void>;
+    };
     readonly housekeeper: { economize(): void };
+    readonly receiver: { ignoresLeader: boolean };
   } {
     return this.#parts;
   }

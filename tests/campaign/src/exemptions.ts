@@ -29,9 +29,15 @@ export const EXEMPTIONS = {
   },
   "hanging-checkpoint": {
     check: "space: writes succeed after a delete",
-    condition: "a member's disk hangs in the middle of a checkpoint",
+    condition: "a member's disk hangs in the middle of a checkpoint, and the majority needs it",
     page: "reference/limits.md",
     sentence: "A checkpoint that hangs keeps even deleted values in memory.",
+  },
+  "missed-writes": {
+    check: "space: the store stays within the memory",
+    condition: "a member whose disk was stuck applies the entries that it has missed",
+    page: "reference/limits.md",
+    sentence: "by those that were made while it was away",
   },
   "reused-term": {
     check: "mishaps: lost entries are noticed",
@@ -296,6 +302,17 @@ export const ASSUMPTIONS = {
 
 /** Limits that no world simulates. They excuse no check, and no campaign counts them. */
 export const UNSIMULATED_LIMITS = {
+  "leader-on-thin-link": {
+    condition:
+      "callers write more than the leader's link carries, and another voter has a wider one",
+    page: "reference/guarantees.md",
+    sentence: "A leader on a thin link goes on leading",
+  },
+  "bulk-load-beside-slow-disk": {
+    condition: "writes fill the memory of one member faster than its snapshots empty it",
+    page: "reference/guarantees.md",
+    sentence: "slow down a bulk load",
+  },
   "short-of-cpu": {
     condition: "overloaded members compete for CPU time",
     page: "reference/limits.md",

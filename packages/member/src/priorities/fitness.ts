@@ -5,7 +5,7 @@ import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
 import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
 import type { Leadership } from "../peers/report.ts";
-import { type LoopDelay, NOTICEABLE_MS } from "./loop-delay.ts";
+import type { LoopDelay } from "./loop-delay.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {
@@ -18,6 +18,12 @@ export interface FitnessReport {
   readonly applied: Index;
   /** The other members that it is connected to. */
   readonly reaches: readonly NodeId[];
+}
+
+interface Handicap {
+  readonly since: number;
+  /** What a healthy voter has instead. */
+  readonly cure: string;
 }
 
 /** The flaw of a member whose state differs. */
@@ -34,6 +40,8 @@ export class Fitness {
   readonly #clock: Clock;
   #fitSince: number;
   #dueAt: number;
+  /** Undefined unless the disk is short of space. */
+  #shortSince: number | undefined;
 
   constructor(replica: Replica<unknown>, health: Health, clock: Clock) {
     this.#replica = replica;
@@ -47,6 +55,16 @@ export class Fitness {
     return this.#health.loop;
   }
 
+  /** Why the callers on other members would be better off with another leader, if they would. */
+  get handicap(): Handicap | undefined {
+    const { loop, disk } = this.#health;
+    if (loop.slowSince !== undefined) return { since: loop.slowSince, cure: "a faster event loop" };
+    if (disk.slowSince !== undefined) return { since: disk.slowSince, cure: "a faster disk" };
+    // Once the log is full too, all writes would pause until the others have held an election.
+    if (this.#shortSince !== undefined) return { since: this.#shortSince, cure: "more disk space" };
+    return undefined;
+  }
+
   /**
    * Returns when to call this again, in about `againMs`. A later call means that the process is
    * slow, and a much later one that it was paused.
@@ -55,8 +73,16 @@ export class Fitness {
     const now = this.#clock.now();
     // A member that is alone holds up no other process.
     const hasPeers = this.#replica.releases.size > 0;
-    if (now >= this.#dueAt) this.loop.note(hasPeers ? this.#dueAt : now, now);
-    this.#flawIn(this.#health.sample(status));
+    if (now >= this.#dueAt) {
+      this.loop.note(hasPeers ? now - this.#dueAt : 0, this.#dueAt, now);
+      // On a busy event loop, even a fast disk seems to answer late.
+      const waitMs = hasPeers && !this.loop.isNoticeable ? status.diskWaitMs : 0;
+      this.#health.disk.note(waitMs, this.#dueAt, now);
+    }
+    const conditions = this.#health.sample(status);
+    const isShort = conditions.some(({ code }) => code === "disk-low");
+    this.#shortSince = isShort ? (this.#shortSince ?? now) : undefined;
+    this.#flawIn(conditions);
     if (now >= this.#dueAt || this.#dueAt > now + 2 * againMs)
       this.#dueAt = now + this.loop.vary(againMs);
     return this.#dueAt;
@@ -77,7 +103,7 @@ export class Fitness {
     const flaws = conditions.filter((one) => !["fit", "yields"].includes(leadershipWith(one)));
     const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
     if (flaws.some((one) => leadershipWith(one) === "resigns")) this.leadership = "resigns";
-    else if (lasting !== undefined || this.loop.medianMs >= NOTICEABLE_MS)
+    else if (lasting !== undefined || this.loop.isNoticeable || this.#health.disk.isNoticeable)
       this.leadership = "unfit";
     else this.leadership = "fit";
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;

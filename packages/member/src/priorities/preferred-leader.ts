@@ -149,10 +149,10 @@ export class PreferredLeader {
     if (to === undefined) return;
     const { replica, clock } = this.#parts;
     replica.atNextAnswer(to, () => {
-      const [{ slowSince }, at] = [this.#fitness.loop, clock.now()];
-      if (this.#isClosed || slowSince === undefined || !this.#fasterVoters(at).includes(to)) return;
-      if (this.#handOver(to, at, "has a faster event loop"))
-        this.#slowLeader.noteHandOver(slowSince, at);
+      const [{ handicap }, at] = [this.#fitness, clock.now()];
+      if (this.#isClosed || handicap === undefined || !this.#fasterVoters(at).includes(to)) return;
+      if (this.#handOver(to, at, `has ${handicap.cure}`))
+        this.#slowLeader.noteHandOver(handicap.since, at);
     });
   }
 
@@ -161,9 +161,9 @@ export class PreferredLeader {
    * seconds for a poll, so it goes by the reports of its peers.
    */
   #fasterVoters(now: number): readonly NodeId[] {
-    const { slowSince } = this.#fitness.loop;
-    if (slowSince === undefined || this.#transfer !== undefined) return [];
-    if (!this.#slowLeader.isDue(slowSince, now)) return [];
+    const { handicap } = this.#fitness;
+    if (handicap === undefined || this.#transfer !== undefined) return [];
+    if (!this.#slowLeader.isDue(handicap.since, now)) return [];
     return this.#successors()
       .filter(({ priority, isHealthy }) => isHealthy && priority > 0)
       .flatMap(({ peer }) => (now - peer.upSince >= this.#stableMs ? peer.id : []));

@@ -5,6 +5,10 @@
  * program fills the volume. Each of these can fail in many ways. So this looks only at the result:
  * the bytes that the store has in memory, and the free space beyond the reserve for a snapshot.
  * When either runs out, the member stops writes of data, tells the others, and frees what it can.
+ *
+ * A member whose disk takes no snapshot would stop those writes forever. If the others are a
+ * majority without it, that member ignores the leader instead, as if it were switched off. It keeps
+ * trying to save a snapshot, and catches up afterwards.
  */
 
 import { pause } from "@holdfast/cluster/internal";
@@ -33,6 +37,8 @@ const RELIEF_MS = 250;
 const RELIEF_MS_MAX = 1000;
 /** An attempt to make space may save the whole state, so the pause is this many times as long. */
 const PAUSE_PER_ATTEMPT = 4;
+/** A snapshot that takes this long counts as stuck, shortly before waiting writes are refused. */
+const STUCK_MS = 8000;
 /** The headroom is measured again after this share of a segment has been written. */
 const STEP_SHARE = 1 / 8;
 /** Below this quota, a single large value may be refused although the store is nearly empty. */
@@ -50,6 +56,10 @@ export class Headroom {
   #dataBytes = 0;
   #quotaDueAt = 0;
   #isRelieving = false;
+  /** When the snapshot was requested that should end a shortage. Infinity if none is awaited. */
+  #requestedAt = Number.POSITIVE_INFINITY;
+  /** Unlike the report, it stays true while this member ignores the leader. */
+  #lacksMemory = false;
 
   constructor(parts: HeadroomParts, budget: Budget) {
     const { reports, stopped } = parts;
@@ -89,9 +99,28 @@ export class Headroom {
 
   /** Writes have stopped, and this member is a reason for that. */
   get #isShort(): boolean {
-    const { lacksMemory, lacksDisk } = this.reports.own;
-    const { shortage } = this.#parts.store.gate;
-    return (lacksMemory || lacksDisk) && shortage !== undefined && !this.#hasEnded;
+    const lacksSpace = this.#lacksMemory || this.reports.own.lacksDisk;
+    return lacksSpace && this.#parts.store.gate.shortage !== undefined && !this.#hasEnded;
+  }
+
+  /** Only the disk is in the way. Any other obstacle may need entries of the log to be removed. */
+  get #isDiskStuck(): boolean {
+    const { replica, machine, clock } = this.#parts;
+    const isStuck = replica.space.reserve.lacksSpace || clock.now() >= this.#requestedAt + STUCK_MS;
+    return isStuck && machine.ruleOnSnapshot("space").kind === "take";
+  }
+
+  /** Whether the other voters that have space are a majority. */
+  get #isDispensable(): boolean {
+    const { replica, reports } = this.#parts;
+    const { voters } = replica.members;
+    const others = voters.filter((id) => replica.releases.has(id) && replica.reaches(id));
+    // Under load, each member lacks memory at times. That is no reason for this one to come back.
+    const { ignoresLeader } = replica.space.receiver;
+    const able = others.filter(
+      (id) => replica.isDurable(id) && (ignoresLeader || !reports.of(id)?.lacksMemory),
+    );
+    return able.length > voters.length / 2;
   }
 
   get #hasEnded(): boolean {
@@ -107,7 +136,13 @@ export class Headroom {
     this.#writtenBytes = 0;
     if (reports.own.lacksDisk) replica.space.reserve.measure();
     const [memoryBytes, diskBytes] = [this.#memoryBytes, this.#diskBytes];
-    const [lacksMemory, lacksDisk] = [memoryBytes < 0, diskBytes < gate.wantedBytes];
+    this.#lacksMemory = memoryBytes < 0;
+    const ignoresLeader = this.#lacksMemory && this.#isDiskStuck && this.#isDispensable;
+    replica.space.receiver.ignoresLeader = ignoresLeader;
+    // A leader applies all writes until it has handed over.
+    const isAway = ignoresLeader && replica.coreStatus().role !== "leader";
+    const lacksMemory = this.#lacksMemory && !isAway;
+    const lacksDisk = isAway || diskBytes < gate.wantedBytes;
     if (lacksMemory !== reports.own.lacksMemory || lacksDisk !== reports.own.lacksDisk)
       reports.change({ lacksMemory, lacksDisk });
     this.#raiseQuota();
@@ -121,14 +156,15 @@ export class Headroom {
   }
 
   /**
-   * A member that runs out of memory ends, so any one of them stops the writes. A member with a
-   * full disk only falls behind, so writes go on while a majority has space.
+   * A member that runs out of memory ends, so any one that reports this stops the writes. A member
+   * with a full disk only falls behind, so writes go on while a majority has space.
    */
   #shortage(): string | undefined {
     const { replica, reports } = this.#parts;
     const others = [...replica.releases.keys()].filter((id) => replica.reaches(id));
-    const reached = [replica.coreStatus().id, ...others];
-    const stuck = reached.find((id) => reports.of(id)?.lacksMemory);
+    const { id: own } = replica.coreStatus();
+    const reached = [own, ...others];
+    const stuck = this.#lacksMemory ? own : others.find((id) => reports.of(id)?.lacksMemory);
     if (stuck !== undefined) return `member ${numberOf(stuck)} ${NO_MEMORY}`;
     const { voters } = replica.members;
     const voting = reached.filter((id) => voters.includes(id));
@@ -166,7 +202,7 @@ export class Headroom {
     this.#isRelieving = true;
     for (let attempts = 1; this.#isShort; attempts++) {
       const [began, before] = [clock.now(), this.reports.own];
-      await replica.space.reserve.takeEarly();
+      await this.#takeSnapshot();
       this.#update();
       if (this.reports.own !== before) attempts = 0;
       if (attempts < 2) continue;
@@ -183,9 +219,17 @@ export class Headroom {
     const { replica, store, machine } = this.#parts;
     const { revision, compactedRevision } = store.local;
     const keepsHistory = machine.settings.historyBytesMax === Number.POSITIVE_INFINITY;
+    // A member that has left the writes to the others must not take their history.
+    if (replica.space.receiver.ignoresLeader) return;
     if (keepsHistory || revision <= compactedRevision) return;
     // If this fails, the next attempt compacts.
     await store.execute({ kind: "compact", revision }).catch(() => {});
-    await replica.space.reserve.takeEarly();
+    await this.#takeSnapshot();
+  }
+
+  async #takeSnapshot(): Promise<void> {
+    this.#requestedAt = this.#parts.clock.now();
+    await this.#parts.replica.space.reserve.takeEarly();
+    this.#requestedAt = Number.POSITIVE_INFINITY;
   }
 }

@@ -40,6 +40,8 @@ export interface ReceiverParts {
 export class PeerReceiver implements Receiver {
   /** Received packets that could not be decoded. */
   refusedPackets = 0;
+  /** The machine has no memory for further entries, so they count as lost on the way (space-10). */
+  ignoresLeader = false;
   readonly #driver: Driver;
   readonly #parts: ReceiverParts;
 
@@ -94,6 +96,8 @@ export class PeerReceiver implements Receiver {
       this.#parts.observe?.({ kind: "refused-message", from, why });
       return false;
     }
+    if (this.ignoresLeader && ["append-request", "snapshot-request"].includes(packet.kind))
+      return true;
     if (
       packet.kind === "snapshot-request" &&
       (this.#parts.chunks.isOverloaded || maybe?.("driver: find the disk busy with chunks"))

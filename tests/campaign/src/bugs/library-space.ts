@@ -35,6 +35,12 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     "{ ...this.#own, claim,",
     "{ ...this.#own, lacksMemory: false, lacksDisk: false, claim,",
   ]),
+  bug(
+    "stuck-disk-stops-all",
+    "One member that can't save its values stops all writes",
+    "space-10",
+    ["headroom", "&& this.#isDispensable", "&& false"],
+  ),
   bug("space-history-kept", "Deleted values keep their space during a shortage", "space-10", [
     "headroom",
     "keepsHistory ||",

@@ -25,7 +25,7 @@ export interface ReserveOptions {
   readonly store: Pick<OpenStore, "wal" | "snapshots">;
   readonly local: Pick<
     LocalSnapshots<unknown>,
-    "unsavedBytes" | "mayTakeEarly" | "pending" | "request"
+    "unsavedBytes" | "lacksSpace" | "mayTakeEarly" | "pending" | "request"
   >;
   readonly segmentBytes: number;
 }
@@ -42,6 +42,11 @@ export class SnapshotReserve {
 
   constructor(options: ReserveOptions) {
     this.#options = options;
+  }
+
+  /** The last snapshot didn't fit on the disk. */
+  get lacksSpace(): boolean {
+    return this.#options.local.lacksSpace;
   }
 
   /** The free space beyond the reserve. It may be negative, and is infinite if it is unknown. */

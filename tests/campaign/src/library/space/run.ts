@@ -21,6 +21,7 @@ export const SPACE_CHECKS = [
   "space: the quota refuses at a tenth of the volume",
   "space: the store stays within the memory",
   "space: slow checkpoints only slow writers down",
+  "space: one stuck disk stops no writes",
   "space: a lock outlasts a full store",
   "space: all members catch up",
   "space: a restart has all acknowledged values",
@@ -52,6 +53,8 @@ export class SpaceRun {
   readonly #acknowledged = new Map<string, number>();
   readonly #operations = { ok: 0, failed: 0, unknown: 0 };
   #victim: Host | undefined;
+  /** The member that was ignoring the leader when its disk was repaired. */
+  #returned: number | undefined;
   #puts = 0;
 
   constructor(plan: LibraryPlan, space: Space, scheduler: Scheduler, judge: Judge) {
@@ -59,10 +62,12 @@ export class SpaceRun {
     this.#space = space;
     this.#world = new World(plan, scheduler, {
       budgetOf: (host) => this.#budgetOf(host),
-      applied: (_, { store }) => {
+      applied: ({ node }, { store }) => {
         if (!this.#isOfMemory) return;
         const bytes = store.liveBytes - store.onDiskBytes;
-        this.#expect("space: the store stays within the memory", bytes < RESIDENT_BYTES_MAX, bytes);
+        const isKept =
+          bytes < RESIDENT_BYTES_MAX || judge.excuses("missed-writes", node === this.#returned);
+        this.#expect("space: the store stays within the memory", isKept, bytes);
       },
       stopped: (_, error) => this.#expect("members: none stops", false, error),
     });
@@ -83,7 +88,10 @@ export class SpaceRun {
     await this.#write((nth) => keys[nth % keys.length] ?? "");
     this.#expect("space: a lock outlasts a full store", !lease.signal.aborted, lease.signal.reason);
     await lease.release();
-    if (dice.chance(50)) await this.#deleteAll(this.#space.squeeze === "hanging");
+    if (dice.chance(50))
+      await this.#deleteAll(this.#space.squeeze === "hanging" && !this.#hasSpareVoter);
+    const { member, node } = this.#victim?.program ?? {};
+    if (member?.parts?.replica.space.receiver.ignoresLeader) this.#returned = node;
     heal();
     await this.#catchUp();
     for (const host of hosts) this.#world.kill(host, "some");
@@ -91,6 +99,10 @@ export class SpaceRun {
     await this.#readAll();
     await this.#deleteAll();
     await this.#catchUp();
+  }
+
+  get #hasSpareVoter(): boolean {
+    return this.#world.plan.members >= 3;
   }
 
   get #isOfMemory(): boolean {
@@ -178,6 +190,8 @@ export class SpaceRun {
     const isAll = nth * valueBytes >= volumeBytes;
     if (squeeze === "slow")
       this.#expect("space: slow checkpoints only slow writers down", isAll, `${nth} puts`);
+    else if (this.#isOfMemory && this.#hasSpareVoter)
+      this.#expect("space: one stuck disk stops no writes", isAll, `${nth} puts`);
   }
 
   async #put(key: string): Promise<boolean> {

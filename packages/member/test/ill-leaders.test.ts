@@ -1,0 +1,124 @@
+/** When a leader hands over because it is ill, and to whom. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { raise } from "../src/health.ts";
+import { IDS, type Ranked, withPriorities } from "./ranked-scene.ts";
+
+/** Makes the member measure this delay of its event loop, whenever it takes a sample. */
+function slowDown(cluster: Ranked, id: number, delayMs: () => number): void {
+  const { loop } = cluster.at(id).member.port.health;
+  const note = loop.note.bind(loop);
+  loop.note = (_, dueAt, now) => note(delayMs(), dueAt, now);
+}
+
+test("a slow leader hands over, not to priority 0, and returns once it has stayed fast", () =>
+  withPriorities([5, 0, 1], async (cluster, { clock }) => {
+    await cluster.untilLeads(1);
+    await clock.sleep(15_000);
+    let delayMs = 100;
+    slowDown(cluster, 1, () => delayMs);
+
+    assert((await cluster.untilLeads(3, 12_000)) > 4000);
+    const { term } = cluster;
+    await clock.sleep(120_000);
+    assert.equal(cluster.term, term);
+    const [condition] = cluster.at(1).member.port.health.conditions();
+    assert.equal(condition?.code, "process-slow");
+    assert.match(
+      String(cluster.at(3).member.port.preferred?.delay),
+      /member 1, .* slow event loop/,
+    );
+
+    delayMs = 0;
+    assert((await cluster.untilLeads(1, 30_000)) > 10_000);
+  }));
+
+test("a slow leader stays if the others are slow too, or have priority 0", async () => {
+  for (const priorities of [
+    [1, 1, 1],
+    [1, 1, 0],
+  ]) {
+    await withPriorities(priorities, async (cluster, { clock }) => {
+      await clock.sleep(15_000);
+      const { term } = cluster;
+      for (const id of IDS) slowDown(cluster, id, () => (priorities[id - 1] === 0 ? 0 : 100));
+      await clock.sleep(120_000);
+      assert.equal(cluster.term, term);
+    });
+  }
+});
+
+/** Gives these members syncs of 200 ms, and writes through member 2 for this long. */
+async function writeOnSlowDisks(cluster: Ranked, ids: number[], forMs: number): Promise<void> {
+  const { disks, clock } = cluster.stage;
+  for (const id of ids) disks.get(id)?.faults.slow(200);
+  for (const end = clock.now() + forMs; clock.now() < end; await clock.sleep(50))
+    void cluster.at(2).member.cluster.kv.put("key", "value");
+  await clock.sleep(1000);
+}
+
+test("a leader whose disk is slow hands over, unless the other disks are slow too", async () => {
+  for (const [slow, leader] of [
+    [[1], 3],
+    [IDS, 1],
+  ] as const) {
+    await withPriorities([5, 0, 1], async (cluster, { clock }) => {
+      await clock.sleep(15_000);
+      const { term } = cluster;
+
+      await writeOnSlowDisks(cluster, [...slow], 25_000);
+
+      assert.deepEqual([cluster.leader, cluster.term], [leader, term + Number(leader !== 1)]);
+    });
+  }
+});
+
+test("a leader whose disk is nearly full hands over before its log stops", () =>
+  withPriorities([5, 0, 1], async (cluster, { clock }) => {
+    await clock.sleep(15_000);
+    assert.equal(cluster.leader, 1);
+
+    cluster.at(1).member.port.health.ofHost = () => raise("disk-low", "low");
+
+    await cluster.untilLeads(3, 5000);
+  }));
+
+test("a leader that loses its directory resigns even to a slower voter", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    const { leader = 0 } = cluster;
+    for (const id of IDS) if (id !== leader) slowDown(cluster, id, () => 30);
+    await clock.sleep(10_000);
+
+    cluster.at(leader).member.port.health.ofHost = () => raise("directory-lost", "lost");
+    await clock.sleep(3000);
+
+    assert.notEqual(cluster.leader ?? leader, leader);
+  }));
+
+test("if leading makes each member slow, hand-overs become rare", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    for (const id of IDS) slowDown(cluster, id, () => (cluster.leader === id ? 100 : 0));
+    await clock.sleep(600_000);
+    const { term } = cluster;
+    await clock.sleep(1_200_000);
+    assert(term > 2 && cluster.term <= term + 4, `terms ${term} and ${cluster.term}`);
+  }));
+
+test("a leader that closes passes over a voter that has reported a full disk", async () => {
+  for (const nth of [0, 1]) {
+    await withPriorities([1, 1, 1], async (cluster, stage) => {
+      const { leader = 0 } = cluster;
+      const followers = IDS.filter((id) => id !== leader);
+      const [ill = 0, well] = nth === 0 ? followers : followers.toReversed();
+      cluster.at(ill).member.port.health.ofHost = () => raise("disk-low", "low");
+      await stage.clock.sleep(3000);
+
+      await stage.close(leader);
+
+      await stage.clock.sleep(300);
+      cluster.running.delete(leader);
+      assert.equal(cluster.leader, well);
+    });
+  }
+});
