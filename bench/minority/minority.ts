@@ -143,7 +143,7 @@ if (cases.some(({ server }) => server === "etcd")) console.log(await etcdVersion
 console.log(`minority: puts through two healthy servers; ${cases.length} rows of about 40 s each`);
 // The healthy servers inherit these cores.
 execFileSync("taskset", ["-apc", `0-${LAST_CORE - 1}`, `${process.pid}`]);
-const rows = [];
+const rows: ReturnType<typeof rowOf>[] = [];
 for (const one of cases)
   rows.push(rowOf(titleOf(one), ...(await inScratchDirectory((home) => run(home, one)))));
 printTable(
