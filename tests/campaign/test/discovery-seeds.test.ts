@@ -27,8 +27,8 @@ test("seeds with discovery pass with each kind of episode", async () => {
 });
 
 test("a replica that stays ill harms no caller on the others, and keeps no new one out", async () => {
-  // A slow follower, a busy leader, a leader on a thin link, and a learner with a full disk.
-  for (const seed of [3, 9, 15, 20]) await passes(seed, { recipe: "minority" });
+  // A leader that is busy, has a slow disk or a thin link, and a learner with a full disk.
+  for (const seed of [9, 12, 15, 20]) await passes(seed, { recipe: "minority" });
 });
 
 test("a cluster goes on once a silent address has left DNS", async () => {

@@ -15,7 +15,7 @@ import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from
 const SETTLING_MS = 20_000;
 /** For the others to notice that a follower is switched off. */
 const NOTICE_MS = 3000;
-const DATA = { keys: 4, valueBytes: 25_000 };
+const DATA = { keys: 8, valueBytes: 25_000 };
 const SCHEDULE_MS = 5000;
 const ROUNDS = 3;
 /** How many times as long the calls may take as with the ill member switched off. */
