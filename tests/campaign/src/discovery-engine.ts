@@ -31,6 +31,7 @@ export const engine: Engine<RunPlan> = {
   run,
   describe: (plan) => [
     ...describeDiscoveryPlan({ ...plan, episodes: stepsOf(plan) as Episode[] }),
+    ...(plan.isMinority ? ["one replica falls ill"] : []),
     ...(plan.hasDefaults ? ["default options"] : []),
     ...(plan.service ? [`service: ${JSON.stringify(plan.service)}`] : []),
   ],

@@ -52,6 +52,12 @@ export const EXEMPTIONS = {
     sentence:
       "They also wait on a member that is so far behind that it reads its log from the disk.",
   },
+  "transfer-to-ill-member": {
+    check: "joining: one transfer at a time",
+    condition: "the receiver has reported a lack of space, or is unfit and has fallen behind again",
+    page: "internals/protocol.md",
+    sentence: "A member that lacks space, or is unfit and needs a further snapshot, doesn't count.",
+  },
   "learner-not-in-answer": {
     check: "forgetting: not while it is in DNS",
     condition: "DNS has given wrong answers while the learner was silent",

@@ -110,6 +110,10 @@ function isLoading(peer: Follower, { now, timeoutMs }: Outlook): boolean {
   const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs && canStore(reportOf(peer));
   const isBehind =
     match === 0 || flow === "snapshot" || (heardMsAgo <= timeoutMs && following.lag !== undefined);
-  const limitMs = flow === "snapshot" ? SNAPSHOT_MS_MAX : LAG_MS_MAX;
-  return isBehind && isExpected && now - following.caughtUpAt < limitMs;
+  if (!isBehind || !isExpected) return false;
+  // An ill member may need one snapshot after the other.
+  const isRelapse = match > 0 && reportOf(peer)?.leadership === "unfit";
+  if (flow === "snapshot" && !isRelapse) return now - following.caughtUpAt < SNAPSHOT_MS_MAX;
+  // A slow member catches up now and then, and a crashing one starts again and again.
+  return now - Math.min(following.caughtUpAt, peer.upSince) < LAG_MS_MAX;
 }

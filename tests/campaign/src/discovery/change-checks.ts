@@ -61,7 +61,11 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
   const members = receiversOf(fleet.committed?.members ?? membersOf([]));
   const isLoading = ({ id, flow, heardMsAgo }: PeerStatus): boolean =>
     members.includes(id) && flow === "snapshot" && heardMsAgo < NOTICE_MS;
-  expect("joining: one transfer at a time", !peers.some(isLoading));
+  const isExcused = ({ id, match }: PeerStatus): boolean => {
+    const { lacksDisk = false, leadership } = leader.pod.parts?.member.reports?.of(id) ?? {};
+    return fleet.site.judge.excuses("transfer-to-ill-member", lacksDisk || (match > 0 && leadership === "unfit"));
+  };
+  expect("joining: one transfer at a time", peers.filter(isLoading).every(isExcused));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
   if (displaced === undefined) return;
   const isGone = (peer: PeerStatus): boolean =>

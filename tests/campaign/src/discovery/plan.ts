@@ -77,6 +77,6 @@ export function describeDiscoveryPlan(plan: DiscoveryPlan): readonly string[] {
   const kind = plan.isNumbered ? "numbered" : "unnumbered";
   return [
     `seed ${plan.seed}: ${plan.size} ${kind} replicas, and ${plan.otherSize} in another deployment`,
-    `${plan.episodes.join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    `${plan.episodes.join(", ") || "no episodes"}, ${plan.hasFaults ? "with" : "without"} other faults`,
   ];
 }
