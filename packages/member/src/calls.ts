@@ -7,6 +7,7 @@ import type { Restorer } from "./backups/restorer.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
+import type { Meetings } from "./origin/meetings.ts";
 import type { PreferredLeader } from "./priorities/preferred-leader.ts";
 import { valueNamesIn } from "./state/other-copies.ts";
 import type { MemberStore } from "./store/member-store.ts";
@@ -30,7 +31,8 @@ export interface HostAnswers {
 }
 
 interface CallContext extends HostAnswers {
-  readonly replica: Pick<Replica<unknown>, "backup">;
+  readonly replica: Replica<unknown>;
+  readonly meetings: Meetings | undefined;
   readonly membership: Membership;
   /** A bare node has none. */
   readonly preferred: Pick<PreferredLeader, "answer" | "reports"> | undefined;
@@ -70,6 +72,17 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   who: {
     access: "anyone",
     answer: (request, { discovery }) => discovery?.who() ?? unknown(request),
+  },
+  // Another cluster has no credentials either.
+  claim: { access: "anyone", answer: (request, { meetings }) => meetings?.claimFor(request) },
+  writes: {
+    access: "anyone",
+    answer: (request, { meetings, replica }) => meetings?.hasWritesAfter(request, replica),
+  },
+  // The request has its own proof that a member has sent it, also while auth is disabled.
+  "give-way": {
+    access: "anyone",
+    answer: (request, { meetings }) => meetings?.restored?.follow(request),
   },
   init: {
     access: "root",

@@ -17,7 +17,7 @@ import { Upkeep } from "./consistency/upkeep.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import { Health } from "./health.ts";
 import { MemberCalls } from "./member-calls.ts";
-import { originWatch } from "./origin/origin-watch.ts";
+import { Meetings } from "./origin/meetings.ts";
 import { isPaced } from "./paced-proposals.ts";
 import type { PeerCalls } from "./peer-calls.ts";
 import { Headroom } from "./space/headroom.ts";
@@ -68,6 +68,7 @@ export interface Member extends ClusterPort, Administration {
   readonly backups: Pick<Backups, "status" | "close"> | undefined;
   readonly discovery: Discovery | undefined;
   readonly restorer: Restorer | undefined;
+  readonly meetings: Meetings | undefined;
   /** Ends what the member does by itself. The host closes the replica afterwards. */
   close(): Promise<void>;
 }
@@ -79,15 +80,15 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const onReplay = (replica: Replica<unknown>): void => {
     machine.valueSources = valueSourcesOf(replica, peers);
   };
-  const watchOrigin = peers && originWatch({ clock, call: peers.call, survey: discovery?.survey });
-  const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin, onReplay };
-  const own = { machine: machine.combined, release: machine.release, ...hooks };
+  const { quarantine, lastWrite } = machine.agreement;
+  const meetings = peers && new Meetings({ clock, lastWrite, survey: discovery?.survey, ...peers });
+  const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin: meetings };
+  const own = { machine: machine.combined, release: machine.release, onReplay, ...hooks };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const upkeep = new Upkeep(calls, machine, releases, stopped);
-  const { quarantine } = machine.agreement;
   const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
   const application = new MemberApplication(parts);
   const others: PeerCalls = {
@@ -121,7 +122,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   });
   if (peers && preferred) {
     if (discovery)
-      await discovery.start({ replica, call: peers.call, machine, preferred, restorer });
+      await discovery.start({ replica, call: peers.call, machine, preferred, restorer, meetings });
     if (restorer) await restorer.start({ replica, call: peers.call, machine, calls, deployment });
   }
   const votes = discovery?.votes;
@@ -140,9 +141,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     calls,
     application,
     unsent: new ReadMemory(options.responseBytesMax),
-    backups,
-    discovery,
-    restorer,
+    ...{ backups, discovery, restorer, meetings },
     handOver,
     close,
     ...member,

@@ -53,7 +53,7 @@ export {
 } from "./membership/member-changes.ts";
 export { MembersError, type MembersReason, unknownOutcome } from "./membership/members-error.ts";
 export { Membership, type MembershipParts } from "./membership/membership.ts";
-export { originWatch } from "./origin/origin-watch.ts";
+export { Meetings } from "./origin/meetings.ts";
 export type { Credentials, Guard } from "./peer-port/client-guard.ts";
 export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";

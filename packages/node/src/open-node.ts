@@ -1,7 +1,7 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
-import { originWatch } from "@holdfast/member/internal";
+import { Meetings } from "@holdfast/member/internal";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
@@ -12,6 +12,7 @@ import { NodeConfigError } from "./errors.ts";
 import { HoldfastNode, type NodeParts } from "./member/holdfast-node.ts";
 import { logMemoryBytes } from "./member/memory.ts";
 import { numberedEvent } from "./member/numbers.ts";
+import { peerAccess } from "./member/peer-access.ts";
 import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
 import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
 import { NodeMetrics } from "./observing/node-metrics.ts";
@@ -77,6 +78,7 @@ export async function openParts<R, M extends Machine<R>>(
     },
   );
   let network: TcpNetwork | undefined;
+  let meetings: Meetings;
   let trace: TracedNode | undefined;
   let replica: Replica<R> | undefined;
   try {
@@ -96,8 +98,8 @@ export async function openParts<R, M extends Machine<R>>(
       parts,
     );
     // A member brings its own watch among the hooks. This one is for a bare node.
-    const watchOrigin = originWatch({ clock: given.clock, call: network.call.bind(network) });
-    const all = { watchOrigin, ...given, ...hooks };
+    meetings = new Meetings({ clock: given.clock, ...peerAccess(network.call.bind(network)) });
+    const all = { watchOrigin: meetings, ...given, ...hooks };
     replica = await log.progress.during(openUnlessAborted(all, settings.signal));
     setImmediate(release);
     // The signal may have been aborted in the meantime.
@@ -113,7 +115,8 @@ export async function openParts<R, M extends Machine<R>>(
   // After twice this time without heartbeats, the others elect another leader.
   const stallMs = config.electionTimeoutMs / 2;
   const { signal } = settings;
-  return { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs, signal };
+  const observers = { trace: trace?.file, log, metrics, stallMs };
+  return { replica, machine, meetings, disk, network, signal, ...observers };
 }
 
 /** A replay can take minutes, so an abort closes the replica without waiting for its end. */

@@ -24,7 +24,7 @@ import { closeStore, openStore } from "./store/open-store.ts";
 export interface ReplayHook {
   /** Called when the replay begins. The replica isn't open until that has ended. */
   readonly onReplay?: (replica: Replica<unknown>, network: Network) => void;
-  /** Called after the replay, or when an empty directory enters a restored cluster. */
+  /** Decides whether a node of a restored cluster may serve. */
   readonly watchOrigin?: WatchOrigin | undefined;
 }
 
@@ -71,6 +71,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   const formatsFile = new FormatsFile(store.identity.storeId, store.identity.start.number + 1);
   try {
     const { nodeId: id, founding } = store.identity;
+    if (founding?.origin) await (filled as ReplayHook).watchOrigin?.recall(filled.disk);
     const listed = filled.config.members.voters;
     const start = { identity: store.identity, listed, restored, network };
     const listenMs = filled.neighborhood === undefined ? listeningMs(start) : 0;

@@ -8,7 +8,7 @@ import { collectStatus } from "./collect-status.ts";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import type { Origin } from "./identity/founding.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
-import type { RestoredNode } from "./identity/restored-founder.ts";
+import type { RestoredNode, Rivals } from "./identity/restored-founder.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
@@ -45,8 +45,16 @@ const LOOK_MS = 5;
 /** An idle connection is acknowledged about once a second. */
 const ACKNOWLEDGED_MS_MAX = 2500;
 
-/** @internal Resolves when a node of a restored cluster may serve, or has stopped (restore-11). */
-export type WatchOrigin = (replica: Replica<unknown>, node: RestoredNode) => Promise<void>;
+/** @internal The rules for a node of a restored cluster (restore-3, restore-11). */
+export interface WatchOrigin extends Rivals {
+  /** Called before any other node hears from this one. Rejects if it must not start. */
+  recall(disk: Disk): Promise<void>;
+  /**
+   * Called after the replay, or when an empty directory enters a restored cluster. Resolves when
+   * the node may open, or has stopped.
+   */
+  start(replica: Replica<unknown>, node: RestoredNode): Promise<void>;
+}
 
 /** A running replica. Create it with `openReplica`. */
 export class Replica<R> {
@@ -105,17 +113,16 @@ export class Replica<R> {
 
   /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
   async opened(watchOrigin?: WatchOrigin): Promise<void> {
-    const { clock, network, onListening, neighborhood, firstAnswersMs = 0 } = this.#options;
+    const { clock, network, onListening, firstAnswersMs = 0 } = this.#options;
     const { handshakes } = this.#parts;
     const end = clock.now() + firstAnswersMs;
-    const { restored, entrance, meeting } = handshakes;
+    const { restored } = handshakes;
+    restored.rivals = watchOrigin;
     await this.#parts.localState.replayed;
     const asking =
-      watchOrigin && restored.watch(() => watchOrigin(this as Replica<unknown>, restored));
+      watchOrigin && restored.watch(() => watchOrigin.start(this as Replica<unknown>, restored));
     if (asking !== undefined) await asking;
-    // Discovery makes the next move by itself, after each round of its survey.
-    const isHeld = entrance.is("held") && neighborhood === undefined;
-    if (isHeld && this.#state === "running") entrance.advance(meeting.find());
+    else if (this.#state === "running") restored.serve();
     while (handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
     // Here, so that it takes nothing from the time limits of calls, and no caller sees the state.
     const isListening = (): boolean => this.#state === "running" && handshakes.isListening;

@@ -34,6 +34,18 @@ test("fault:restored-beside-living seeds pass, with a list and with discovery", 
   }
 });
 
+test("restore-12 seeds pass in which restored clusters meet a rival, or grow and meet the old one", async () => {
+  for (const seed of [1, 2]) {
+    for (const [recipe, topic] of [
+      ["rivals", "rivals:"],
+      ["moved", "joined:"],
+    ] as const) {
+      const marks = await passes(seed, { recipe });
+      assert.equal(marks.filter((mark) => mark.startsWith(topic)).length, 2);
+    }
+  }
+});
+
 test("application-21 seeds pass in which versions are activated and taken back", async () => {
   for (const seed of [1, 2]) {
     const marks = await passes(seed, { recipe: "activation" });

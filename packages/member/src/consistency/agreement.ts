@@ -5,6 +5,7 @@ import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import type { MachineStart } from "@holdfast/replica/internal";
 import { type Condition, raise } from "../health.ts";
+import { LastWrite, type SavedWrite } from "../origin/last-write.ts";
 import { AnswerRecord, type Results } from "./answer-record.ts";
 import { Copies } from "./copies.ts";
 import { CopyFiles, type CopyFolder } from "./copy-files.ts";
@@ -36,13 +37,14 @@ export interface AgreementOptions extends Machines {
   readonly acceptState: number | undefined;
 }
 
-/** Version 0.4 writes and reads only the lineage. */
-type Note = readonly [...SavedLineage, results?: Results];
+/** Version 0.4 writes and reads only the lineage, and 0.6 skips the last write. */
+type Note = readonly [...SavedLineage, results?: Results, lastWrite?: SavedWrite];
 
 const CHECKING = "has just started, and is checking its state against that of the others";
 
 export class Agreement {
   readonly lineage: Lineage = new Lineage();
+  readonly lastWrite: LastWrite = new LastWrite();
   readonly quarantine: Quarantine = { state: new Barrier(), store: new Barrier() };
   readonly shadows: Shadows;
   readonly replaced: ReplacedCopies;
@@ -123,7 +125,11 @@ export class Agreement {
 
   /** What the replica's snapshots keep for the next start. */
   get note(): { readonly saved: Note; restored(saved: Note | undefined): void } {
-    const current = (): Note => [...this.lineage.saved, this.record.results];
+    const current = (): Note => {
+      const note = [...this.lineage.saved, this.record.results] as const;
+      const { saved } = this.lastWrite;
+      return saved === undefined ? note : [...note, saved];
+    };
     return {
       get saved() {
         return current();
@@ -131,6 +137,7 @@ export class Agreement {
       restored: (saved) => {
         this.lineage.restored(saved && [saved[0], saved[1]]);
         if (saved?.[2] !== undefined) this.record.restore(saved[2]);
+        if (saved?.[3] !== undefined) this.lastWrite.restore(saved[3]);
       },
     };
   }

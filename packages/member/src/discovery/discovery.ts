@@ -17,14 +17,16 @@ import {
 import type { Restorer } from "../backups/restorer.ts";
 import { guardTask } from "../guard.ts";
 import { parseAddress } from "../membership/address.ts";
+import type { Meetings } from "../origin/meetings.ts";
+import { isClaim } from "../origin/rival-rule.ts";
 import { Votes, type VotesParts } from "../votes/votes.ts";
 import { foundingAdvice, missedVoters } from "./advice.ts";
 import { creationDateOf } from "./created-file.ts";
 import { DnsFinder } from "./dns-finder.ts";
+import { heldAdvice } from "./held-advice.ts";
 import { giveHints } from "./hints.ts";
 import { initCluster } from "./init.ts";
 import { DRAWN_MIN, numberTaken, SEATS } from "./numbers.ts";
-import { heldAdvice, restoredTwice } from "./restored-twice.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
 import type { Who } from "./who.ts";
 
@@ -45,6 +47,7 @@ interface DiscoveryParts extends Pick<VotesParts, "preferred"> {
   /** Sends a request as it is. Credentials must not go to an address that may be a stranger's. */
   readonly call: SurveyParts["call"];
   readonly restorer?: Restorer | undefined;
+  readonly meetings: Meetings | undefined;
 }
 
 export class Discovery implements Neighborhood {
@@ -56,7 +59,7 @@ export class Discovery implements Neighborhood {
   readonly #options: DiscoveryOptions;
   readonly #token: number;
   #attached: { node: DiscoveringNode; finder: DnsFinder } | undefined;
-  #started: Pick<DiscoveryParts, "replica" | "restorer"> | undefined;
+  #started: Pick<DiscoveryParts, "replica" | "restorer" | "meetings"> | undefined;
   #release: Uint8Array | undefined;
   #createdAt: number | undefined;
   /** The other cluster that it has last warned of. */
@@ -111,9 +114,10 @@ export class Discovery implements Neighborhood {
   }
 
   /** Call it once the replica is open. */
-  async start({ replica, call, machine, preferred, restorer }: DiscoveryParts): Promise<void> {
+  async start(parts: DiscoveryParts): Promise<void> {
+    const { replica, call, machine, preferred, restorer, meetings } = parts;
     const { node } = this.#parts;
-    this.#started = { replica, restorer };
+    this.#started = { replica, restorer, meetings };
     this.#release = machine.release;
     if (node.identity.number >= DRAWN_MIN)
       this.#createdAt = await creationDateOf(replica, machine.date());
@@ -139,7 +143,8 @@ export class Discovery implements Neighborhood {
 
   /** The answer to the call `who`. */
   who(): Who {
-    const who = { createdAt: this.#createdAt, ...this.finder.who() };
+    const restored = this.#started?.meetings?.restored?.claim;
+    const who = { createdAt: this.#createdAt, ...this.finder.who(), ...(restored && { restored }) };
     return who.clusterId === 0 ? { format: FORMATS.newest, release: this.#release, ...who } : who;
   }
 
@@ -162,10 +167,25 @@ export class Discovery implements Neighborhood {
   #meetNeighbors(machine: DiscoveryParts["machine"]): void {
     const { node } = this.#parts;
     const [own, { neighbors }] = [this.who(), this.survey];
-    const error = numberTaken(own, neighbors) ?? restoredTwice(own, neighbors);
+    const error = numberTaken(own, neighbors);
     if (error !== undefined) node.fail(error);
+    else if (this.#givesWay(neighbors)) return;
     else if (node.entrance.isEmpty || node.entrance.is("held")) this.#advance();
     else this.#warnOfOtherCluster(own, machine);
+  }
+
+  #givesWay(neighbors: readonly Who[]): boolean {
+    const member = this.#started?.meetings?.restored;
+    if (member === undefined) return false;
+    const claims = neighbors.map(({ restored, clusterId, number }) => ({
+      ...restored,
+      clusterId,
+      number,
+    }));
+    member
+      .yieldsTo(claims.filter(isClaim), this.survey.answer.length)
+      .catch((error: Error) => member.replica.broken(error));
+    return !member.isRunning;
   }
 
   /** Empty replicas exchange no hellos, so their answers stand in for these. */

@@ -9,7 +9,6 @@ import type { DiscoveringNode, Finder, Finding } from "@holdfast/replica/interna
 import { MEMBERS_MAX } from "../votes/policy.ts";
 import { DRAWN_MIN, SEATS } from "./numbers.ts";
 import { ANSWER_MS, type Obstacle, obstacleTo } from "./obstacles.ts";
-import { restoredOf } from "./restored-twice.ts";
 import type { Survey } from "./survey.ts";
 import type { Who } from "./who.ts";
 
@@ -53,7 +52,6 @@ export class DnsFinder implements Finder {
       answer: survey.answer,
       isFull: new Set([nodeId, ...receiversOf(raft.log.members)]).size >= MEMBERS_MAX,
       hasBackups: entrance.veto !== undefined,
-      ...restoredOf(node),
     };
   }
 

@@ -3,10 +3,9 @@
 import type { NodeId } from "@holdfast/raft";
 import { isNumber } from "@holdfast/replica/internal";
 import { addressFlaw } from "../membership/address.ts";
+import type { Restored } from "../origin/rival-rule.ts";
 
 const STATES = ["starting", "empty", "founding", "member"] as const;
-/** A restored cluster has never had a leader; serves with one member; or has further members. */
-export const STAGES = ["held", "alone", "grown"] as const;
 
 /** What a replica says about itself. */
 export interface Who {
@@ -42,15 +41,6 @@ export interface Who {
   /** Only of an empty directory: the newest format and the release, as in a hello. Since 0.6. */
   readonly format?: number;
   readonly release?: Uint8Array | undefined;
-}
-
-/** About a cluster that continues another. */
-export interface Restored {
-  /** The id of the earlier cluster. */
-  readonly from: number;
-  /** The last entry that was taken from it. */
-  readonly index: number;
-  readonly stage: (typeof STAGES)[number];
 }
 
 /** The value comes from the network, and may be anything. */

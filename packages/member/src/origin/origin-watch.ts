@@ -5,30 +5,12 @@
  * asked, so a complete cluster makes no calls.
  */
 
-import { JoinedSignal } from "@holdfast/cluster/internal";
 import { receiversOf } from "@holdfast/raft/internal";
-import { type Clock, OldClusterAliveError, type Replica } from "@holdfast/replica";
-import { Backoff, type RestoredNode, type WatchOrigin } from "@holdfast/replica/internal";
-import type { PeerAccess } from "../administration.ts";
-import type { Survey } from "../discovery/survey.ts";
+import { Backoff } from "@holdfast/replica/internal";
 import { addressFlaw, isHidden } from "../membership/address.ts";
 import { type Asker, isRival, type Life, lifeIn, type View, verdictOn } from "./origin-rule.ts";
+import { catchesUp, REPLY_MS, type RestoredMember } from "./restored-member.ts";
 
-interface WatchHost {
-  readonly clock: Clock;
-  /** Sends a request as it is. Credentials must not go to another cluster. */
-  readonly call: PeerAccess["call"];
-  /** Undefined with a list of members. */
-  readonly survey?: Pick<Survey, "addresses"> | undefined;
-}
-
-interface Watch extends WatchHost {
-  readonly replica: Replica<unknown>;
-  readonly node: RestoredNode;
-}
-
-/** A silent address delays a start by this long. */
-const REPLY_MS = 2000;
 const PAUSE_MS = 100;
 const PAUSE_MS_MAX = 2000;
 /** A leader without a quorum steps down within two, and its followers notice within one more. */
@@ -36,23 +18,33 @@ const LASTING_TIMEOUTS = 5;
 /** The other cluster may have longer election timeouts than this one. */
 const LASTING_MS_MIN = 10_000;
 
-/** The hook `watchOrigin` of a replica on this host. */
-export function originWatch(host: WatchHost): WatchOrigin {
-  return (replica, node) =>
-    new Promise((resolve) => {
-      void poll({ replica, node, ...host }, resolve)
-        .catch((error: Error) => replica.broken(error))
-        .finally(resolve);
-    });
+/**
+ * Resolves when the member may serve, or has stopped. `remembered` are the addresses at which an
+ * earlier process has found the origin.
+ */
+export function watchOrigin(member: RestoredMember, remembered: readonly string[]): Promise<void> {
+  return new Promise((resolve) => {
+    void poll(member, remembered, resolve)
+      .catch((error: Error) => member.replica.broken(error))
+      .finally(resolve);
+  });
 }
 
-async function poll(watch: Watch, onServe: () => void): Promise<void> {
-  const { replica, node, clock } = watch;
+async function poll(
+  member: RestoredMember,
+  remembered: readonly string[],
+  onServe: () => void,
+): Promise<void> {
+  const { replica, node } = member;
+  const { clock } = member.host;
+  // The member already votes, so it doesn't wait for silent addresses if these ones are enough.
+  const known = remembered.length > 0 ? await findLife(member, remembered) : undefined;
+  if (known?.sign === "both") return await stopFor(known, member);
   const backoff = new Backoff(clock, PAUSE_MS, PAUSE_MS_MAX);
   const lastingMs = Math.max(LASTING_MS_MIN, LASTING_TIMEOUTS * node.electionTimeoutMaxMs);
   let last: { sign: Life["sign"] | undefined; at: number; forMs: number } | undefined;
-  while (replica.status().state === "running" && node.isRestored) {
-    const life = await findLife(watch);
+  while (member.isRunning && node.isRestored) {
+    const life = await findLife(member, [...(await addressesOf(member)), ...remembered]);
     const [sign, at] = [life?.sign, clock.now()];
     // The step is limited, because the others may have been paused together with this process.
     const forMs = last && last.sign === sign ? last.forMs + Math.min(at - last.at, REPLY_MS) : 0;
@@ -60,16 +52,38 @@ async function poll(watch: Watch, onServe: () => void): Promise<void> {
     last = { sign, at, forMs };
     const verdict = verdictOn(life, forMs >= lastingMs);
     if (verdict === "serve") onServe();
-    if (verdict === "stop" && life !== undefined) {
-      return node.fail(new OldClusterAliveError(life.clusterId, life.answering, !node.isUnused));
-    }
+    if (verdict === "stop" && life !== undefined) return await stopFor(life, member);
     await replica.pause(backoff.next(), undefined);
   }
 }
 
-async function findLife(watch: Watch): Promise<Life | undefined> {
-  const { replica, node, survey } = watch;
-  const found = survey ? await inTime(replica, () => survey.addresses()) : node.addresses;
+async function addressesOf(member: RestoredMember): Promise<readonly string[]> {
+  const { survey } = member.host;
+  return survey ? ((await member.inTime(() => survey.addresses())) ?? []) : member.node.addresses;
+}
+
+/** Only a member that has caught up can say that its side has no writes. */
+async function stopFor({ clusterId, answering }: Life, member: RestoredMember): Promise<void> {
+  const { replica, node, host, fork } = member;
+  // The log of any other cluster than the origin can't be compared with this one.
+  const asked = clusterId === replica.origin?.clusterId ? answering : [];
+  const [isCurrent, ...answers] = await Promise.all([
+    node.isUnused || member.hasWrites || catchesUp(replica),
+    ...asked.map((at) =>
+      member.inTime((signal) => host.call(at, { call: "writes", signal, ...fork })),
+    ),
+  ]);
+  const theirs = [true, false].find((one) => answers.includes(one));
+  const ours = isCurrent ? member.hasWrites : undefined;
+  member.giveWay({ to: "origin", clusterId, addresses: answering, ours, theirs });
+}
+
+async function findLife(
+  member: RestoredMember,
+  found: readonly string[],
+): Promise<Life | undefined> {
+  const { replica, node } = member;
+  const { survey } = member.host;
   const { id: own } = replica.status();
   const connected = receiversOf(replica.members).filter((id) => replica.reaches(id));
   const taken = [own, ...connected].map((id) => replica.announcedBy(id));
@@ -80,17 +94,18 @@ async function findLife(watch: Watch): Promise<Life | undefined> {
   // With discovery, a restored replica waits until any other cluster has gone (restore-3).
   const yieldsToAny = origin === undefined || (node.isUnused && survey === undefined);
   const asker: Asker = { origin, yieldsToAny, addresses, hasDiscovery: survey !== undefined };
-  const views = await viewsAt(addresses, watch);
+  const views = await viewsAt(addresses, member);
   // The other cluster may have more voters than this member lists, or spell them differently.
   const voters = new Set(views.flatMap((view) => (isRival(view, asker) ? view.voters : [])));
   const further = [...voters].filter((one) => isWorthAsking(one) && !addresses.includes(one));
-  return lifeIn([...views, ...(await viewsAt(further, watch))], asker);
+  return lifeIn([...views, ...(await viewsAt(further, member))], asker);
 }
 
 /** The views of other clusters. Releases since 0.3 answer both calls, even with auth enabled. */
-async function viewsAt(addresses: readonly string[], { replica, call }: Watch): Promise<View[]> {
+async function viewsAt(addresses: readonly string[], member: RestoredMember): Promise<View[]> {
+  const [{ replica }, { call }] = [member, member.host];
   const views = addresses.map((address) =>
-    inTime(replica, async (signal): Promise<View | undefined> => {
+    member.inTime(async (signal): Promise<View | undefined> => {
       const { clusterId } = Object(await call(address, { call: "roster", signal }));
       if (!(clusterId > 0) || clusterId === replica.status().clusterId) return undefined;
       const members = await call(address, { call: "members", signal });
@@ -101,16 +116,4 @@ async function viewsAt(addresses: readonly string[], { replica, call }: Watch): 
     }),
   );
   return (await Promise.all(views)).flatMap((view) => view ?? []);
-}
-
-/** Resolves with undefined if the question fails or takes too long, or if the replica stops. */
-async function inTime<T>(
-  replica: Replica<unknown>,
-  ask: (signal: JoinedSignal) => Promise<T>,
-): Promise<T | undefined> {
-  const signal = new JoinedSignal();
-  const late = replica.pause(REPLY_MS, signal).then(() => undefined);
-  const answer = await Promise.race([ask(signal).catch(() => undefined), late]);
-  signal.fire();
-  return answer;
 }

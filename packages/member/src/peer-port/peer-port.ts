@@ -17,6 +17,8 @@ export interface PeerPortParts {
   readonly replica: Replica<unknown>;
   /** A bare node has none, and sends clients to other nodes. */
   readonly member?: Member | undefined;
+  /** Of a bare node. A member has its own. */
+  readonly meetings?: Member["meetings"];
   readonly answers?: HostAnswers;
 }
 
@@ -35,9 +37,11 @@ export class PeerPort implements ClientHost {
   readonly #administration: Administration;
   readonly #replica: Replica<unknown>;
   readonly #answers: HostAnswers | undefined;
+  readonly #meetings: Member["meetings"];
   readonly #clients: ClientService;
 
-  constructor({ replica, member, administration, answers, clock }: PeerPortParts) {
+  constructor({ replica, member, administration, answers, clock, meetings }: PeerPortParts) {
+    this.#meetings = member?.meetings ?? meetings;
     this.#replica = replica;
     this.#answers = answers;
     this.cluster = member;
@@ -106,7 +110,13 @@ export class PeerPort implements ClientHost {
       if (why !== undefined) throw new CallError("CALL_REFUSED", why);
     }
     const { membership, preferred } = this.#administration;
-    const context = { replica: this.#replica, membership, isTrusted, check };
+    const context = {
+      replica: this.#replica,
+      meetings: this.#meetings,
+      membership,
+      isTrusted,
+      check,
+    };
     const { discovery, restorer } = this.cluster ?? {};
     const parts = { preferred, discovery, restorer, store: this.cluster?.store };
     return await call.answer(request, { ...parts, ...context, ...this.#answers });

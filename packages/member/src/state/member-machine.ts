@@ -279,12 +279,13 @@ export class MemberMachine {
     });
     const combined = combineMachines({
       app: part.machine(),
-      store: storePart.machine(agreement.copies),
+      store: storePart.machine(agreement.copies, agreement.lastWrite),
       ledger: part.ledger(),
       dates,
     });
     const restore = combined.restore.bind(combined);
     combined.restore = async (chunks, at) => {
+      agreement.lastWrite.note(at, false);
       await agreement.restore(at.index, () => restore(chunks, at));
       this.#changed(true);
     };

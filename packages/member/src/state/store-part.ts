@@ -4,6 +4,7 @@ import { compacted, compactedPastDamage, type Observe } from "@holdfast/cluster/
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
+import { HOUSEKEEPING, type LastWrite } from "../origin/last-write.ts";
 import type { FilledSettings } from "../settings.ts";
 import { historyBytesFor, historyBytesWithin } from "../space/budget.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
@@ -98,14 +99,17 @@ export class StorePart {
   }
 
   /** What the replica runs. */
-  machine(copies: Copies): EvolvingMachine<CommandResponse> {
+  machine(copies: Copies, lastWrite: LastWrite): EvolvingMachine<CommandResponse> {
     const { store, localReads } = this;
     return {
       version: store.version,
       get savedVersion() {
         return store.savedVersion;
       },
-      skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),
+      skip: (raise, at, unconfirmed) => {
+        lastWrite.originTerm = at.term;
+        store.skip(raise, at, unconfirmed);
+      },
       results: storeAnswers(this.#keepsAnswers),
       get deadline() {
         return store.deadline;
@@ -141,6 +145,7 @@ export class StorePart {
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         this.#unsavedBytes += command.length;
         const response = store.apply(command, at);
+        if (response instanceof Promise || !HOUSEKEEPING.has(response.kind)) lastWrite.note(at);
         this.changed();
         runtime?.headroom?.noteWritten(command.length);
         return response;

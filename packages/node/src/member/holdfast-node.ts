@@ -8,6 +8,7 @@ import {
   createAdministration,
   Health,
   isMachineProblem,
+  type Meetings,
   type Member,
   type Membership,
   PeerPort,
@@ -53,6 +54,8 @@ import { Roster } from "./roster.ts";
 export interface NodeParts<R, M> {
   readonly replica: Replica<R>;
   readonly machine: M;
+  /** Only a bare node uses it. */
+  readonly meetings: Meetings;
   readonly disk: DirectoryDisk;
   readonly network: TcpNetwork;
   readonly trace: TraceFile | undefined;
@@ -128,6 +131,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.host = new PeerPort({
       replica,
       member: hosted?.member,
+      meetings: parts.meetings,
       administration: this.administration,
       clock,
       answers: {

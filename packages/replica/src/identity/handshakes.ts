@@ -101,7 +101,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#listings = new Listings(core);
     this.#contacts = new Contacts(options);
     this.#joining = new Joining(options, entrance, this.meeting, this.#contacts);
-    this.#restored = new RestoredFounder(options, core, entrance);
+    this.#restored = new RestoredFounder(options, core, entrance, this);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
     this.records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
     this.peers = new KnownPeers({ ...options, formats }, core, this.meeting);
@@ -263,7 +263,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       return this.#restored.awaits(hello) ? "joining" : this.records.judge(hello);
     }
     if (founding.clusterId !== hello.founding.clusterId) {
-      if (this.#restored.isRival(hello)) return "restored-too";
+      if (this.#restored.isRival(hello)) {
+        this.#restored.rivals?.met(hello.from, hello.address, false);
+        return "restored-too";
+      }
       this.#restored.calledBy(hello, this.#contacts.ownAddress);
       // With discovery, an IP address says nothing about whom an operator has meant.
       if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);

@@ -87,8 +87,8 @@ export class SecondClusterError extends Error {
 
 /**
  * This member and another one of its deployment were both restored, so each is a cluster of its
- * own. Keep the restored directory of one member, and start all others with empty directories. If
- * one of them has served calls already, keep that one.
+ * own, and the other one stays. Start this member with an empty directory. If the message says that
+ * it has served calls, keep a copy of its directory first.
  */
 export class RestoredTwiceError extends Error {
   readonly code = "RESTORED_TWICE";
@@ -111,11 +111,13 @@ export class RestoredTwiceError extends Error {
 export class OldClusterAliveError extends Error {
   readonly code = "OLD_CLUSTER_ALIVE";
 
-  constructor(clusterId: number, addresses: readonly string[], mayHaveServed: boolean) {
+  /** `newer` is a sentence that says which side has newer writes. */
+  constructor(clusterId: number, addresses: readonly string[], mayHaveServed: boolean, newer = "") {
     const kept = mayHaveServed ? " (keep it: it may have writes that the old cluster lacks)" : "";
     super(
       `This member has restored or recovered data, but the old cluster ${clusterId} still works ` +
-        `at ${addresses.join(", ")}. To join the old cluster, move this directory away${kept} ` +
+        `at ${addresses.join(", ")}. ${newer && `${newer}. `}` +
+        `To join the old cluster, move this directory away${kept} ` +
         "and start this member empty. To use the restored data instead, stop the old cluster, " +
         "start this one again, and then start the old members with empty directories",
     );

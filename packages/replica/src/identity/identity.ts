@@ -127,7 +127,7 @@ export function directoryOf({ number, storeId }: IdentityContent): StoreIdentity
 }
 
 export class Identity {
-  /** Set by `leaveFor`. Resolves when the disk has done that, or has failed. */
+  /** Set when the node gives way to another cluster. Resolves once it has recorded that. */
   leaving: Promise<void> | undefined;
   readonly #disk: Disk;
   readonly #random: () => number;

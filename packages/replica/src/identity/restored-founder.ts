@@ -1,54 +1,82 @@
 /**
  * The first node of a restored cluster, while it is still the only member. If it was started with a
  * list, it calls the other nodes in it, and adds them when they turn out to be empty (restore-2).
- * It stops if one of them was restored too, as each would be a cluster of its own (restore-3).
  *
- * Every node of a restored cluster also watches for the cluster that its data came from
- * (restore-11). That rule is in `member/src/origin`, and gets its facts from here.
+ * Every node of a restored cluster also watches for others that were restored too (restore-3), and
+ * for the cluster that its data came from (restore-11). Those rules are in `member/src/origin`, and
+ * get their facts from here.
  */
 
 import type { NodeId } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
 import type { Entrance } from "./entrance.ts";
-import type { MeetingOptions } from "./founding-meeting.ts";
+import type { FoundingMeeting } from "./founding-meeting.ts";
 import type { Answer, Hello } from "./hello.ts";
+import type { Identity } from "./identity.ts";
 import { RestoredTwiceError } from "./identity-errors.ts";
-import { isNumber, joinedId, nameOf } from "./node-id.ts";
+import type { JoiningOptions } from "./joining.ts";
+import { isNumber, joinedId, nameOf, numberOf } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 
 type RestoredCore = Pick<Core, "raft" | "step" | "fail">;
+
+interface Contact {
+  readonly meeting: FoundingMeeting;
+  readonly isAsking: boolean;
+}
+
+/** Decides between this cluster and others that were restored from the same one. */
+export interface Rivals {
+  /** A rival may have the better claim, so this node must not add any other yet. */
+  readonly isContested: boolean;
+  /** A handshake has shown a rival. `isListed`: this node has called it, at a listed address. */
+  met(id: NodeId, address: string, isListed: boolean): void;
+}
 
 /** What the watch for the earlier cluster needs of a node. */
 export interface RestoredNode {
   readonly isRestored: boolean;
   readonly isUnused: boolean;
+  /** Some node in the list has neither answered nor turned out to be unreachable. */
+  readonly isAsking: boolean;
+  readonly identity: Pick<Identity, "number" | "nodeId" | "clusterId" | "leaving">;
+  readonly entrance: { readonly isLoneFounder: boolean; is(kind: "held"): boolean };
+  /** The addresses in the options. */
+  readonly listed: readonly string[];
   readonly addresses: readonly string[];
   readonly electionTimeoutMaxMs: number;
+  serve(): void;
   fail(error: Error): void;
 }
 
 /** One caller that answers is enough, because it names the other voters. */
 const CALLERS_MAX = 8;
 
-const KEEP_ONE =
-  "keep its directory, and start the others with empty directories, so that they join it; if one " +
-  "has served calls already, keep that one";
+const KEEP_ONE = "start the others with empty directories";
 
 export class RestoredFounder {
-  readonly #entrance: Entrance;
-  readonly #options: MeetingOptions;
+  /** Undefined if the host can't call other nodes. Then any rival stops this node. */
+  rivals: Rivals | undefined;
+  readonly identity: Identity;
+  readonly listed: readonly string[];
+  readonly entrance: Entrance;
+  readonly #contact: Contact;
+  readonly #options: JoiningOptions;
   readonly #core: RestoredCore;
   readonly #others: readonly NodeId[];
   /** The addresses of members of other clusters that expect a member here, the latest last. */
   #callers: readonly string[] = [];
   #onFounded: (() => void) | undefined;
 
-  constructor(options: MeetingOptions, core: RestoredCore, entrance: Entrance) {
+  constructor(options: JoiningOptions, core: RestoredCore, entrance: Entrance, contact: Contact) {
     const { identity, members } = options;
     this.#options = options;
     this.#core = core;
+    this.#contact = contact;
+    this.identity = identity;
+    this.listed = Object.values(options.addresses);
     this.#others = members.filter((id) => id !== identity.number && isNumber(id));
-    this.#entrance = entrance;
+    this.entrance = entrance;
   }
 
   /**
@@ -56,23 +84,33 @@ export class RestoredFounder {
    * founder without an address. That is too weak a sign to stop a cluster that has grown since.
    */
   get isRestored(): boolean {
-    const { origin, founders = [] } = this.#options.identity.founding ?? {};
+    const { origin, founders = [] } = this.identity.founding ?? {};
     if (origin !== undefined) return true;
-    return founders.length === 1 && founders[0]?.address === "" && this.#entrance.isLoneFounder;
+    return founders.length === 1 && founders[0]?.address === "" && this.entrance.isLoneFounder;
   }
 
   get isUnused(): boolean {
-    return this.#entrance.isUnused;
+    return this.entrance.isUnused;
   }
 
   /** Where a node with a list may meet members of the earlier cluster. */
   get addresses(): readonly string[] {
     const recorded = this.#core.raft.log.members.nodes.map(({ address }) => address);
-    return [...Object.values(this.#options.addresses), ...recorded, ...this.#callers];
+    return [...this.listed, ...recorded, ...this.#callers];
   }
 
   get electionTimeoutMaxMs(): number {
     return this.#core.raft.config.electionTimeoutMaxMs;
+  }
+
+  get isAsking(): boolean {
+    return this.#contact.isAsking;
+  }
+
+  /** Holds the first election. Discovery does that by itself, after a round of its survey. */
+  serve(): void {
+    const isHeld = this.entrance.is("held") && this.#options.neighborhood === undefined;
+    if (isHeld) this.entrance.advance(this.#contact.meeting.find());
   }
 
   fail(error: Error): void {
@@ -84,18 +122,18 @@ export class RestoredFounder {
    * may yet join such a cluster or restore a backup, and starts the watch then.
    */
   watch(start: () => Promise<void>): Promise<void> | undefined {
-    if (this.#options.identity.founding !== undefined) return this.isRestored ? start() : undefined;
+    if (this.identity.founding !== undefined) return this.isRestored ? start() : undefined;
     this.#onFounded = () => void this.watch(start);
     return undefined;
   }
 
   /** Called in each upkeep. */
   follow(): void {
-    const entrance = this.#entrance;
+    const entrance = this.entrance;
     // If the other members are removed again, they must stay out.
     if (entrance.is("restored") && !entrance.isLoneFounder) entrance.moveTo({ kind: "member" });
     const onFounded = this.#onFounded;
-    if (onFounded === undefined || this.#options.identity.founding === undefined) return;
+    if (onFounded === undefined || this.identity.founding === undefined) return;
     this.#onFounded = undefined;
     onFounded();
   }
@@ -108,8 +146,8 @@ export class RestoredFounder {
 
   /** Whether this is such a node, and its list has others. */
   get isAlone(): boolean {
-    const isRestored = this.#entrance.is("held") || this.#entrance.is("restored");
-    return isRestored && this.#others.length > 0 && this.#entrance.isLoneFounder;
+    const isRestored = this.entrance.is("held") || this.entrance.is("restored");
+    return isRestored && this.#others.length > 0 && this.entrance.isLoneFounder;
   }
 
   /** Whether the sender is an empty directory that this node will add. */
@@ -120,15 +158,17 @@ export class RestoredFounder {
 
   /** Whether the sender, which has another cluster, continues the same one as this node's. */
   isRival({ founding }: Hello): boolean {
-    const own = this.#options.identity.founding?.origin;
+    const own = this.identity.founding?.origin;
     return own !== undefined && founding?.origin?.clusterId === own.clusterId;
   }
 
   /** A node that stops must not have added any other, so it first waits until all have answered. */
   answered(peer: NodeId, { verdict, hello }: Answer, haveAllAnswered: boolean): void {
-    if (!this.isAlone) return;
-    if (verdict === "restored-too") {
-      this.#entrance.moveTo({ kind: "leaving" });
+    const isRival = verdict === "restored-too";
+    if (isRival) this.rivals?.met(peer, this.#options.addresses[numberOf(peer)] ?? "", true);
+    if (!this.isAlone || this.rivals?.isContested) return;
+    if (isRival && this.rivals === undefined) {
+      this.entrance.moveTo({ kind: "leaving" });
       this.#options.clock.soon(() => this.#core.fail(new RestoredTwiceError(peer, KEEP_ONE)));
     } else if (verdict === "newcomer" && this.awaits(hello) && haveAllAnswered) this.#addOthers();
   }

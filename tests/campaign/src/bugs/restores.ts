@@ -28,7 +28,35 @@ function oldClusterBug(name: string, title: string, check: string, change: Chang
   return { ...bug([name, "restore-11", title], [check], change), cites, recipe: "old-cluster" };
 }
 
+function meetingBug(
+  names: Parameters<typeof bug>[0],
+  [recipe, check]: readonly [recipe: "rivals" | "moved", check: string],
+  [file, find, put]: readonly [file: string, find: string, put: string],
+): PlantedBug {
+  return { ...bug(names, [check], { file: `member/origin/${file}.js`, find, put }), recipe };
+}
+
 export const RESTORE_BUGS: readonly PlantedBug[] = [
+  meetingBug(
+    ["writes-give-way", "restore-3", "A restored member with writes yields to an idle one"],
+    ["rivals", "rivals: one stays"],
+    ["rival-rule", "Number(hasWrites(other)) - Number(hasWrites(one))", "0"],
+  ),
+  meetingBug(
+    ["rival-is-forgotten", "restore-12", "A member that has given way serves after a restart"],
+    ["rivals", "rivals: one that has given way"],
+    ["meetings", "throw errorOf(defeat);", "return;"],
+  ),
+  meetingBug(
+    ["joiners-serve-on", "restore-12", "Only the member that meets the old cluster stops"],
+    ["moved", "joined: all stop"],
+    ["restored-member", "!isDefeat(defeat)", "true"],
+  ),
+  meetingBug(
+    ["old-cluster-is-forgotten", "restore-12", "A restart forgets where the old cluster is"],
+    ["moved", YIELDS],
+    ["meetings", "defeat?.addresses ?? []", "[]"],
+  ),
   oldClusterBug("restored-opens-unasked", "A restored member opens before it has asked", YIELDS, {
     file: "replica/replica.js",
     find: "await asking;",

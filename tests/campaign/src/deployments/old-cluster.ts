@@ -2,21 +2,25 @@
  * An operator restores or recovers a member while some of the old cluster is still there
  * (fault:restored-beside-living). If the old cluster has a majority, the restored one must give
  * way, and either remedy in its message must work. Otherwise the restored one must serve.
+ * Or the operator restores on several members, of which exactly one must stay.
  */
 
-import { Discovery } from "@holdfast/member/internal";
 import { examineStore, foundCluster, readableState, streamImage } from "@holdfast/replica/internal";
 import { SimDisk } from "@holdfast/virtual";
 import { ANY_CLUSTER } from "../library/disasters/backups.ts";
 import { DATE_MS } from "../library/world/program.ts";
 import { BackupVolume, restoredDisk } from "./backup-volume.ts";
 import type { Meeting } from "./plan.ts";
-import type { Pod, PodOptions } from "./pod.ts";
+import type { Pod } from "./pod.ts";
 import type { Deployment, DeploymentCheck, Stage } from "./stage.ts";
 
 const GIVES_WAY = "old cluster: a restored member gives way to its majority";
 const SERVES = "old cluster: without its majority, a restored member serves";
 const REMEDY = "old cluster: each remedy gives one cluster with the right data";
+const ALL_STOP = "joined: all stop with the member that meets the old cluster";
+const ADVICE = "joined: the advice names the side with newer writes";
+const ONE_STAYS = "rivals: one stays, and it has writes if any has";
+const STAYS_OUT = "rivals: one that has given way never serves again";
 
 /** Enough for an election, and for a former leader to notice that it has no quorum. */
 const NOTICE_MS = 20_000;
@@ -30,6 +34,7 @@ export class OldCluster {
   readonly #stopped = new Map<number, boolean>();
   #backup = new BackupVolume();
   #count = 0;
+  #lastAdvice = "";
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -41,9 +46,10 @@ export class OldCluster {
         const isRight = deployment === this.#own && this.#stopped.has(number);
         stage.judge.expect(SERVES, isRight, undefined, () => `member ${number}: ${error}`);
         this.#stopped.set(number, true);
+        this.#lastAdvice = String(error);
         return true;
       };
-      if (this.#hasDiscovery) deployment.podOptions = this.#discoveryIn(deployment);
+      if (this.#hasDiscovery) deployment.podOptions = this.#stage.discoveryIn(deployment);
     }
   }
 
@@ -59,8 +65,99 @@ export class OldCluster {
     const saved = await this.#write(1);
     await this.#saveBackup();
     if (meeting === "practice") await this.#practice(saved);
+    else if (meeting === "rivals") await this.#restoreOnSeveral(saved);
+    else if (meeting === "moved") await this.#move(saved);
     else if (meeting === "minority") await this.#loseMajority(saved);
     else await this.#loseMinority(meeting === "absent", saved);
+  }
+
+  /** Some members first serve alone, with or without a write. Then all start in any order. */
+  async #restoreOnSeveral(saved: string): Promise<void> {
+    const { dice, clock, judge } = this.#stage;
+    const own = this.#own;
+    const numbers = dice.some(own.numbers, dice.between(2, own.numbers.length));
+    const [losers, written] = [new Set<number>(), new Map<number, string>()];
+    this.#wipe(own, own.numbers);
+    own.excuses = (number, error) => {
+      losers.add(number);
+      return Object(error).code === "RESTORED_TWICE";
+    };
+    for (const number of numbers) await this.#restore(own, number);
+    for (const number of dice.some(numbers, dice.between(0, numbers.length))) {
+      await this.#startAndServe(own, number);
+      if (dice.chance(40)) written.set(number, await this.#write(number));
+      if (dice.chance(50)) await this.#podOf(number).parts?.member.replica.snapshot();
+      this.#stage.stop(own, number);
+    }
+    for (const number of dice.shuffled(numbers)) {
+      this.#start(own, number);
+      await clock.sleep(dice.pick([0, 0, 50, 4000]));
+    }
+    await this.#until(ONE_STAYS, () => losers.size >= numbers.length - 1);
+    await clock.sleep(NOTICE_MS / 4);
+    const winner = numbers.find((one) => !losers.has(one)) ?? 0;
+    const isRight = winner > 0 && (written.size === 0 || written.has(winner));
+    judge.expect(ONE_STAYS, isRight, undefined, () => `${winner}, not ${[...written.keys()]}`);
+    for (const number of numbers) this.#stage.stop(own, number);
+    const again = [...losers].map((number) => this.#start(own, number));
+    await clock.sleep(NOTICE_MS / 4);
+    for (const pod of again) judge.expect(STAYS_OUT, !pod.parts, pod.program, () => "it is open");
+    this.#wipe(own, [...losers]);
+    await this.#expectData(own, written.get(winner) ?? saved);
+  }
+
+  /** Neither the list of those that join nor their answers of DNS have an old member. */
+  async #move(saved: string): Promise<void> {
+    const { dice, clock, judge } = this.#stage;
+    const own = this.#own;
+    const first = dice.pick(this.#voters);
+    const old = own.numbers.filter((one) => one !== first);
+    const joiners = old.map((number) => number + own.numbers.length);
+    const restored = [first, ...joiners];
+    const [ours, theirs] = [dice.chance(50), dice.chance(50)];
+    await this.#recover(first);
+    if (theirs) await this.#write(dice.pick(old));
+    const bringBack = this.#isolate(old);
+    const addresses = Object.fromEntries(restored.map((one) => [one, own.addressOf(one)]));
+    const blind = this.#hasDiscovery ? this.#stage.discoveryIn(own, restored) : { addresses };
+    own.podOptions ??= blind;
+    await this.#startAndServe(own, first);
+    own.podOptions = blind;
+    for (const number of joiners) await this.#startAndServe(own, number);
+    await clock.sleep(NOTICE_MS);
+    const kept = ours ? await this.#write(dice.pick(restored)) : saved;
+    const away = dice.some(joiners, dice.between(0, joiners.length));
+    for (const number of away) this.#stage.stop(own, number);
+    for (const number of restored) this.#stopped.set(number, away.includes(number));
+    const haveStopped = (): boolean => [...this.#stopped.values()].every(Boolean);
+    bringBack();
+    await this.#until(ALL_STOP, haveStopped);
+    this.#checkAdvice(ours, theirs);
+    for (const number of away) {
+      this.#stopped.set(number, false);
+      const pod = this.#start(own, number);
+      await this.#until(SERVES, () => pod.parts !== undefined);
+    }
+    await clock.sleep(NOTICE_MS / 4);
+    judge.say(undefined, "a member that has stopped starts again");
+    await this.#expectRefusal(dice.pick(restored.filter((one) => !away.includes(one))));
+    await this.#until(ALL_STOP, haveStopped);
+    for (const number of restored) await this.#expectRefusal(number);
+    this.#stopped.clear();
+    this.#wipe(own, old);
+    const pods = restored.map((number) => this.#start(own, number));
+    await this.#until(REMEDY, () => pods.every(({ parts }) => parts?.port.isLed === true));
+    const value = (await dice.pick(pods).parts?.handle.kv.get("count", CALL))?.value;
+    judge.expect(REMEDY, value === kept, undefined, () => `has ${value}, not ${kept}`);
+  }
+
+  /** A side without a quorum, or one that has started from a snapshot, may be unsure of itself. */
+  #checkAdvice(ours: boolean, theirs: boolean): void {
+    const has = (side: boolean): string => (side ? "has newer" : "(has no|may have) newer");
+    const alike = ours === theirs ? `|${ours ? "Both" : "Neither"} cluster` : "";
+    const right = new RegExp(`restored cluster ${has(ours)}.* old cluster ${has(theirs)}${alike}`);
+    const advice = this.#lastAdvice;
+    this.#stage.judge.expect(ADVICE, right.test(advice), undefined, () => advice);
   }
 
   /** A copy runs at other addresses. With a list, one of its names may lead to the old cluster. */
@@ -229,16 +326,6 @@ export class OldCluster {
     const random = (): number => dice.between(0, 2 ** 32 - 1);
     await foundCluster(disk, number, { snapshot, entries, floor: date * 1000, from }, random);
     this.#own.disks.set(number, disk.crash({ keep: "none" }, { clock }));
-  }
-
-  #discoveryIn({ name, zone }: Deployment): Partial<PodOptions> {
-    const random = (): number => this.#stage.dice.between(0, 2 ** 32 - 1);
-    const lookUp = async (): Promise<string[]> => Array.from(zone.values(), (ip) => `${ip}:1`);
-    return {
-      addresses: {},
-      resolve: (address) => Number.parseInt(address, 10),
-      discovery: ({ clock }) => new Discovery({ name: `${name}:1`, clock, random, lookUp }),
-    };
   }
 
   get #voters(): readonly number[] {

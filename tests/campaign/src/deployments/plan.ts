@@ -57,7 +57,14 @@ export type Disaster = (typeof DISASTERS)[number];
  */
 const MEETINGS = ["present", "absent", "minority", "practice"] as const;
 
-export type Meeting = (typeof MEETINGS)[number];
+/**
+ * Each is a recipe of its own, and one of them ends a run of `old-cluster` that a seed has drawn.
+ * - `rivals`: the same backup is restored on several members, which start in any order.
+ * - `moved`: members at new addresses join a recovered one, which alone meets the old cluster.
+ */
+const LAST_MEETINGS = ["rivals", "moved"] as const;
+
+export type Meeting = (typeof MEETINGS | typeof LAST_MEETINGS)[number];
 
 /**
  * For the recipe `activation`. In each, all members first run a new version's code for a while.
@@ -102,7 +109,7 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
-  const recipes = [...all, "restore", "old-cluster", "activation"];
+  const recipes = [...all, ...LAST_MEETINGS, "restore", "old-cluster", "activation"];
   if (recipe !== undefined && !recipes.includes(recipe)) {
     throw new PlanError("recipe", `must be one of ${recipes}`, recipe);
   }
@@ -121,14 +128,14 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
       replaceAfterMs: REPLICA_DEFAULTS.replaceAfterMs,
     }),
   };
-  if (recipe === "old-cluster") {
+  if (["old-cluster", ...LAST_MEETINGS].includes(recipe ?? "")) {
     const layout = { hasShortNames: false, size: dice.pick([3, 5]), hasDiscovery: seed % 2 === 0 };
     return {
       ...common,
       ...layout,
       hasFaults: false,
       episodes: [],
-      meetings: dice.shuffled(MEETINGS).slice(0, profile.recipe === undefined ? 2 : undefined),
+      meetings: drawMeetings(dice, profile.recipe),
     };
   }
   if (recipe === "activation") {
@@ -145,6 +152,12 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
       ...(only ? [] : [draw(CACHE_EPISODES)]),
     ],
   };
+}
+
+function drawMeetings(dice: Dice, recipe: string | undefined): readonly Meeting[] {
+  const all = dice.shuffled(MEETINGS);
+  if (recipe === undefined) return [...all.slice(0, 2), dice.pick(LAST_MEETINGS)];
+  return recipe === "old-cluster" ? all : LAST_MEETINGS.filter((one) => one === recipe);
 }
 
 export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[] {

@@ -1,6 +1,6 @@
 /** Two deployments with their pods and their DNS, and the checks that hold at all times. */
 
-import type { MemberInfo } from "@holdfast/member/internal";
+import { Discovery, type MemberInfo } from "@holdfast/member/internal";
 import type { Entry, Members, Raft } from "@holdfast/raft";
 import { votersOf } from "@holdfast/raft/internal";
 import { openIdentity } from "@holdfast/replica/internal";
@@ -15,6 +15,8 @@ export const DEPLOYMENT_CHECKS = [
   "deployments: a cluster has only its own directories",
   "deployments: each serves its own data",
   "deployments: all members vote in the end",
+  "joined: all stop with the member that meets the old cluster",
+  "joined: the advice names the side with newer writes",
   "move: is ready while DNS is stale",
   "move: two that have moved reach each other",
   "old cluster: a restored member gives way to its majority",
@@ -33,6 +35,8 @@ export const DEPLOYMENT_CHECKS = [
   "restore: on each member is refused",
   "restore: one cluster at a time",
   "restore: revisions don't repeat",
+  "rivals: one stays, and it has writes if any has",
+  "rivals: one that has given way never serves again",
   "wait: advises no command",
 ] as const;
 
@@ -193,6 +197,20 @@ export class Stage {
     deployment.disks.set(number, pod.disk);
     this.judge.say(pod.program, `starts at IP address ${ip}${isEmpty ? ", empty" : ""}`);
     return pod;
+  }
+
+  /** Options for pods that find each other by one DNS name, which may give `only` some of them. */
+  discoveryIn(deployment: Deployment, only?: readonly number[]): Partial<PodOptions> {
+    const { name, zone } = deployment;
+    const hosts = only?.map((number) => deployment.addressOf(number));
+    const random = (): number => this.dice.between(0, 2 ** 32 - 1);
+    const lookUp = async (): Promise<string[]> =>
+      [...zone].flatMap(([host, ip]) => (hosts?.includes(host) === false ? [] : `${ip}:1`));
+    return {
+      addresses: {},
+      resolve: (address) => Number.parseInt(address, 10),
+      discovery: ({ clock }) => new Discovery({ name: `${name}:1`, clock, random, lookUp }),
+    };
   }
 
   /** Kills the member, if it runs, and removes its name from DNS. */

@@ -1,0 +1,65 @@
+/**
+ * Why a restored cluster has given way to another one. A member that stops for that reason sends it
+ * to the other members of its cluster, and keeps it in the file `gave-way.dat` for its next start.
+ */
+
+import { type Disk, OldClusterAliveError, RestoredTwiceError } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
+import { readChecked, writeChecked } from "../state/checked-file.ts";
+
+/** Whether each side has writes since the two have parted; undefined if that isn't known. */
+interface Writes {
+  readonly ours: boolean | undefined;
+  readonly theirs: boolean | undefined;
+}
+
+export type Defeat = Writes &
+  (
+    | { readonly to: "rival"; readonly number: number }
+    | { readonly to: "origin"; readonly clusterId: number; readonly addresses: readonly string[] }
+  );
+
+const NAME = "gave-way";
+const FORMAT = 1;
+
+/** Undefined if the file is missing or damaged. The member then relies on asking the others. */
+export async function readDefeat(disk: Disk): Promise<Defeat | undefined> {
+  const [format, defeat] = (await readChecked(disk, NAME)) ?? [];
+  return format === FORMAT && isDefeat(defeat) ? defeat : undefined;
+}
+
+export function writeDefeat(disk: Disk, defeat: Defeat): Promise<void> {
+  return writeChecked(disk, NAME, [FORMAT, defeat]);
+}
+
+export function isDefeat(value: unknown): value is Defeat {
+  const { to, number, addresses } = Object(value);
+  if (to === "rival") return Number.isSafeInteger(number);
+  const isList = Array.isArray(addresses) && addresses.every((one) => typeof one === "string");
+  return to === "origin" && isList;
+}
+
+export function errorOf(defeat: Defeat): Error {
+  const mayHaveWrites = defeat.ours !== false;
+  if (defeat.to === "origin") {
+    const { clusterId, addresses } = defeat;
+    return new OldClusterAliveError(clusterId, addresses, mayHaveWrites, newerSide(defeat));
+  }
+  const winner = listed([defeat.number]);
+  const keep = mayHaveWrites
+    ? "both have served calls, so keep a copy of this directory, and "
+    : "";
+  return new RestoredTwiceError(
+    defeat.number,
+    `${keep}start this one with an empty directory, so that it joins ${winner}. To use this ` +
+      `one's data instead, stop the other cluster, and delete ${NAME}.dat in this directory`,
+  );
+}
+
+function newerSide({ ours, theirs }: Writes): string {
+  if (ours && theirs) return "Both clusters have newer writes, which the other one lacks";
+  if (ours === false && theirs === false) return "Neither cluster has newer writes";
+  const has = (side: boolean | undefined): string =>
+    `${{ true: "has", false: "has no", undefined: "may have" }[`${side}` as const]} newer writes`;
+  return `The restored cluster ${has(ours)}, and the old cluster ${has(theirs)}`;
+}
