@@ -88,7 +88,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const calls = new MemberCalls(replica, clock);
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
-  const upkeep = new Upkeep(calls, machine, releases, stopped);
+  const upkeep = new Upkeep(calls, machine, releases, stopped, () => discovery?.departed ?? []);
   const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
   const application = new MemberApplication(parts);
   const others: PeerCalls = {

@@ -10,6 +10,7 @@ import {
 } from "./deployments/plan.ts";
 import { Restores } from "./deployments/restores.ts";
 import { runPods, type Scenario } from "./deployments/run.ts";
+import { ScaleDown } from "./deployments/scale-down.ts";
 import { DEPLOYMENT_CHECKS, type DeploymentCheck, Stage } from "./deployments/stage.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
@@ -25,6 +26,7 @@ export const engine: Engine<DeploymentsPlan> = {
 
 function run(plan: DeploymentsPlan, observer: Observer): Promise<CountedOutcome> {
   if (plan.rollouts !== undefined) return runWith(Activation, plan.rollouts, plan, observer);
+  if (plan.departures !== undefined) return runWith(ScaleDown, plan.departures, plan, observer);
   if (plan.meetings !== undefined) return runWith(OldCluster, plan.meetings, plan, observer);
   return plan.disasters === undefined
     ? runWith(Episodes, plan.episodes, plan, observer)

@@ -38,7 +38,7 @@ export const WORLDS: readonly World[] = [
     "versions",
     "waits",
   ]),
-  world("deployments", DEPLOYMENTS_ENGINE, ["activation"]),
+  world("deployments", DEPLOYMENTS_ENGINE, ["activation", "scale-down"]),
   world("discovery", DISCOVERY_ENGINE, ["minority"]),
 ];
 

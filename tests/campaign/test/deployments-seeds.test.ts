@@ -46,6 +46,11 @@ test("restore-12 seeds pass in which restored clusters meet a rival, or grow and
   }
 });
 
+test("application-20 a seed passes in which a command changes after a learner has left", async () => {
+  const marks = await passes(2, { recipe: "scale-down" });
+  assert.equal(marks.filter((mark) => mark.startsWith("scale-down:")).length, 2);
+});
+
 test("application-21 seeds pass in which versions are activated and taken back", async () => {
   for (const seed of [1, 2]) {
     const marks = await passes(seed, { recipe: "activation" });

@@ -52,6 +52,9 @@ export class AnswerRecord {
   answeredBefore: Index = 0;
   /** The same, including this process. */
   answered: Index = 0;
+  /** The last entries in this process with any command, and with one that is not a timer's. */
+  ranAt: Index = 0;
+  calledAt: Index = 0;
   /** An entry has changed the state since `index`, and hasn't ended yet. */
   isInEntry = false;
   readonly spans: SampledSpans;
@@ -138,6 +141,7 @@ export class AnswerRecord {
   noteOutcome(name: string, outcome: Outcome, input: unknown, index: Index): void {
     this.spans.add(index);
     hashOutcome(this.#results, name, outcome);
+    this.ranAt = index;
     this.#hasRun = true;
     this.#last = { name, input };
   }

@@ -37,6 +37,8 @@ export interface Outlook extends Pick<Difference, "offer"> {
   readonly self: NodeId;
   /** The members that may have the state that this one had before. */
   readonly others: readonly NodeId[];
+  /** The members that haven't reported at the last comparison. */
+  readonly silent: readonly NodeId[];
   /** The value of the option `acceptState` that accepts this difference. */
   readonly code: number;
   /** Another member serves, or all are about to take one state without an operator. */
@@ -74,12 +76,15 @@ export function disputed(
 }
 
 export function replayDiffers(place: Place, outlook: Outlook): Difference & Place {
-  const { self, others, code, isTemporary, offer } = outlook;
+  const { self, others, silent, code, isTemporary, offer } = outlook;
   const cause = `${named(place.commands)} now has another effect`;
   const accept = `\`holdfast member adopt ${numberOf(self)}\` or the option acceptState: ${code}`;
+  const remedy = others.every((id) => silent.includes(id))
+    ? `no answer comes from there, so start ${listed(others)} again, or`
+    : `${CAUSES};`;
   const rest =
     others.length > 0
-      ? `while ${listed(others)} may have the original state: ${cause}; ${CAUSES}; start the earlier code, or ${ADOPT}`
+      ? `while ${listed(others)} may have the original state: ${cause}; ${remedy} start the earlier code, or ${ADOPT}`
       : `that state: ${cause}; start the earlier code once and close it, or accept the new state with ${accept}`;
   const text = `${evidenceOf(place)}, and doesn't serve ${rest}`;
   const isFinal = others.length === 0 && !isTemporary;

@@ -11,6 +11,8 @@ export interface Electorate {
   readonly voters: readonly NodeId[];
   /** All other members, with the learners. */
   readonly peers: readonly NodeId[];
+  /** The learners that have left the deployment, and the last entry that they may have answered. */
+  readonly departed?: { readonly ids: readonly NodeId[]; readonly answered: Index };
 }
 
 /** Only members with the same version can be compared. The others count as silent. */
@@ -25,6 +27,8 @@ export interface Tally {
   readonly isUnanimous: boolean;
   /** No more reports will come. */
   readonly isComplete: boolean;
+  /** The peers that haven't reported. */
+  readonly silent: readonly NodeId[];
   /** The members of a majority of votes for something else; empty if there is none. */
   readonly majority: readonly NodeId[];
   /** That majority, or else all that differ and aren't outvoted, and in what the first does. */
@@ -53,7 +57,7 @@ export function tallyOf(
   check: Check,
   aspect: Aspect,
   own: { readonly marks: Marks; readonly basis: Basis; readonly past?: Past },
-  { self, voters, peers }: Electorate,
+  { self, voters, peers, departed }: Electorate,
 ): Tally {
   const all = [...(check.reports.get(aspect) ?? [])]
     .filter(([id]) => peers.includes(id))
@@ -71,6 +75,7 @@ export function tallyOf(
     .find(({ length }) => length > 0);
   const others = majority ?? differing;
   const wrong = all.filter(({ basis }) => isWrong(basis));
+  const silent = peers.filter((id) => !idsOf(all).includes(id));
   const votersIn = (group: readonly Ballot[]): number =>
     group.filter(({ id }) => voters.includes(id)).length;
   return {
@@ -83,6 +88,7 @@ export function tallyOf(
     isShared: 2 * votersIn(side) > voters.length - (votersIn(all) - votersIn(alike)),
     isUnanimous: same.length === peers.length,
     isComplete: all.length === peers.length,
+    silent,
     majority: idsOf(majority ?? []),
     others: idsOf(others),
     subject: differenceOf(own.marks, others[0]?.marks ?? own.marks) ?? "",
@@ -93,7 +99,7 @@ export function tallyOf(
     hasSoundPeer: all.length > wrong.length,
     changed: idsOf(wrong),
     contestedUpTo: answeredBy([...others, ...all.filter(({ basis }) => basis === "changed")]),
-    heir: all.length === peers.length ? heirAmong([ballot, ...all]) : undefined,
+    heir: heirAmong([ballot, ...all], answeredBySilent(silent, departed)),
   };
 }
 
@@ -102,9 +108,17 @@ function answeredBy(group: readonly Ballot[]): Index {
   return Math.max(0, ...group.map(({ past }) => past?.answered ?? Number.POSITIVE_INFINITY));
 }
 
-function heirAmong(all: readonly Ballot[]): NodeId | undefined {
+/** A silent member that is still deployed may have the earlier code, and go on answering. */
+function answeredBySilent(silent: readonly NodeId[], departed: Electorate["departed"]): Index {
+  const limitOf = (id: NodeId): Index =>
+    departed?.ids.includes(id) ? departed.answered : Number.POSITIVE_INFINITY;
+  return Math.max(0, ...silent.map(limitOf));
+}
+
+function heirAmong(all: readonly Ballot[], unreported: Index): NodeId | undefined {
   if (all.some(({ basis }) => basis !== "changed")) return undefined;
-  const needed = Math.max(1, answeredBy(all), ...all.map(({ past }) => past?.reserve ?? 0));
+  const reserves = all.map(({ past }) => past?.reserve ?? 0);
+  const needed = Math.max(1, answeredBy(all), unreported, ...reserves);
   const able = all.filter(({ past }) => (past?.reserve ?? 0) >= needed);
   return able.length === 0 ? undefined : Math.min(...idsOf(able));
 }

@@ -65,6 +65,9 @@ export class Upkeep {
   readonly #stopped: JoinedSignal;
   readonly #alarm: Alarm;
   readonly #spareSlabs: SpareSlabs;
+  readonly #departed: () => readonly NodeId[];
+  /** The last entry that had run a command when this member had caught up. */
+  #replayedUpTo: Index = 0;
   #self: NodeId | undefined;
   #sliceAt = 0;
   #storeAt = 0;
@@ -89,7 +92,9 @@ export class Upkeep {
     machine: MemberMachine,
     releases: Releases,
     stopped: JoinedSignal,
+    departed: () => readonly NodeId[],
   ) {
+    this.#departed = departed;
     this.#calls = calls;
     this.#machine = machine;
     this.#releases = releases;
@@ -173,6 +178,7 @@ export class Upkeep {
     const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
     const untouched = PARTS.filter((part) => !hasHistory[part]);
     this.#self = id;
+    this.#replayedUpTo = agreement.record.ranAt;
     this.repairs.start(id);
     lineage.start(id, untouched);
     this.#compareReplay();
@@ -272,7 +278,12 @@ export class Upkeep {
     assert(this.#self !== undefined, "upkeep: compares before the member has caught up");
     const { self, voters, peers } = this.#electorate(this.#self);
     const now = this.#calls.clock.now();
-    return { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
+    const view = { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
+    const { verdicts, record } = this.#machine.agreement;
+    if (verdicts.replay === undefined) return view;
+    // Timers go on while all members refuse, but a call shows that some member has still served.
+    const answered = Math.max(this.#replayedUpTo, record.calledAt);
+    return { departed: { ids: this.#departed(), answered }, ...view };
   }
 
   #electorate(self: NodeId): Electorate {

@@ -291,14 +291,14 @@ export class Verdicts {
     place: Place,
     { self }: Electorate,
     others: readonly NodeId[],
-    { heir, unchanged = [], changed = [] }: Partial<Tally> = {},
+    { heir, unchanged = [], changed = [], silent = [] }: Partial<Tally> = {},
   ): Difference & Place {
     const { record, acceptance } = this.#options;
     const { code, isGiven } = acceptance(place);
     const isTemporary = isGiven || heir !== undefined || unchanged.length > 0;
     const inherited = heir === self ? "saved" : undefined;
     const offer = isGiven ? "accepted" : inherited;
-    const outlook = { self, others, code, isTemporary, offer } as const;
+    const outlook = { self, others, silent, code, isTemporary, offer } as const;
     return { ...replayDiffers({ commands: record.commands, ...place }, outlook), changed };
   }
 

@@ -93,6 +93,11 @@ export class Discovery implements Neighborhood {
       : `${has} instead of ${clusterId}: if that is the right one, ${remedy}`;
   }
 
+  /** See `Votes.departed`. */
+  get departed(): readonly NodeId[] | undefined {
+    return this.votes?.departed;
+  }
+
   get finder(): DnsFinder {
     return this.#parts.finder;
   }

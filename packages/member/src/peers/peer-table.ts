@@ -77,6 +77,11 @@ export class PeerTable {
     return peer === undefined ? 0 : silentMsOf(peer);
   }
 
+  /** As of the last update. */
+  rowOf(id: NodeId): Peer | undefined {
+    return this.#rows.get(id);
+  }
+
   noteClosing(id: NodeId, start: number): void {
     const peer = this.#rows.get(id);
     const closingStart = Math.max(start, peer?.closingStart ?? 0);

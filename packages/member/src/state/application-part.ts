@@ -121,7 +121,9 @@ export class ApplicationPart {
 
   #run(command: Uint8Array, at: Moment, date: number | undefined): Uint8Array {
     const answer = this.#options.application.apply(command, at, date);
-    this.#options.agreement.lastWrite.note(at);
+    const { lastWrite, record } = this.#options.agreement;
+    lastWrite.note(at);
+    record.calledAt = at.index;
     const isHeld = this.#options.wasHeld();
     this.#stateChanged(at, command.length, (shadow) => {
       shadow.isHeld = isHeld;

@@ -13,6 +13,7 @@ import { decodeCapabilities } from "../capabilities.ts";
 import type { Survey } from "../discovery/survey.ts";
 import { guard, guardTask } from "../guard.ts";
 import { isDifference } from "../health.ts";
+import { presenceOf } from "../peers/peer.ts";
 import type { VoteReport } from "../priorities/exchange.ts";
 import { type PreferredLeader, STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import { Setbacks } from "../priorities/setbacks.ts";
@@ -90,6 +91,15 @@ export class Votes {
   get report(): VoteReport & { readonly flaw?: string } {
     const isClosing = this.#isClosing;
     return { usesDiscovery: true, isClosing, ...(isClosing && { flaw: "is closing" }) };
+  }
+
+  /** The learners that have left the deployment. Followers know them too. */
+  get departed(): readonly NodeId[] {
+    const [{ replica, preferred }, outlook] = [this.#parts, this.#outlook()];
+    return replica.members.learners.filter((id) => {
+      const peer = preferred.peers.rowOf(id);
+      return peer !== undefined && presenceOf(peer, outlook) === "departed";
+    });
   }
 
   /** Answers the call `closing`, whose fields may be any value. */

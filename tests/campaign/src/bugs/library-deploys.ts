@@ -22,7 +22,28 @@ function versionBug(
   return { name, title, cites: [rule], changes, ...inLibrary("versions", [`api: ${check}`]) };
 }
 
+/** `answered` replaces the last entry that a departed learner may have answered. */
+function learnerBug(name: string, title: string, answered: string, check: string): PlantedBug {
+  const changes = [
+    { file: "member/consistency/tally.js", find: "departed.answered", put: answered },
+  ];
+  const hunt = { engine: "deployments-engine.js", recipe: "scale-down", seedsMax: 200 };
+  return { name, title, cites: ["application-20"], changes, expect: [check], ...hunt };
+}
+
 export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
+  learnerBug(
+    "departed-learner-halts",
+    "All members wait for a learner that was scaled away",
+    "Infinity",
+    "scale-down: the members serve",
+  ),
+  learnerBug(
+    "departed-answers-lost",
+    "A saved state wins that lacks what a departed learner has answered",
+    "0",
+    "scale-down: they wait",
+  ),
   versionBug(
     ["inherited-upgrade-runs", "An inherited migration converts the state again", "application-22"],
     ["inherited", "source === undefined || isIntended(", "true || isIntended("],

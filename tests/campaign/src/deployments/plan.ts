@@ -77,6 +77,13 @@ const ROLLOUTS = ["back", "restore", "activate", "late"] as const;
 
 export type Rollout = (typeof ROLLOUTS)[number];
 
+/**
+ * For the recipe `scale-down`.
+ * - `level`: the members that stay have saved all that the learner has answered.
+ * - `ahead`: only the learner has saved the last command.
+ */
+export type Departure = "level" | "ahead";
+
 /** The recipes of seeds that are given none, by the last digit of the seed. */
 const RECIPES: Readonly<Record<number, string>> = {
   5: "old-cluster",
@@ -99,7 +106,8 @@ export interface DeploymentsPlan extends PodsPlan {
   readonly disasters?: readonly Disaster[];
   readonly meetings?: readonly Meeting[];
   readonly rollouts?: readonly Rollout[];
-  /** Only with meetings: the members find each other by one DNS name. */
+  readonly departures?: readonly Departure[];
+  /** Only with meetings or departures: the members find each other by one DNS name. */
   readonly hasDiscovery?: boolean;
 }
 
@@ -109,7 +117,7 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
-  const recipes = [...all, ...LAST_MEETINGS, "restore", "old-cluster", "activation"];
+  const recipes = [...all, ...LAST_MEETINGS, "restore", "old-cluster", "activation", "scale-down"];
   if (recipe !== undefined && !recipes.includes(recipe)) {
     throw new PlanError("recipe", `must be one of ${recipes}`, recipe);
   }
@@ -138,6 +146,11 @@ export function drawDeploymentsPlan(seed: number, profile: Profile): Deployments
       meetings: drawMeetings(dice, profile.recipe),
     };
   }
+  if (recipe === "scale-down") {
+    const layout = { hasShortNames: false, size: dice.pick([4, 5]), hasDiscovery: true };
+    const departures = dice.shuffled<Departure>(["level", "ahead"]);
+    return { ...common, ...layout, hasFaults: false, episodes: [], departures };
+  }
   if (recipe === "activation") {
     const rollouts = dice.shuffled(ROLLOUTS).slice(0, 2);
     return { ...common, hasFaults: faults !== "none", episodes: [], rollouts };
@@ -164,7 +177,7 @@ export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[
   const names = plan.hasShortNames ? "the same host names" : "different host names";
   return [
     `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${plan.hasDiscovery ? "discovery" : names}`,
-    `${(plan.rollouts ?? plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    `${(plan.departures ?? plan.rollouts ?? plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
     ...(plan.hasDefaults ? ["default options"] : []),
   ];
 }

@@ -49,7 +49,12 @@ type ActivationCheck =
   | "activation: the status shows what waits"
   | "activation: a late rollback names the remedy";
 
-export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number] | ActivationCheck;
+/** The same holds for the recipe `scale-down`. */
+type ScaleDownCheck =
+  | "scale-down: the members serve with all that was answered"
+  | "scale-down: they wait for a learner that may have answered more, and name it";
+
+export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number] | ActivationCheck | ScaleDownCheck;
 
 const TICK_MS = 100;
 
