@@ -147,6 +147,30 @@ describe("all disks are gone", { concurrency: 3 }, () => {
     await assertOneCluster([await listed(1), await listed(2), await listed(3)], "saved");
   });
 
+  test("restore-12 of members that start together one serves, until the operator chooses another", async (t) => {
+    const { dir, listed, lost, restore } = await scene(t);
+    await lost("old", "saved");
+    for (const id of [1, 2, 3]) await restore(id, `--id=${id}`);
+    const write = async (id: number): Promise<Member> => {
+      const member = await listed(id, { onFailure: () => {} });
+      await member.kv.put("other", "value", { timeoutMs: 60_000 }).catch(async (error) => {
+        await member.close();
+        throw error;
+      });
+      return member;
+    };
+
+    const outcomes = await Promise.allSettled([1, 2, 3].map(write));
+
+    const serving = outcomes.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+    assert.equal(serving.length, 1);
+    await serving[0]?.close();
+    const loser = outcomes.findIndex(({ status }) => status === "rejected") + 1;
+    await assert.rejects(listed(loser), { code: "RESTORED_TWICE", message: /delete gave-way.dat/ });
+    rmSync(join(dir(loser), "gave-way.dat"));
+    await write(loser);
+  });
+
   test("restore-8 a member that is alone opens with the state of its backup, each time", async (t) => {
     const { backup, warnings, alone } = await scene(t);
     const options = { machine: counter, backup: { ...backup, restore: true } } as Options;

@@ -77,6 +77,18 @@ test("restore-2 after a restore on any replica, the others are admitted, and thr
     await assertBack(scene, pods, 7);
   }));
 
+test("restore-12 a caller that is not a member can't make a restored cluster give way", () =>
+  withDiscovery(async (scene) => {
+    const [folder = newFolder()] = await lose(scene, 7);
+    const pod = await scene.start(1, 1, { disk: await restored(scene, folder, 1) });
+    const defeat = { to: "rival", number: 2 };
+
+    for (const proof of [undefined, "give-way undefined"])
+      await pod.port.operate({ call: "give-way", defeat, proof }, true);
+
+    await scene.ready([pod]);
+  }));
+
 test("restore-3 a restored replica that has served stays, also beside a newer backup", () =>
   withDiscovery(async (scene) => {
     const [older = newFolder(), newer = newFolder()] = await lose(scene, 7, 8);

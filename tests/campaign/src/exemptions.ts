@@ -327,7 +327,7 @@ export const UNSIMULATED_LIMITS = {
   "restored-lists-only-itself": {
     condition: "a restored member lists no other address, and its old cluster still works",
     page: "reference/backups.md",
-    sentence: "After each start, it serves until then.",
+    sentence: "It serves until that first call.",
   },
   "restored-beside-old-member": {
     condition: "a member of version 0.2 meets the entry that raises the revisions after a restore",

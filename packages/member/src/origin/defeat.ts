@@ -47,7 +47,7 @@ export function errorOf(defeat: Defeat): Error {
   }
   const winner = listed([defeat.number]);
   const keep = mayHaveWrites
-    ? "both have served calls, so keep a copy of this directory, and "
+    ? "this one has served calls too, so keep a copy of its directory, and "
     : "";
   return new RestoredTwiceError(
     defeat.number,

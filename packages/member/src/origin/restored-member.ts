@@ -80,12 +80,9 @@ export class RestoredMember {
       const own = this.claim;
       const winner = own && winnerOver(own, others, hosts);
       if (own === undefined || winner === undefined) return undefined;
-      return {
-        to: "rival",
-        number: winner.number,
-        ours: hasWrites(own),
-        theirs: hasWrites(winner),
-      };
+      // Once the cluster serves, another member may acknowledge a write before it hears of this.
+      const ours = own.stage === "held" ? false : hasWrites(own) || undefined;
+      return { to: "rival", number: winner.number, ours, theirs: hasWrites(winner) };
     };
     const found = defeat();
     if (found === undefined) return false;

@@ -89,16 +89,18 @@ export class OldCluster {
       if (dice.chance(50)) await this.#podOf(number).parts?.member.replica.snapshot();
       this.#stage.stop(own, number);
     }
-    for (const number of dice.shuffled(numbers)) {
+    // Empty members may join either side. With discovery, they could found a cluster of their own.
+    const starting = !this.#hasDiscovery && dice.chance(60) ? own.numbers : numbers;
+    for (const number of dice.shuffled(starting)) {
       this.#start(own, number);
       await clock.sleep(dice.pick([0, 0, 50, 4000]));
     }
-    await this.#until(ONE_STAYS, () => losers.size >= numbers.length - 1);
+    await this.#until(ONE_STAYS, () => numbers.filter((one) => !losers.has(one)).length <= 1);
     await clock.sleep(NOTICE_MS / 4);
     const winner = numbers.find((one) => !losers.has(one)) ?? 0;
     const isRight = winner > 0 && (written.size === 0 || written.has(winner));
     judge.expect(ONE_STAYS, isRight, undefined, () => `${winner}, not ${[...written.keys()]}`);
-    for (const number of numbers) this.#stage.stop(own, number);
+    for (const number of starting) this.#stage.stop(own, number);
     const again = [...losers].map((number) => this.#start(own, number));
     await clock.sleep(NOTICE_MS / 4);
     for (const pod of again) judge.expect(STAYS_OUT, !pod.parts, pod.program, () => "it is open");
