@@ -181,7 +181,7 @@ export type NotCommittedReason = "no-leader" | "overloaded" | "too-large" | "sup
 
 export class OldClusterAliveError extends Error {
     readonly code = "OLD_CLUSTER_ALIVE";
-    constructor(clusterId: number, addresses: readonly string[], mayHaveServed: boolean);
+    constructor(clusterId: number, addresses: readonly string[], mayHaveServed: boolean, newer?: string);
 }
 
 export class OutcomeUnknownError extends Error {
@@ -845,6 +845,29 @@ class FormatsFile {
     close(): Promise<void>;
 }
 
+class Identity {
+    #private;
+    leaving: Promise<void> | undefined;
+    constructor(disk: Disk, random: () => number, content: IdentityContent);
+    get number(): NodeId;
+    get nodeId(): NodeId;
+    get joinedId(): NodeId;
+    get storeId(): number;
+    get mayHavePacks(): boolean;
+    get directory(): StoreIdentity;
+    get founding(): Founding | undefined;
+    get clusterId(): number;
+    get wasStarted(): boolean;
+    get start(): Start;
+    remembers({ number, word }: Start): boolean;
+    begin(): Promise<void>;
+    saveFounding(founding: Founding): Promise<void>;
+    leaveFor(clusterId: number, number: NodeId): void;
+    rewrite(parts?: Pick<IdentityContent, "mayHavePacks">): Promise<void>;
+    allowPacks(): Promise<void>;
+    newId(): number;
+}
+
 class KeptEntries {
     #private;
     readonly snapshotIndex: Index;
@@ -982,6 +1005,15 @@ interface HeldSnapshot {
     release(): void;
 }
 
+interface IdentityContent {
+    readonly number: NodeId;
+    readonly storeId: number;
+    readonly founding: Founding | undefined;
+    readonly starts: number;
+    readonly words: readonly number[];
+    readonly mayHavePacks?: true;
+}
+
 interface ImageDisk {
     open(name: string): Promise<Image>;
 }
@@ -1086,9 +1118,22 @@ interface ReadResponse {
 interface RestoredNode {
     readonly isRestored: boolean;
     readonly isUnused: boolean;
+    readonly isAsking: boolean;
+    readonly identity: Pick<Identity, "number" | "nodeId" | "clusterId" | "leaving">;
+    readonly entrance: {
+        readonly isLoneFounder: boolean;
+        is(kind: "held"): boolean;
+    };
+    readonly listed: readonly string[];
     readonly addresses: readonly string[];
     readonly electionTimeoutMaxMs: number;
+    serve(): void;
     fail(error: Error): void;
+}
+
+interface Rivals {
+    readonly isContested: boolean;
+    met(id: NodeId, address: string, isListed: boolean): void;
 }
 
 interface SeededReplicaOptions<R> extends Omit<ReplicaOptions<R>, "random"> {
@@ -1118,6 +1163,11 @@ interface Standing {
     readonly heartbeatMs: number;
 }
 
+interface Start {
+    readonly number: number;
+    readonly word: number;
+}
+
 interface Stored {
     readonly meta: SnapshotMeta;
     readonly clusterId: number;
@@ -1134,6 +1184,11 @@ interface Stored {
 interface WaitingSnapshot {
     readonly isWaiting: () => boolean;
     readonly goFirst: () => Promise<void>;
+}
+
+interface WatchOrigin extends Rivals {
+    recall(disk: Disk): Promise<void>;
+    start(replica: Replica<unknown>, node: RestoredNode): Promise<void>;
 }
 
 type Answer<R> = (Position & {
@@ -1204,7 +1259,5 @@ type ServiceCommand =
     readonly floor: number;
     readonly unconfirmed: number;
 };
-
-type WatchOrigin = (replica: Replica<unknown>, node: RestoredNode) => Promise<void>;
 
 type WritableFile = Pick<DiskFile, "size" | "write" | "sync" | "close">;
