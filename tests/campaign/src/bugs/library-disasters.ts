@@ -42,7 +42,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "member/state/store-part.js",
-        find: "skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),",
+        find: "store.skip(raise, at, unconfirmed);",
         put: "",
       },
     ],
