@@ -22,6 +22,8 @@ export type Input =
       readonly commands: readonly Uint8Array[];
       readonly entryKind?: "command" | "service";
       readonly forwardedBy?: NodeId;
+      /** @internal The commands are small and can't wait, so `uncommittedBytesMax` is ignored. */
+      readonly isUrgent?: boolean;
     }
   /**
    * Confirm that this node still leads, so that a client can read (thesis §6.4). `id` comes back in

@@ -25,6 +25,7 @@ export {
 export { Progress } from "./progress.ts";
 export { isMajority, isVoter, majorityOf, type Voters } from "./quorum.ts";
 export { nextWord, seedWord } from "./random.ts";
+export { isCongested, LARGE_BYTES } from "./replicate.ts";
 export { beginFromSnapshot, holdElectionUntil } from "./restored-start.ts";
 export { onMark, sometimes } from "./sometimes.ts";
 export { createRaft as createState } from "./state.ts";

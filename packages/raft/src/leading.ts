@@ -7,7 +7,7 @@ import { note } from "./outbox.ts";
 import { dropRemovedPeers, noteRound } from "./peers.ts";
 import type { Progress } from "./progress.ts";
 import { isMajority } from "./quorum.ts";
-import { markHeard, sendHeartbeat } from "./replicate.ts";
+import { askForReceipt, isCongested, markHeard, sendHeartbeat } from "./replicate.ts";
 import { becomeFollower } from "./role.ts";
 import { sometimes } from "./sometimes.ts";
 import { type Leader, peerOf, type Raft } from "./state.ts";
@@ -128,6 +128,12 @@ function hearsMajority(raft: Raft, leader: Leader): boolean {
   });
 }
 
+/** Large entries may take any time to reach a peer that answers heartbeats meanwhile (links-3). */
+function mayBeReceiving(raft: Raft, peer: Progress): boolean {
+  const isHeard = raft.now < peer.heardAt + raft.config.electionTimeoutMaxMs;
+  return isHeard && isCongested(raft, peer) && peer.next > raft.log.startIndex;
+}
+
 /**
  * Handles requests that weren't answered in time. The peer gets no entries until it answers
  * something (G3, G4).
@@ -136,7 +142,10 @@ function expireRequests(raft: Raft, leader: Leader, peer: Progress): void {
   // Add the same numbers as `leaderDeadline` does. With a rounding error between the two, the timer
   // would fire forever.
   const { retransmitMs, messageBytesMax } = raft.config;
-  if (raft.now >= peer.waitingSince() + retransmitMs) {
+  const isLate = raft.now >= peer.waitingSince() + retransmitMs;
+  if (isLate && mayBeReceiving(raft, peer)) {
+    askForReceipt(raft, peer);
+  } else if (isLate) {
     sometimes("leading: an append is not answered in time");
     if (peer.bytesInWindow > messageBytesMax) peer.overdueSeq = peer.windowSeq.at(-1) as number;
     // The next probe asks the same, so a late refusal still counts. On a long link all are late.

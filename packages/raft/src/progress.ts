@@ -63,7 +63,7 @@ export class Progress {
    * no entries until it answers this request or a later one (G7).
    */
   overdueSeq = 0;
-  /** When the last append-request was sent, in ms. -Infinity before the first. */
+  /** When the last request was sent that counts as a heartbeat, in ms. -Infinity before that. */
   sentAt: number = Number.NEGATIVE_INFINITY;
   /**
    * When to send a new commit index without entries, in ms. Infinity if there is nothing to send.
@@ -92,7 +92,7 @@ export class Progress {
   readonly windowBytes: number[] = [];
   readonly windowSentAt: number[] = [];
   bytesInWindow = 0;
-  /** When an answer last took a request out of the window, in ms. */
+  /** When an answer last took a request out of the window, or a receipt was asked for, in ms. */
   windowMovedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(id: NodeId, next: Index, now: number) {

@@ -23,7 +23,7 @@ export function propose(raft: Raft, input: Extract<Input, { kind: "propose" }>):
       return refusal("too-large", "The command exceeds commandBytesMax");
     }
   }
-  if (role.uncommittedBytes >= config.uncommittedBytesMax) {
+  if (role.uncommittedBytes >= config.uncommittedBytesMax && !input.isUrgent) {
     sometimes("leading: a proposal is refused while too much is uncommitted");
     return refusal("too-much-uncommitted", "The leader waits for earlier commands to commit");
   }

@@ -13,6 +13,14 @@ const NO_ENTRIES: readonly Entry[] = [];
 /** `seq` of a request that needs no answer. */
 const SEQ_WITHOUT_ANSWER = 0;
 
+/** More bytes than this delay the next message noticeably: they take 66 ms at 8 Mbit/s. */
+export const LARGE_BYTES: number = 64 << 10;
+
+/** Whether entries seem to be queued on the link to this peer (links-1). */
+export function isCongested({ now, config }: Raft, peer: Progress): boolean {
+  return peer.bytesInWindow > LARGE_BYTES && now >= peer.oldestSentAt() + config.heartbeatMs / 2;
+}
+
 /**
  * Sends each peer what it needs, as far as its window allows. Runs once for a batch of steps, so
  * their entries share a message.
@@ -38,7 +46,7 @@ export function sendHeartbeat(raft: Raft, leader: Leader, peer: Progress): void 
   if (peer.flow !== "snapshot" && hasEntriesToSend(raft, peer)) {
     const before = leader.seq;
     sendBatches(raft, leader, peer);
-    if (leader.seq > before) return;
+    if (leader.seq > before && !isCongested(raft, peer)) return;
   }
   const canProbe = peer.flow === "probe" && peer.next > raft.log.startIndex;
   if (canProbe && peer.messagesInWindow === 0) sendProbe(raft, leader, peer);
@@ -121,6 +129,17 @@ function sendProbe(raft: Raft, leader: Leader, peer: Progress): void {
 export function sendEmpty(raft: Raft, leader: Leader, peer: Progress): void {
   const prevIndex = peer.match >= raft.log.startIndex ? peer.match : 0;
   emit(raft, appendRequest(raft, peer, ++leader.seq, prevIndex, NO_ENTRIES));
+  peer.sentAt = raft.now;
+}
+
+/**
+ * Repeats the last request in flight as an empty one that follows its entries. It waits for them on
+ * the link, so the peer refuses it only if some were lost (links-3).
+ */
+export function askForReceipt(raft: Raft, peer: Progress): void {
+  const seq = peer.windowSeq.at(-1) as number;
+  emit(raft, appendRequest(raft, peer, seq, peer.next - 1, NO_ENTRIES));
+  peer.windowMovedAt = raft.now;
 }
 
 function appendRequest(
@@ -133,7 +152,8 @@ function appendRequest(
   // The peer learns this much if it accepts. A refusal or a loss resets it.
   const covered = prevIndex + entries.length;
   peer.commitSent = Math.max(peer.commitSent, Math.min(raft.commit, covered));
-  peer.sentAt = raft.now;
+  // A request that has to wait on the link doesn't replace a heartbeat.
+  if (!isCongested(raft, peer)) peer.sentAt = raft.now;
   peer.commitIndexDueAt = NEVER;
   return {
     kind: "append-request",
