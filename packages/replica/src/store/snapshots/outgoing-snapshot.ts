@@ -3,7 +3,7 @@
  * next. Those after it are sent ahead, so that a long round trip doesn't leave the link idle.
  */
 
-import { type ChunkRequest, EMPTY, sometimes } from "@holdfast/raft/internal";
+import { type ChunkRequest, EMPTY, LARGE_BYTES, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../../driver/core.ts";
 import type { Chunk } from "./read-chunk.ts";
 
@@ -12,6 +12,15 @@ export const WINDOW_CHUNKS_MAX = 32;
 
 /** Chunks may queue on the link for this part of a heartbeat: heartbeats share the queue. */
 const QUEUEING_MAX = 1 / 4;
+
+/**
+ * On a thin link a single chunk takes longer than that, and the link is busy only if chunks wait
+ * for each other. So a queue of less than one chunk is always allowed, as in TCP Vegas (links-8).
+ */
+const QUEUED_CHUNKS_MAX = 0.9;
+
+/** The thinnest link, 8 Mbit/s. */
+const BYTES_PER_MS_MIN = 1000;
 
 /** Each packet costs both sides CPU time, so on a fast link up to this many chunks share one. */
 const JOINED_CHUNKS_MAX = 4;
@@ -68,6 +77,10 @@ export class OutgoingSnapshot {
       this.#wanted = wanted;
       return true;
     }
+    if (isSame && wanted.offset === this.#wanted.offset && this.#mayBeOnLink()) {
+      this.#wanted = wanted;
+      return true;
+    }
     const slow = this.#slow;
     this.#slow = undefined;
     if (isSame && slow?.offset === wanted.offset && this.#state !== "ended") {
@@ -80,7 +93,9 @@ export class OutgoingSnapshot {
     const arrived = this.#inFlight.filter(({ end }) => end <= wanted.offset);
     const last = arrived.at(-1);
     if (!isSame || last?.end !== wanted.offset) return false;
-    this.#resize(chunksIn(arrived), this.#core.now() - last.sentAt);
+    // The table of packs is a short chunk. After its round trip, all others would seem to queue.
+    const isFull = wanted.offset - this.#wanted.offset >= this.#store.chunkBytes;
+    if (isFull) this.#resize(chunksIn(arrived), this.#core.now() - last.sentAt);
     this.#wanted = wanted;
     this.#inFlight = this.#inFlight.slice(arrived.length);
     return this.#state !== "ended";
@@ -118,6 +133,18 @@ export class OutgoingSnapshot {
     this.#space = EMPTY;
   }
 
+  /** Whether the core's timeout has ended only because it leaves out the time that bytes take. */
+  #mayBeOnLink(): boolean {
+    const [oldest] = this.#inFlight;
+    const bytes = this.#next - this.#wanted.offset;
+    if (oldest === undefined || bytes <= LARGE_BYTES || this.#state === "ended") return false;
+    const { retransmitMs } = this.#core.raft.config;
+    const waitedMs = this.#core.now() - oldest.sentAt;
+    const transitMs = Math.min(bytes / BYTES_PER_MS_MIN, retransmitMs);
+    // An earlier request reports a loss. The timeout begins before the chunk is read.
+    return waitedMs > retransmitMs / 2 && waitedMs < retransmitMs + transitMs;
+  }
+
   #spaceFor(bytes: number): Uint8Array {
     if (this.#space.length < bytes) this.#space = new Uint8Array(bytes);
     return this.#space.subarray(0, bytes);
@@ -136,7 +163,9 @@ export class OutgoingSnapshot {
     // The core keeps to that limit by a pause before each request.
     if (snapshotBytesPerSecond > 0) return;
     this.#roundTripMinMs = Math.min(this.#roundTripMinMs, roundTripMs);
-    const isQueueing = roundTripMs - this.#roundTripMinMs > QUEUEING_MAX * heartbeatMs;
+    const queuedMs = roundTripMs - this.#roundTripMinMs;
+    const queuedChunks = (Math.floor(this.#window) * queuedMs) / roundTripMs;
+    const isQueueing = queuedMs > QUEUEING_MAX * heartbeatMs && queuedChunks > QUEUED_CHUNKS_MAX;
     const change = isQueueing ? -arrived / 4 : arrived / Math.floor(this.#window);
     this.#window = Math.max(1, Math.min(this.#window + change, WINDOW_CHUNKS_MAX));
   }
