@@ -133,3 +133,19 @@ test("overload-7 a batch with one lease in doubt is refused, with a list of the 
   assert.deepEqual(kinds, [undefined, "refused", "lease-keep-alive", undefined]);
   assert.deepEqual(Object(forecast.responseTo(coming[1] ?? assert.fail())).renewed, [1n]);
 });
+
+test("links-6 a renewal that may be lost reports the longest gap, and only to a batch", () => {
+  const command: Command = { kind: "lease-renew", runs: [{ id: 1n, count: 1 }] };
+  const renewal = { command, caller: OWNER, isCertain: true };
+  const forecast = storeWithLeases(false).forecast([
+    { ...renewal, timeMs: 4000 },
+    ...[5000, 8000, 8500].map((timeMs) => ({ ...renewal, timeMs, mayBeLost: true })),
+  ]);
+
+  const { kind, gapsMs, renewed } = Object(forecast.responseTo({ ...renewal, timeMs: 8500 }));
+
+  // A holder of an earlier release would rely on a success or on `renewed` for the whole time.
+  assert.deepEqual([kind, gapsMs, renewed], ["refused", [[1n, 3000]], undefined]);
+  const alone = { kind: "lease-keep-alive", id: 1n } as const;
+  assert.equal(forecast.responseTo({ ...renewal, command: alone, timeMs: 8500 }), undefined);
+});

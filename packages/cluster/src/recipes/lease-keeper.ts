@@ -5,13 +5,13 @@ import { RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
-import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
+import { CHECK_MS, type HeldLease, type Platform, type Renewed } from "./lease.ts";
 import { LeaseIds } from "./lease-ids.ts";
 import { answerOf } from "./store-answer.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 
 /** Whether a batch has renewed a lease. Undefined if its response leaves that open. */
-type Verdict = (id: bigint) => boolean | undefined;
+type Verdict = (id: bigint) => Renewed | undefined;
 
 export class LeaseKeeper {
   readonly #platform: Platform;
@@ -70,7 +70,7 @@ export class LeaseKeeper {
   }
 
   /** If the batch fails, as it does beside members of the first release, renews the lease alone. */
-  async #isAlive(lease: HeldLease, batch: Promise<Verdict | undefined>): Promise<boolean> {
+  async #isAlive(lease: HeldLease, batch: Promise<Verdict | undefined>): Promise<Renewed> {
     const { store } = this.#platform;
     const { id } = lease;
     // A holder may have attached other keys, so the batch says nothing about its own (locks-7).
@@ -102,6 +102,10 @@ function verdictOf(response: CommandResponse): Verdict {
   if ("renewed" in response && Array.isArray(response.renewed)) {
     const renewed = new Set(response.renewed);
     return (id) => renewed.has(id) || undefined;
+  }
+  if ("gapsMs" in response && Array.isArray(response.gapsMs)) {
+    const gapsMs = new Map<bigint, number>(response.gapsMs);
+    return (id) => gapsMs.get(id);
   }
   const ended = new Set(answerOf("lease-renew", response).ended);
   return (id) => !ended.has(id);

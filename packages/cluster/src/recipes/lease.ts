@@ -158,6 +158,12 @@ const OVERDUE_RATIO = 1 / 8;
 /** How soon the holder notices that the machine has slept. */
 export const CHECK_MS = 200;
 
+/**
+ * Whether a lease was renewed. A number means that the renewal isn't committed yet, and that the
+ * lease may lack this many ms of its time to live (links-6).
+ */
+export type Renewed = boolean | number;
+
 /** The age of a lease, and what the clocks showed at that moment. */
 interface Look {
   readonly ageMs: number;
@@ -209,6 +215,8 @@ export class HeldLease implements Lease {
   /** The age at which the signal has fired. */
   #firedMs = Number.POSITIVE_INFINITY;
   #renewals = 0;
+  /** The last renewal has given less than the whole time, so the next ones come sooner. */
+  #isShortened = false;
   #look: Look;
   /** Set if the time runs out between two ticks. */
   #timer: Timer | undefined;
@@ -275,7 +283,8 @@ export class HeldLease implements Lease {
   get periodsWaited(): number {
     const { ageMs } = this.#look;
     const mayRenew = this.token > 0 && this.#renewals < RENEWALS_PER_HOLD && this.#isKept(ageMs);
-    return mayRenew ? (ageMs - this.#triedMs) / this.#periodMs : 0;
+    const periodMs = this.#isShortened ? Math.min(this.#periodMs, this.hedgeMs) : this.#periodMs;
+    return mayRenew ? (ageMs - this.#triedMs) / periodMs : 0;
   }
 
   /** After this time without an answer, a client sends a renewal to other members, too. */
@@ -295,13 +304,16 @@ export class HeldLease implements Lease {
   }
 
   /** A renewal was sent after the last tick, so it counts from that (locks-1). */
-  async renewing(isAlive: Promise<boolean>): Promise<void> {
+  async renewing(answer: Promise<Renewed>): Promise<void> {
     const sentMs = this.#look.ageMs;
     this.#triedMs = sentMs;
     this.#renewals++;
     try {
-      if (!(await isAlive)) this.found(undefined);
-      this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
+      const renewed = await answer;
+      if (renewed === false) this.found(undefined);
+      const lackingMs = typeof renewed === "number" ? renewed / SPEED_RATIO : 0;
+      this.#isShortened = lackingMs > 0;
+      this.#confirmedMs = Math.max(this.#confirmedMs, sentMs - lackingMs);
     } catch {
       // The next try may succeed. If none does, the time runs out.
     }

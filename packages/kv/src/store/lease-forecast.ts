@@ -16,13 +16,15 @@ import type { CommandResponse, KeyValue } from "../response.ts";
 import type { Commands } from "./commands.ts";
 import { type Leases, RENEWED_MAX } from "./leases.ts";
 
-/** A command in the committed log. */
+/** A command in the leader's log. */
 export interface ComingCommand {
   readonly command: Command;
   readonly caller: Caller | undefined;
   readonly timeMs: number;
   /** False if it may never reach the store, for example because its session has ended. */
   readonly isCertain: boolean;
+  /** It isn't committed, so the next leader's log may end before it. Default false. */
+  readonly mayBeLost?: boolean;
 }
 
 /** After this many operations, renewals and comparisons it gives up, to free the event loop. */
@@ -40,6 +42,12 @@ export class LeaseForecast {
   readonly #keepsKeys = new Map<bigint, boolean>();
   /** The log times before which the renewed leases don't end. */
   readonly #deadlines = new Map<bigint, number>();
+  /**
+   * By lease: the most time that one of its uncommitted renewals adds, in ms. Log time continues
+   * from the last entry that the next leader has. So wherever that leader's log ends, the lease has
+   * its time to live left there, less this gap (links-6).
+   */
+  readonly #gapsMs = new Map<bigint, number>();
   #stepsLeft = STEPS_MAX;
 
   /** `coming` has all commands that the store has yet to complete, in the order of the log. */
@@ -59,6 +67,9 @@ export class LeaseForecast {
    * The response to a renewal whose entry has this log time, if it certainly succeeds. A batch in
    * which only some leases are certain is refused, and `renewed` lists those. Its holder renews the
    * others alone. A holder of an earlier release ignores the list, and renews all of them alone.
+   *
+   * A batch that may be lost is refused too, and `gapsMs` has the gap of each lease. A single
+   * renewal gets no response then, because its holder may rely on the whole time to live.
    */
   responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined {
     const { command, timeMs } = renewal;
@@ -68,6 +79,11 @@ export class LeaseForecast {
       this.#isRenewable(id, renewal) && this.#deadlineOf(id) >= timeMs + 1000 * this.#ttlOf(id);
     const renewed = ids.filter(isRenewed);
     if (renewed.length === 0 || this.#stepsLeft < 0) return undefined;
+    if (renewed.some((id) => this.#gapsMs.has(id))) {
+      const gapsMs = renewed.map((id) => [id, this.#gapsMs.get(id) ?? 0]);
+      const shortened = { kind: "refused", error: "lease-not-found", gapsMs, revision } as const;
+      return command.kind === "lease-renew" ? shortened : undefined;
+    }
     if (command.kind === "lease-keep-alive") {
       return { kind: command.kind, id: command.id, ttl: this.#ttlOf(command.id), revision };
     }
@@ -103,6 +119,10 @@ export class LeaseForecast {
     for (const id of this.#permitted(renewal)) {
       if (!this.#isRenewable(id, renewal)) continue;
       const deadlineMs = renewal.timeMs + 1000 * this.#ttlOf(id);
+      if (renewal.mayBeLost) {
+        const gapMs = deadlineMs - this.#deadlineOf(id);
+        this.#gapsMs.set(id, Math.max(gapMs, this.#gapsMs.get(id) ?? 0));
+      }
       this.#deadlines.set(id, Math.max(deadlineMs, this.#deadlineOf(id)));
     }
   }

@@ -2,12 +2,16 @@
  * Answers the holders of leases as soon as their renewals are committed, however many slow commands
  * the machine has to apply first (overload-7). Only the leader can do that, because only it appends
  * entries outside of sessions, and the commands before a renewal might end that renewal's session.
+ *
+ * On a thin link, large entries can delay the commit for longer than a lease lasts. The leader then
+ * answers without it, and promises only the time that is left if its entries get lost (links-6).
  */
 
 import type { RangeAnswer } from "@holdfast/cluster/internal";
 import type { Caller, Command, RangeRequest, Store } from "@holdfast/kv";
 import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv/internal";
-import type { Entry } from "@holdfast/raft";
+import type { Entry, Index } from "@holdfast/raft";
+import type { Moment } from "@holdfast/replica";
 import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
 import { decodeEntry } from "../consistency/ledger-entries.ts";
 import { stopIfBug } from "../guard.ts";
@@ -60,23 +64,16 @@ export class EarlyAnswers {
 }
 
 async function answerEarly(
-  { replica, clock, barrier }: MemberCalls,
+  calls: MemberCalls,
   machine: MemberMachine,
   requests: readonly (HolderRequest | undefined)[],
 ): Promise<readonly unknown[]> {
-  const { backlog } = replica;
+  const { backlog } = calls.replica;
   const at = backlog.append(requests.flatMap((one) => (one && "entry" in one ? [one.entry] : [])));
-  if (at === undefined) return [];
-  // Once the new entry is committed, the log has all that was acknowledged before the reads began.
-  const deadline = clock.now() + COMMIT_MS_MAX;
-  let entries = backlog.including(at);
-  while (entries === "uncommitted") {
-    if (clock.now() >= deadline) return [];
-    await replica.pause(POLL_MS, undefined);
-    entries = backlog.including(at);
-  }
-  const coming = entries && storeCommandsIn(entries);
-  if (coming === undefined || !barrier.isOpen) return [];
+  if (at === undefined || !(await isConfirmed(calls, at))) return [];
+  const entries = backlog.including(at);
+  const coming = entries && storeCommandsIn(entries, backlog.commit);
+  if (coming === undefined || !calls.barrier.isOpen) return [];
   const { store } = machine.store;
   const forecast = store.forecast(coming);
   const read = (range: RangeRequest): RangeAnswer | undefined => {
@@ -90,6 +87,26 @@ async function answerEarly(
   );
 }
 
+/**
+ * Waits until a majority has followed this leader since it appended the entry. Then its log has all
+ * that was acknowledged before the reads began. The commit proves that, and so do heartbeats.
+ */
+async function isConfirmed({ replica, clock }: MemberCalls, at: Moment): Promise<boolean> {
+  const { backlog } = replica;
+  const deadline = clock.now() + COMMIT_MS_MAX;
+  let [hasAsked, isLeading] = [false, false];
+  while (!isLeading && backlog.awaits(at) && clock.now() < deadline) {
+    if (!hasAsked && backlog.isStalled) {
+      hasAsked = true;
+      backlog.confirmLeadership(() => {
+        isLeading = true;
+      });
+    }
+    await replica.pause(POLL_MS, undefined);
+  }
+  return isLeading || backlog.commit >= at.index;
+}
+
 /** Reads keys without their values. Undefined if the store refuses. */
 export function rangeIn(store: Store, range: RangeRequest): RangeAnswer | undefined {
   const found = store.range(range, OWNER);
@@ -98,7 +115,10 @@ export function rangeIn(store: Store, range: RangeRequest): RangeAnswer | undefi
 }
 
 /** Undefined if one of the entries belongs to a repair, which may replace the whole store. */
-function storeCommandsIn(entries: readonly Entry[]): readonly ComingCommand[] | undefined {
+function storeCommandsIn(
+  entries: readonly Entry[],
+  commit: Index,
+): readonly ComingCommand[] | undefined {
   const coming: ComingCommand[] = [];
   for (const entry of entries) {
     const combined = commandIn(entry);
@@ -108,7 +128,8 @@ function storeCommandsIn(entries: readonly Entry[]): readonly ComingCommand[] | 
     const command = part === "store" ? decodeCommand(bytes) : undefined;
     if (command === undefined) continue;
     const isCertain = entry.kind === "command";
-    coming.push({ command, caller: decodeCaller(bytes), timeMs: entry.time, isCertain });
+    const mayBeLost = entry.index > commit;
+    coming.push({ command, caller: decodeCaller(bytes), timeMs: entry.time, isCertain, mayBeLost });
   }
   return coming;
 }

@@ -1,5 +1,6 @@
 /**
- * Keeps slow commands and a slow disk from delaying the renewal of leases (overload-7, cache-8).
+ * Keeps slow commands, a slow disk and large entries on a thin link from delaying the renewal of
+ * leases (overload-7, cache-8, links-5).
  *
  * A member applies entries in order, so a renewal waits for each earlier command. So does the read
  * with which a holder checks that it still has its key. The holder would give up its lock
@@ -151,7 +152,8 @@ export class RenewalRelay {
     if (state !== "running") return;
     this.#timer = clock.setTimer(PATIENCE_MS, () => this.#poll());
     const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.lagMs >= LAG_MS;
-    if (!(lags || this.#calls.isBackingOff) || leader === NO_NODE) return;
+    const isHeldUp = lags || this.#calls.isBackingOff || replica.backlog.isCongested;
+    if (!isHeldUp || leader === NO_NODE) return;
     const now = clock.now();
     if (leader !== this.#leader) {
       // The former leader may never answer what it was asked.

@@ -26,7 +26,7 @@ import { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import type { ApplyPump } from "../machine/apply-pump.ts";
 import { maybe } from "../maybe.ts";
-import type { Clock, Network, Receiver } from "../ports.ts";
+import type { Clock, Lane, Network, Receiver } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { ClientCommands } from "../requests/client-commands.ts";
@@ -43,6 +43,7 @@ import type { LogWindow } from "../store/space/log-window.ts";
 import type { SnapshotReserve } from "../store/space/snapshot-reserve.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import { AppendPacing } from "./append-pacing.ts";
+import { Congestion } from "./congestion.ts";
 import type { Core } from "./core.ts";
 import { DeadlineTimer } from "./deadline-timer.ts";
 import { RecentInputs } from "./recent-inputs.ts";
@@ -113,6 +114,7 @@ export class Driver implements Core, DiskQueueEvents {
   /** Tracks how far the state machine lags behind the log of the cluster. */
   readonly catchUp: CatchUp = new CatchUp();
   readonly pacing: AppendPacing;
+  readonly congestion: Congestion;
   isRunning = false;
   /** Is called once, right after the core has got the next answer of that follower. */
   awaited: AwaitedAnswer | undefined;
@@ -141,6 +143,7 @@ export class Driver implements Core, DiskQueueEvents {
     const { raft, clock } = options;
     this.raft = raft;
     this.pacing = new AppendPacing(raft);
+    this.congestion = new Congestion(raft);
     this.#options = options;
     this.#now = raft.now;
     this.#timer = new DeadlineTimer(clock, raft.config.heartbeatMs / 2, (now) => {
@@ -169,13 +172,13 @@ export class Driver implements Core, DiskQueueEvents {
     return this.#now;
   }
 
-  /** Unless `isLimited`, it takes proposals even if the disk or the machine can't keep up. */
-  step(input: Input, isLimited = true): StepResult {
+  /** It takes urgent proposals even if the disk or the machine can't keep up. */
+  step(input: Input): StepResult {
     const parts = this.#parts;
     if (parts === undefined) return STOPPED;
     const { kind } = input;
     const adds = kind === "propose" && input.commands.length > 0;
-    if (adds && isLimited && this.#isOverloaded(parts)) return OVERLOADED;
+    if (adds && !input.isUrgent && this.#isOverloaded(parts)) return OVERLOADED;
     this.hasNews ||= !ROUTINE.has(kind === "received" ? input.message.kind : kind);
     const { probe } = this.#options;
     const now = this.now();
@@ -242,15 +245,27 @@ export class Driver implements Core, DiskQueueEvents {
   send(packet: Packet): boolean {
     if (!this.isRunning) return false;
     if (maybe?.("driver: lose a packet")) return true;
+    const { congestion, raft } = this;
+    if (packet.kind === "append-request") {
+      if (packet.entries.length > 0)
+        return this.#sendOn("append", packet, this.pacing.delayOf(packet));
+      // The copy on the usual lane lets the network notice if that connection is broken.
+      if (congestion.mustBypass(packet)) this.#sendOn("vote", packet, 0);
+    }
+    const mustBypass = packet.kind === "append-response" && raft.now < congestion.forwardingUntil;
+    return this.#sendOn(mustBypass ? "vote" : laneOf(packet), packet, 0);
+  }
+
+  #sendOn(lane: Lane, packet: Packet, delayMs: number): boolean {
     const { network, probe } = this.#options;
-    const lane = laneOf(packet);
-    const hasEntries = packet.kind === "append-request" && packet.entries.length > 0;
-    const delayMs = hasEntries ? this.pacing.delayOf(packet) : 0;
     const send = (delayMs > 0 && network.sendWithin) || network.send;
     let isSent = false;
     for (let copies = maybe?.("driver: send a packet twice") ? 2 : 1; copies > 0; copies--) {
       probe?.sending?.(packet);
-      if (send.call(network, packet.to, lane, encodePacket(packet), delayMs)) isSent = true;
+      const bytes = encodePacket(packet);
+      if (!send.call(network, packet.to, lane, bytes, delayMs)) continue;
+      isSent = true;
+      if (packet.kind === "forward-request") this.congestion.noteForwarded(bytes.length);
     }
     return isSent;
   }

@@ -105,6 +105,7 @@ export class PeerReceiver implements Receiver {
       sometimes("driver: a snapshot chunk is dropped because the disk is slow");
       return true;
     }
+    if (lane !== "append") this.#driver.congestion.noteReceived(packet);
     this.#parts.probe?.received?.(packet);
     if (!this.#dispatch(packet)) return false;
     if (maybe) this.#driver.turnEarly();

@@ -60,6 +60,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #countMax: number;
   readonly #alarm: Alarm;
   readonly #pending = new Chain<Pending<R>>();
+  #pendingBytes = 0;
   /** By session and number; requests for a session by client and count. */
   readonly #inSessions = new PairMap<Pending<R>>();
   readonly #opening = new PairMap<Pending<R>>();
@@ -119,7 +120,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const onAbort = (): void => refuse(pending, "aborted", "The client has given up");
       signal?.addEventListener("abort", onAbort);
       const end: Pending<R>["end"] = (answer) => {
-        this.#pending.delete(link);
+        if (this.#pending.delete(link)) this.#pendingBytes -= bytesOf(command);
         map.delete(first, second);
         signal?.removeEventListener("abort", onAbort);
         if (answer instanceof NotCommittedError) reject(answer);
@@ -129,6 +130,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const pending: Pending<R> = { command, deadline, retryAt: 0, tries: 0, isMissed: false, end };
       const link = new Link(pending);
       this.#pending.add(link);
+      this.#pendingBytes += bytesOf(command);
       map.set(first, second, pending);
       this.#alarm.by(deadline);
       // Everything that arrives in one turn is sent together.
@@ -154,11 +156,11 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       batch.push(pending);
       bytes += OVERHEAD_BYTES + bytesOf(pending.command);
       if (bytes < raft.config.messageBytesMax) continue;
-      this.#send(batch, leader);
+      this.#send(batch, bytes, leader);
       batch = [];
       bytes = 0;
     }
-    if (batch.length > 0) this.#send(batch, leader);
+    if (batch.length > 0) this.#send(batch, bytes, leader);
     this.hasWork = now < this.#pause.until;
   }
 
@@ -227,10 +229,12 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     return this.overload;
   }
 
-  #send(batch: readonly Pending<R>[], leader: NodeId): void {
+  #send(batch: readonly Pending<R>[], bytes: number, leader: NodeId): void {
     const commands = batch.map(({ command }) => command);
     const isSent = sendToLeader(this.#core, this.#known, commands, leader);
-    const retryAt = isSent ? resendAt(this.#core, batch) : this.#pause.begin();
+    const retryAt = isSent
+      ? resendAt(this.#core, batch, bytes, this.#pendingBytes)
+      : this.#pause.begin();
     for (const pending of batch) {
       pending.retryAt = retryAt;
       if (isSent) pending.tries++;

@@ -165,20 +165,20 @@ export class Proposer<R> {
       bytes += proposal.command.length + COMMAND_OVERHEAD_BYTES;
       if (bytes < messageBytesMax) continue;
       // If these can't be sent, the others can't either.
-      if (!this.#forwardBatch(batch, leader)) return;
+      if (!this.#forwardBatch(batch, bytes, leader)) return;
       batch = [];
       bytes = 0;
     }
-    if (batch.length > 0) this.#forwardBatch(batch, leader);
+    if (batch.length > 0) this.#forwardBatch(batch, bytes, leader);
   }
 
   /** False if the batch was certainly not sent. */
-  #forwardBatch(batch: readonly Proposal<R>[], leader: NodeId): boolean {
+  #forwardBatch(batch: readonly Proposal<R>[], bytes: number, leader: NodeId): boolean {
     const { session } = this.#proposals;
     const commands = batch.map((proposal) => session.commandFor(proposal));
     const isSent = this.#send(commands, leader);
     if (isSent) {
-      const retryAt = resendAt(this.#core, batch);
+      const retryAt = resendAt(this.#core, batch, bytes, this.#proposals.unsentBytes);
       for (const proposal of batch) this.#proposals.forwarded(proposal, retryAt);
       this.#alarm.by(retryAt);
     } else if (leader === this.#core.raft.config.id) {

@@ -1,7 +1,9 @@
 /** How requests get to the leader, and when they are sent again (sessions-8). */
 
 import type { NodeId } from "@holdfast/raft";
+import { LARGE_BYTES } from "@holdfast/raft/internal";
 import { backoffMs } from "../backoff.ts";
+import { transitMsMax } from "../driver/congestion.ts";
 import type { Core } from "../driver/core.ts";
 import type { ServiceCommand } from "../sessions/service-command.ts";
 import type { AdmissionQueue } from "./admission-queue.ts";
@@ -33,11 +35,20 @@ export function sendToLeader(
 /**
  * When to repeat a batch that is sent now, if there is no answer by then. Its commands share that
  * time, so that they keep their order. `tries` counts the earlier times that each was sent.
+ *
+ * A copy of a large batch would only delay the batch's entries on a thin link. So such a batch also
+ * gets the time that all pending commands may need there, as they are queued before it (links-4).
  */
-export function resendAt(core: Core, batch: readonly { readonly tries: number }[]): number {
+export function resendAt(
+  core: Core,
+  batch: readonly { readonly tries: number }[],
+  batchBytes = 0,
+  pendingBytes = 0,
+): number {
   const tries = batch.reduce((least, one) => Math.min(least, one.tries), Number.POSITIVE_INFINITY);
   const { electionTimeoutMaxMs: timeoutMs } = core.raft.config;
-  return core.now() + backoffMs(core, timeoutMs / 2, RESEND_MAX * timeoutMs, tries + 1);
+  const transitMs = batchBytes > LARGE_BYTES ? transitMsMax(pendingBytes) : 0;
+  return core.now() + transitMs + backoffMs(core, timeoutMs / 2, RESEND_MAX * timeoutMs, tries + 1);
 }
 
 /** The pause after the leader has refused a request. It grows while one refusal follows another. */

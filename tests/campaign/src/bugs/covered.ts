@@ -215,7 +215,13 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "lease-age-from-answer",
     title: "The age of a lease counts from the answer to its renewal",
     cites: ["locks-1"],
-    changes: [{ file: LEASE, find: "Math.max(this.#confirmedMs, sentMs)", put: "this.#ageMs()" }],
+    changes: [
+      {
+        file: LEASE,
+        find: "Math.max(this.#confirmedMs, sentMs - lackingMs)",
+        put: "this.#ageMs()",
+      },
+    ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
     coveredBy: {
       file: "packages/cluster/test/locks.test.ts",

@@ -48,7 +48,11 @@ const OWN: readonly PlantedBug[] = [
   bug(
     ["renewal-not-counted", "locks-2", "A holder ignores that its lease was renewed"],
     ["service", "lease.signal:", "overload: a lease"],
-    ["cluster/recipes/lease.js", "this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);", ""],
+    [
+      "cluster/recipes/lease.js",
+      "this.#confirmedMs = Math.max(this.#confirmedMs, sentMs - lackingMs);",
+      "",
+    ],
   ),
   bug(
     [
