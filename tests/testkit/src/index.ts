@@ -44,6 +44,7 @@ export { Servers, type ServersOptions } from "./servers.ts";
 export { leaderAmong, statusAt } from "./status.ts";
 export { isIn } from "./store-model/naive-range.ts";
 export { keyValueOf, NaiveStore } from "./store-model/naive-store.ts";
+export { ThinLink } from "./thin-link.ts";
 export { tmpDir } from "./tmp-dir.ts";
 export { withoutStacks } from "./without-stacks.ts";
 export { foundedBy, IDENTITY, write } from "./writes.ts";

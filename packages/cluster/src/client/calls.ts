@@ -3,6 +3,7 @@
  * to, and again to the next one if the connection breaks.
  */
 
+import { LARGE_BYTES } from "@holdfast/raft/internal";
 import type { Clock, Signal } from "@holdfast/replica";
 import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
@@ -94,6 +95,8 @@ export class Calls {
   readonly #hedges: Hedges;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
+  /** Those that may fill the connection, oldest first. */
+  readonly #large = new SlotMap<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;
   #move: Move | undefined;
@@ -137,7 +140,7 @@ export class Calls {
       if (this.#single >= CALLS_MAX && !isNeeded) throw tooManyCalls();
       const id = ++this.#lastId;
       const waiting = new Waiting(request, this.clock.now() + timeoutMs, resolve, reject);
-      if (hedgeMs !== undefined) waiting.hedgeAt = this.clock.now() + hedgeMs;
+      if (hedgeMs !== undefined) waiting.hedgeAt = this.#queuedSince + hedgeMs;
       waiting.onPutOff = onPutOff;
       if (signal) this.#listen(id, waiting, signal);
       this.#single++;
@@ -216,6 +219,12 @@ export class Calls {
     this.link.close();
   }
 
+  /** A new call is as late as the oldest large call, because it queues after that (links-7). */
+  get #queuedSince(): number {
+    const [oldest] = this.#large.values();
+    return oldest?.sentAt ?? this.clock.now();
+  }
+
   #listen(id: number, waiting: Waiting, signal: Signal): void {
     const onAbort = (): void => this.#giveUp(id, "aborted", "Aborted while waiting for an answer");
     signal.addEventListener("abort", onAbort);
@@ -231,6 +240,7 @@ export class Calls {
 
   #remove(id: number, waiting: Waiting): void {
     this.#waiting.take(id);
+    if (this.#large.size > 0) this.#large.take(id);
     this.#hedges.delete(id);
     waiting.release?.();
     if (waiting.item === undefined && --this.#single === 0) this.#onSettled();
@@ -253,6 +263,7 @@ export class Calls {
     waiting.tries++;
     waiting.retryAt = 0;
     waiting.sentAt = now;
+    if (packet.length > LARGE_BYTES && !waiting.item) this.#large.set(id, waiting);
     this.link.send(packet);
   }
 

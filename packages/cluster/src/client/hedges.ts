@@ -41,7 +41,10 @@ export class Hedges {
   add(id: number): void {
     this.#overdue.add(id);
     for (const { line, isWelcome } of this.#hedges.values()) if (isWelcome) this.#send(id, line);
-    if (this.#dialing === undefined) this.#dialEach(this.#link.others);
+    if (this.#dialing !== undefined) return;
+    // With only one member, a second connection still passes a large call on the first (links-7).
+    const { others, members } = this.#link;
+    this.#dialEach(others.length > 0 ? others : members);
   }
 
   /** The call has ended. */

@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
+import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import {
@@ -29,6 +29,8 @@ const WAITING_BYTES_MAX = 1 << 20;
 const DRAINED_BYTES = 1 << 16;
 /** A client shows a sign of life more often. */
 const SILENCE_MS_MAX = 60_000;
+/** While a packet arrives, the member shows this often that it is alive. */
+const ARRIVING_MS = 250;
 const HANDSHAKE: Buffer = encodeHandshake({ lane: "client", body: EMPTY });
 const LOOPBACK = /(?<=^|^::ffff:)127\.[\d.]+$/;
 const CLOSED = "it has closed the connection";
@@ -54,10 +56,18 @@ export function serveClient(
     isOfMember: (hosts: readonly string[]) => check(hosts) === undefined,
   };
   const isOnThisMachine = isFromThisMachine(socket);
-  const client = port.serve(lineOn(socket), { isOnThisMachine, certificate });
+  const line = lineOn(socket);
+  const client = port.serve(line, { isOnThisMachine, certificate });
   const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet));
+  let signAt = 0;
   const receive = (piece: Buffer): void => {
     if (!pushInto(frames, piece)) socket.destroy();
+    // The client's request for a sign of life waits after its large call. Without an answer, it
+    // would send that call again to another member (links-7).
+    if (frames.heldBytes > 0 && performance.now() >= signAt) {
+      signAt = performance.now() + ARRIVING_MS;
+      line.send(SIGN_OF_LIFE);
+    }
     // Otherwise answers would pile up here while the client doesn't read them.
     if (socket.writableLength > WAITING_BYTES_MAX) socket.pause();
   };
