@@ -118,6 +118,11 @@ test("a member that stays ill harms no caller on the other members", async () =>
   for (let seed = 9; seed <= 18; seed++) await passes(seed, { recipe: "minority" });
 });
 
+test("links-2 links-4 links-5 links-8 thin links cost no election, no lock and no copy", async () => {
+  // The other scenes add little to these, and each takes seconds.
+  for (const seed of [1, 2, 4, 5, 6]) await passes(seed, { recipe: "links" });
+});
+
 test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
   const profile = { recipe: "runs" };
   for (const seed of [4, 5, 6, 7, 8]) await passes(seed, profile);

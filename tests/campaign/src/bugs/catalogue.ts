@@ -21,6 +21,7 @@ import { LIBRARY_DEPLOY_BUGS } from "./library-deploys.ts";
 import { LIBRARY_DIFFERENCE_BUGS } from "./library-differences.ts";
 import { LIBRARY_DISASTER_BUGS } from "./library-disasters.ts";
 import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
+import { LIBRARY_LINKS_BUGS } from "./library-links.ts";
 import { LIBRARY_MINORITY_BUGS } from "./library-minority.ts";
 import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
@@ -73,6 +74,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_OVERLOAD_BUGS,
   ...LIBRARY_SPACE_BUGS,
+  ...LIBRARY_LINKS_BUGS,
   ...LIBRARY_MINORITY_BUGS,
   ...LIBRARY_WAIT_BUGS,
   ...LIBRARY_DISASTER_BUGS,

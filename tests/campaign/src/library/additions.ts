@@ -25,7 +25,9 @@ export function drawWholePlan(seed: number, { isPlain, ...profile }: Profile): L
   return {
     ...plan,
     // A recipe should show its kind of mistake in few seeds, and a short log helps with many.
-    realism: drawRealism(seed, profile.recipe === undefined || hasOwnScript ? undefined : 50),
+    realism:
+      plan.realism ??
+      drawRealism(seed, profile.recipe === undefined || hasOwnScript ? undefined : 50),
     ...(hasStrikes && !hasOwnScript && { strikes: drawStrikes(dice.fork("strikes"), isFree) }),
     ...(isFree && !hasOwnScript && drawPairs(dice.fork("pairs"), plan)),
     ...(dice.chance(50) && { keepsAuth: true }),

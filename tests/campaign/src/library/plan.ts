@@ -213,6 +213,17 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   disks: { badDisks: 3, features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   priorities: {},
   overload: {},
+  links: {
+    ...SCRIPTED,
+    script: "links",
+    members: 3,
+    clients: 1,
+    latencyMs: 20,
+    snapshotEvery: 100_000,
+    packBytes: 4e6,
+    // A rare path would send packets twice.
+    realism: { syncMs: 4, otherMs: 0, maybe: {} },
+  },
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   versions: { ...SCRIPTED, script: "versions", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
