@@ -27,6 +27,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "overload",
     "schedules",
     "watches",
+    "links",
   ],
   server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped", "reads"],
   minority: ["minority"],
@@ -41,6 +42,7 @@ const LONG = [
   "abuse",
   "waiters",
   "schedules",
+  "links",
   "kills",
   "capped",
   "reads",
@@ -71,6 +73,7 @@ Runs the given benchmarks, or all except those that
   For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.
   For clients it names the callers (follower, client, leader).
   For overload it names loads (commands, locks, jobs, schedules, watches).
+  For links it names rows (leader, follower, client, join).
   For reads it names steps (member, client, gRPC, JSON, CLI, replay, transfer, deletion).
 --json also writes the results to bench/results/.`;
 
