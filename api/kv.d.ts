@@ -618,6 +618,7 @@ interface ComingCommand {
     readonly caller: Caller | undefined;
     readonly timeMs: number;
     readonly isCertain: boolean;
+    readonly mayBeLost?: boolean;
 }
 
 interface Holder {

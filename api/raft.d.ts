@@ -84,6 +84,7 @@ export type Input =
     readonly commands: readonly Uint8Array[];
     readonly entryKind?: "command" | "service";
     readonly forwardedBy?: NodeId;
+    readonly isUrgent?: boolean;
 }
  | {
     readonly kind: "read";

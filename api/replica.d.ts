@@ -831,8 +831,13 @@ class Backlog {
     #private;
     constructor(parts: BacklogParts);
     get lagMs(): number;
+    get isStalled(): boolean;
+    get isCongested(): boolean;
+    get commit(): Index;
+    confirmLeadership(onConfirmed: () => void): void;
     append(commands: readonly Uint8Array[]): Moment | undefined;
-    including({ index, term }: Moment): readonly Entry[] | "uncommitted" | undefined;
+    including({ index, term }: Moment): readonly Entry[] | undefined;
+    awaits({ index, term }: Moment): boolean;
 }
 
 class FormatsFile {
