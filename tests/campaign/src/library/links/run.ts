@@ -64,14 +64,15 @@ async function putLarge(
   const errors = await Promise.all(calls);
   await Promise.allSettled(world.programs.map(({ cluster }) => cluster.kv.get("small", PATIENT)));
 
-  cluster.equal("no election starts", traffic.get("vote-request"), undefined);
+  cluster.equal("links: no election starts", traffic.get("vote-request"), undefined);
   const bytesMax = OVERHEAD_MAX * writers.length * LARGE_BYTES;
   const [appended = 0, forwarded = 0] = (["append-request", "forward-request"] as const).map(
     (kind) => traffic.get(kind)?.bytes,
   );
-  cluster.expect("an entry is sent once", appended <= 2 * bytesMax, { appended });
+  cluster.expect("links: an entry is sent once", appended <= 2 * bytesMax, { appended });
   cluster.expect("a command is forwarded once", forwarded <= bytesMax, { forwarded });
-  for (const { signal } of locks) cluster.expect("locks stay", !signal.aborted, `${signal.reason}`);
+  for (const { signal } of locks)
+    cluster.expect("links: locks stay", !signal.aborted, `${signal.reason}`);
   cluster.equal("each call succeeds", errors.filter(Boolean), []);
 }
 
