@@ -319,6 +319,26 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/guarantees.md",
     sentence: "slow down a bulk load",
   },
+  "keep-alive-after-large-entry": {
+    condition: "a client of etcd or an earlier release renews a lease during a large entry",
+    page: "reference/limits.md",
+    sentence: "A keep-alive of etcd's API also waits that long for its answer",
+  },
+  "short-ttl-on-long-link": {
+    condition: "a lease below the default is renewed during a large entry on a long link",
+    page: "reference/limits.md",
+    sentence: "A renewal takes several round trips meanwhile.",
+  },
+  "lanes-in-one-queue": {
+    condition: "a tunnel queues heartbeats after a large entry of another connection",
+    page: "reference/limits.md",
+    sentence: "The connections between two members must share the link.",
+  },
+  "joiner-misses-old-cluster": {
+    condition: "a member of a restored cluster is away when the others stop for the old cluster",
+    page: "reference/backups.md",
+    sentence: "A member that was away and lists no old member learns it only then.",
+  },
   "short-of-cpu": {
     condition: "overloaded members compete for CPU time",
     page: "reference/limits.md",
