@@ -265,6 +265,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly backup?: BackupStatus;
     readonly priority?: number;
     readonly handOver?: string;
+    readonly rollout?: string;
     readonly trace?: TraceStats;
 }
 
@@ -581,6 +582,7 @@ interface StatusPage {
     readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
     readonly priority?: number;
     readonly handOver?: string;
+    readonly rollout?: string;
     readonly term: number;
     readonly leader: number;
     readonly spareVoters?: number;

@@ -206,6 +206,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly backup?: BackupStatus;
     readonly priority?: number;
     readonly handOver?: string;
+    readonly rollout?: string;
     readonly trace?: TraceStats;
 }
 

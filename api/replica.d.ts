@@ -249,11 +249,15 @@ export class Replica<R> {
     get space(): {
         readonly reserve: {
             readonly spareBytes: number;
+            readonly lacksSpace: boolean;
             measure(): void;
             takeEarly(): Promise<void>;
         };
         readonly housekeeper: {
             economize(): void;
+        };
+        readonly receiver: {
+            ignoresLeader: boolean;
         };
     };
     get members(): Members;

@@ -63,7 +63,10 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
     members.includes(id) && flow === "snapshot" && heardMsAgo < NOTICE_MS;
   const isExcused = ({ id, match }: PeerStatus): boolean => {
     const { lacksDisk = false, leadership } = leader.pod.parts?.member.reports?.of(id) ?? {};
-    return fleet.site.judge.excuses("transfer-to-ill-member", lacksDisk || (match > 0 && leadership === "unfit"));
+    return fleet.site.judge.excuses(
+      "transfer-to-ill-member",
+      lacksDisk || (match > 0 && leadership === "unfit"),
+    );
   };
   expect("joining: one transfer at a time", peers.filter(isLoading).every(isExcused));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
