@@ -109,6 +109,10 @@ test("an upgrade that throws leaves the old version running, until a higher one 
     );
     assert.match(one.parts.problems[0]?.text ?? "", /stays at version 1/);
 
+    await restart(stage, 3, first);
+    await stage.clock.sleep(1000);
+    assert.equal(one.port.application.rollout, undefined);
+
     const corrected = { ...second, version: 3 };
     for (const id of [1, 2]) await restart(stage, id, corrected);
     const { cluster } = await restart(stage, 3, corrected);
@@ -145,7 +149,7 @@ test("the calls and the status name a member whose release of Holdfast is unknow
   withMembers(async (stage) => {
     const { port } = await stage.start(1, first);
     await stage.start(2, first);
-    const message = /release of Holdfast( yet)?: update, start or remove member 3$/;
+    const message = /start or remove member 3$/;
 
     await assert.rejects(port.repairs.adopt(1), { message });
     await assert.rejects(port.store.skipTo(100, {}), { message });

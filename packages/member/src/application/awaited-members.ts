@@ -27,6 +27,9 @@ export function rolloutAwaits(
   { release, agreed }: Pick<ApplicationMachine, "release" | "agreed">,
 ): string | undefined {
   const peers = [...releases.keys()];
+  const unheard = peers.filter((id) => formatsFile.newestOf(id) === undefined);
+  if (unheard.length > 0)
+    return `can't use all features until it has heard from each member: start or remove ${listed(unheard)}`;
   const older = peers.filter((id) => (formatsFile.newestOf(id) ?? 0) < FORMATS.newest);
   if (older.length > 0)
     return `can't use all features of its release of Holdfast yet: ${remedyFor(older)}`;
@@ -35,7 +38,9 @@ export function rolloutAwaits(
     other.version < release.version ||
     (other.version === release.version &&
       [...release.commands].some((name) => !other.commands.has(name)));
-  if (release.version === 0 || !isBehind(agreed)) return undefined;
+  // An upgrade that has failed isn't tried again, whichever members have it.
+  if (release.version === 0 || agreed?.failed === release.version || !isBehind(agreed))
+    return undefined;
   const lacking = peers.filter((id) => isBehind(decodeCapabilities(releases.get(id))));
   if (lacking.length === 0) return undefined;
   return `can't use its newest version or commands yet: ${remedyFor(lacking)}`;
