@@ -128,3 +128,26 @@ test("space-10 a member that can't save its values stops writes only if the majo
     await all.at(leader).cluster.kv.put("again", VALUE);
     assert.deepEqual(all.at(leader).port.health.conditions(), []);
   }));
+
+test("space-10 a first checkpoint that has long been hanging fails no write, and fills no memory", () =>
+  withMembers(async (stage) => {
+    const all = new Cached(stage);
+    stage.packSizes = { thresholdBytes: 2 * VALUE.length, packBytes: 100_000 };
+    await startAll(all, "aaa", { isStuck: false });
+    const { leader } = all.at(1).replica.status();
+    const ill = (leader % 3) + 1;
+    const create = all.disk(ill).create.bind(all.disk(ill));
+    const repaired = stage.clock.sleep(30_000);
+    all.disk(ill).create = (name) =>
+      name.endsWith(".pack") ? repaired.then(() => create(name)) : create(name);
+
+    for (let nth = 0; nth < PUTS; nth++) {
+      await all.at(leader).cluster.kv.put(`key/${nth}`, VALUE, { timeoutMs: 5000 });
+      if (nth === 5) await stage.clock.sleep(15_000);
+    }
+
+    const { health, store } = all.at(ill).port;
+    assert.equal(health.conditions()[0]?.code, "values-stuck");
+    assert.ok(store.local.liveBytes < 30 * VALUE.length, `${store.local.liveBytes} bytes`);
+    await repaired;
+  }));

@@ -264,7 +264,7 @@ export class Replica<R> {
   get space(): {
     readonly reserve: {
       readonly spareBytes: number;
-      readonly lacksSpace: boolean;
+      readonly local: { readonly lacksSpace: boolean; readonly taking: Index | undefined };
       measure(): void;
       takeEarly(): Promise<void>;
     };

@@ -37,7 +37,7 @@ const RELIEF_MS = 250;
 const RELIEF_MS_MAX = 1000;
 /** An attempt to make space may save the whole state, so the pause is this many times as long. */
 const PAUSE_PER_ATTEMPT = 4;
-/** A snapshot that takes this long counts as stuck, shortly before waiting writes are refused. */
+/** A snapshot that takes this long counts as stuck. */
 const STUCK_MS = 8000;
 /** The headroom is measured again after this share of a segment has been written. */
 const STEP_SHARE = 1 / 8;
@@ -56,8 +56,8 @@ export class Headroom {
   #dataBytes = 0;
   #quotaDueAt = 0;
   #isRelieving = false;
-  /** When the snapshot was requested that should end a shortage. Infinity if none is awaited. */
-  #requestedAt = Number.POSITIVE_INFINITY;
+  /** The snapshot that is being saved, and when it was first seen. */
+  #saving: { readonly index: number; readonly since: number } | undefined;
   /** Unlike the report, it stays true while this member ignores the leader. */
   #lacksMemory = false;
 
@@ -84,9 +84,11 @@ export class Headroom {
    * that lag. Keys above the default quota are the user's choice, or from an older release.
    */
   get #memoryBytes(): number {
-    const { dataBytes, movableBytes, liveBytes, onDiskBytes } = this.#parts.store.local;
-    const { fittingBytes, cacheBytes } = this.#budget;
-    const keyBytes = Math.max(fittingBytes, dataBytes - movableBytes);
+    const { dataBytes, movableBytes, liveBytes, onDiskBytes, hasPacks } = this.#parts.store.local;
+    const { fittingBytes, cacheBytes, memoryQuotaBytes } = this.#budget;
+    // Until its first packs, all values count as keys. Members that have packs go on admitting more.
+    const keyBytesMax = !hasPacks && this.#isDiskStuck ? memoryQuotaBytes : dataBytes;
+    const keyBytes = Math.max(fittingBytes, Math.min(dataBytes - movableBytes, keyBytesMax));
     const historyBytes = Math.min(historyBytesWithin(keyBytes), keyBytes);
     const limit = keyBytes + Math.min(cacheBytes, movableBytes) + 2 * historyBytes;
     return limit - (liveBytes - onDiskBytes);
@@ -106,7 +108,8 @@ export class Headroom {
   /** Only the disk is in the way. Any other obstacle may need entries of the log to be removed. */
   get #isDiskStuck(): boolean {
     const { replica, machine, clock } = this.#parts;
-    const isStuck = replica.space.reserve.lacksSpace || clock.now() >= this.#requestedAt + STUCK_MS;
+    const hangs = this.#saving !== undefined && clock.now() >= this.#saving.since + STUCK_MS;
+    const isStuck = replica.space.reserve.local.lacksSpace || hangs;
     return isStuck && machine.ruleOnSnapshot("space").kind === "take";
   }
 
@@ -134,6 +137,7 @@ export class Headroom {
     this.#timer?.cancel();
     if (this.#hasEnded) return void gate.end();
     this.#writtenBytes = 0;
+    this.#noteSaving();
     if (reports.own.lacksDisk) replica.space.reserve.measure();
     const [memoryBytes, diskBytes] = [this.#memoryBytes, this.#diskBytes];
     this.#lacksMemory = memoryBytes < 0;
@@ -174,6 +178,13 @@ export class Headroom {
     return `member ${numberOf(full[0])} ${NO_DISK}`;
   }
 
+  #noteSaving(): void {
+    const { taking: index } = this.#parts.replica.space.reserve.local;
+    if (index === undefined) this.#saving = undefined;
+    else if (index !== this.#saving?.index)
+      this.#saving = { index, since: this.#parts.clock.now() };
+  }
+
   #noteShortage(text: string | undefined): void {
     const { store, machine, clock } = this.#parts;
     const [now, dataBytes] = [clock.now(), bytesByKind(store.local).data];
@@ -202,7 +213,7 @@ export class Headroom {
     this.#isRelieving = true;
     for (let attempts = 1; this.#isShort; attempts++) {
       const [began, before] = [clock.now(), this.reports.own];
-      await this.#takeSnapshot();
+      await replica.space.reserve.takeEarly();
       this.#update();
       if (this.reports.own !== before) attempts = 0;
       if (attempts < 2) continue;
@@ -224,12 +235,6 @@ export class Headroom {
     if (keepsHistory || revision <= compactedRevision) return;
     // If this fails, the next attempt compacts.
     await store.execute({ kind: "compact", revision }).catch(() => {});
-    await this.#takeSnapshot();
-  }
-
-  async #takeSnapshot(): Promise<void> {
-    this.#requestedAt = this.#parts.clock.now();
-    await this.#parts.replica.space.reserve.takeEarly();
-    this.#requestedAt = Number.POSITIVE_INFINITY;
+    await replica.space.reserve.takeEarly();
   }
 }

@@ -25,7 +25,7 @@ export interface ReserveOptions {
   readonly store: Pick<OpenStore, "wal" | "snapshots">;
   readonly local: Pick<
     LocalSnapshots<unknown>,
-    "unsavedBytes" | "lacksSpace" | "mayTakeEarly" | "pending" | "request"
+    "unsavedBytes" | "lacksSpace" | "taking" | "mayTakeEarly" | "pending" | "request"
   >;
   readonly segmentBytes: number;
 }
@@ -44,9 +44,8 @@ export class SnapshotReserve {
     this.#options = options;
   }
 
-  /** The last snapshot didn't fit on the disk. */
-  get lacksSpace(): boolean {
-    return this.#options.local.lacksSpace;
+  get local(): Pick<LocalSnapshots<unknown>, "lacksSpace" | "taking"> {
+    return this.#options.local;
   }
 
   /** The free space beyond the reserve. It may be negative, and is infinite if it is unknown. */
