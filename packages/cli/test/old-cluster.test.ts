@@ -59,6 +59,16 @@ describe("the old cluster still works", { concurrency: 2 }, () => {
     assert.deepEqual(failures, []);
   });
 
+  test("restore-12 a directory that has given way opens at another address", async (t) => {
+    const { start } = await mistake(t);
+    await assert.rejects(start(1), REFUSAL);
+    const [elsewhere = ""] = await freeAddresses(1);
+
+    const copy = await start(1, { 1: elsewhere });
+
+    assert.equal((await copy.kv.get("key"))?.value, "saved");
+  });
+
   test("restore-11 a directory without an origin, as 0.4 restored it, doesn't open either", async (t) => {
     const { dir, start } = await mistake(t);
     const disk = await openDirectoryDisk(dir(1));

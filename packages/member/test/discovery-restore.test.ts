@@ -153,7 +153,7 @@ test("restore-3 of two that have served while DNS hid them, one stops and says s
 
     const failures = pods.flatMap((pod) => pod.failures);
     assert.equal(failures.length, 1);
-    assert.match(`${failures[0]}`, /has served calls too, so keep a copy of its directory/);
+    assert.match(`${failures[0]}`, /may have served calls too, so keep a copy of its directory/);
   }));
 
 test("restore-3 a restored replica doesn't serve beside the empty cluster of the others", () =>

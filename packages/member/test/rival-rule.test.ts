@@ -33,6 +33,8 @@ test("restore-3 no stranger, and no member of a lost cluster, stops several memb
   const larger = claim(2, { hasWrites: true, stage: "grown", size: 3 });
   assert.equal(winnerOver(own, [larger], 3), undefined);
   assert.equal(winnerOver(own, [{ ...larger, isLeader: false }], 5), undefined);
+  const lone = claim(1, { hasWrites: true });
+  assert.equal(winnerOver(lone, [{ ...larger, isLeader: false }], 3), undefined);
   assert.equal(winnerOver(own, [{ ...larger, from: 98 }], 5), undefined);
 });
 

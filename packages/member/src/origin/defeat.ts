@@ -19,16 +19,19 @@ export type Defeat = Writes &
     | { readonly to: "origin"; readonly clusterId: number; readonly addresses: readonly string[] }
   );
 
+/** `ownAddress` is where the member ran when it gave way. */
+export type SavedDefeat = Defeat & { readonly ownAddress?: string };
+
 const NAME = "gave-way";
 const FORMAT = 1;
 
 /** Undefined if the file is missing or damaged. The member then relies on asking the others. */
-export async function readDefeat(disk: Disk): Promise<Defeat | undefined> {
+export async function readDefeat(disk: Disk): Promise<SavedDefeat | undefined> {
   const [format, defeat] = (await readChecked(disk, NAME)) ?? [];
   return format === FORMAT && isDefeat(defeat) ? defeat : undefined;
 }
 
-export function writeDefeat(disk: Disk, defeat: Defeat): Promise<void> {
+export function writeDefeat(disk: Disk, defeat: SavedDefeat): Promise<void> {
   return writeChecked(disk, NAME, [FORMAT, defeat]);
 }
 
@@ -47,12 +50,12 @@ export function errorOf(defeat: Defeat): Error {
   }
   const winner = listed([defeat.number]);
   const keep = mayHaveWrites
-    ? "this one has served calls too, so keep a copy of its directory, and "
+    ? `this one ${defeat.ours ? "has" : "may have"} served calls too, so keep a copy of its directory, and `
     : "";
   return new RestoredTwiceError(
     defeat.number,
     `${keep}start this one with an empty directory, so that it joins ${winner}. To use this ` +
-      `one's data instead, stop the other cluster, and delete ${NAME}.dat in this directory`,
+      `cluster's data instead, stop the other cluster, and delete ${NAME}.dat on each member of this one`,
   );
 }
 

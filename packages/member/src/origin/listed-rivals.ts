@@ -86,10 +86,9 @@ export class ListedRivals {
 async function claimsAt(
   address: string,
   { isListed, number }: Rival,
-  { host, node, replica }: RestoredMember,
+  { host, node, replica, address: own }: RestoredMember,
   signal: JoinedSignal,
 ): Promise<readonly Claim[]> {
-  const own = replica.announcedBy(node.identity.nodeId);
   // Two lists may spell an address differently. A member that is alone doesn't rely on them.
   const isExpected = isListed && node.entrance.isLoneFounder;
   try {

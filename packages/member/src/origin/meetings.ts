@@ -22,6 +22,8 @@ export class Meetings implements WatchOrigin {
   readonly #rivals: ListedRivals;
   /** Where an earlier process has found the origin. */
   #remembered: readonly string[] = [];
+  /** Where that process ran. */
+  #formerAddress: string | undefined;
 
   constructor(host: MeetingHost) {
     this.#host = host;
@@ -40,6 +42,7 @@ export class Meetings implements WatchOrigin {
     const defeat = await readDefeat(disk);
     if (defeat?.to === "rival") throw errorOf(defeat);
     this.#remembered = defeat?.addresses ?? [];
+    this.#formerAddress = defeat?.ownAddress;
   }
 
   /** With discovery, the survey brings the claims. */
@@ -58,6 +61,9 @@ export class Meetings implements WatchOrigin {
     };
     this.restored = member;
     this.#rivals.start(member);
+    // A copy at another address may run beside the origin. With discovery, addresses change anyway.
+    if (this.#host.survey === undefined && member.address !== this.#formerAddress)
+      this.#remembered = [];
     await watchOrigin(member, this.#remembered);
     while (member.isRunning && node.isAsking && clock.now() < end) await pause();
     await this.#rivals.asked();
@@ -67,9 +73,9 @@ export class Meetings implements WatchOrigin {
   /** Answers the call `claim`. */
   claimFor({ address }: OperatorRequest): object | null {
     if (this.restored?.isRunning !== true) return null;
-    const { claim, node, replica } = this.restored;
+    const { claim, node } = this.restored;
     const listsCaller = node.listed.some((one) => isSameAddress(one, `${address}`));
-    return { address: replica.announcedBy(node.identity.nodeId), listsCaller, ...claim };
+    return { address: this.restored.address, listsCaller, ...claim };
   }
 
   /** Answers the call `writes`, which comes from a cluster that was restored from this one. */

@@ -42,6 +42,10 @@ export class RestoredMember {
     return this.replica.coreStatus().state === "running";
   }
 
+  get address(): string {
+    return this.replica.announcedBy(this.node.identity.nodeId);
+  }
+
   /** The last entry that was taken from the origin. If that is unknown, no write is before it. */
   get fork(): Point {
     const term = this.host.lastWrite?.originTerm ?? Number.MAX_SAFE_INTEGER;
@@ -99,7 +103,7 @@ export class RestoredMember {
     const signal = new JoinedSignal();
     const request = { call: "give-way", defeat, proof: this.#proof, signal };
     const told = settles(host.clock, this.#sendToPeers(request), { timeoutMs: BRIEF_MS });
-    const saved = writeDefeat(replica.disk, defeat);
+    const saved = writeDefeat(replica.disk, { ...defeat, ownAddress: this.address });
     // The program may exit when it gets the error, so the report waits for this promise.
     node.identity.leaving = Promise.allSettled([told, saved]).then(() => signal.fire());
     node.fail(errorOf(defeat));
@@ -123,7 +127,7 @@ export class RestoredMember {
   /** A member that was away may have returned at an address that only DNS or the list has. */
   async #sendToPeers(request: OperatorRequest): Promise<void> {
     const { replica, node, host } = this;
-    const called = new Set([replica.announcedBy(node.identity.nodeId)]);
+    const called = new Set([this.address]);
     const send = async (address: string): Promise<void> => {
       if (called.has(address) || addressFlaw(address) || isHidden(address)) return;
       called.add(address);

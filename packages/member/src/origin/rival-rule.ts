@@ -37,8 +37,10 @@ export function winnerOver(own: Claim, others: readonly Claim[], hosts: number):
   if (size > 1 && 2 * size > hosts && hasWrites(own)) return undefined;
   const [best] = others
     .filter(({ from, clusterId }) => from === own.from && clusterId !== own.clusterId)
-    // A member that is left of a lost cluster must not stop several that work.
-    .filter(({ isLeader }) => size === 1 || isLeader === true)
+    // A member that is left of a lost cluster must stop neither several members nor one with writes.
+    .filter(
+      (one) => one.isLeader === true || (size === 1 && !(hasWrites(own) && (one.size ?? 1) > 1)),
+    )
     .sort(byClaim);
   return best !== undefined && byClaim(best, own) < 0 ? best : undefined;
 }

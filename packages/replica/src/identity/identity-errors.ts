@@ -119,7 +119,7 @@ export class OldClusterAliveError extends Error {
         `at ${addresses.join(", ")}. ${newer && `${newer}. `}` +
         `To join the old cluster, move this directory away${kept} ` +
         "and start this member empty. To use the restored data instead, stop the old cluster, " +
-        "start this one again, and then start the old members with empty directories",
+        "start this cluster again, and then start the old members with empty directories",
     );
     this.name = "OldClusterAliveError";
   }
