@@ -15,6 +15,8 @@ import type { CallOptions } from "./waiting/deadline.ts";
 export interface StorePort {
   /** The default time limit of a call that begins now, in ms. Default 5000. */
   readonly timeoutMs?: number;
+  /** @internal This member's disk takes no entries, so its calls may stop working at any moment. */
+  readonly isDiskStalled?: boolean;
   /**
    * Carries out a command once, however often the connection breaks. Rejects with `NotDone` or
    * `Unknown`. If the store refuses the command, that is the response. Commands should reach the

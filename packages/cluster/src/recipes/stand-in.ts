@@ -29,6 +29,7 @@ export class StandInSwitch {
       watch: (request, signal) => this.#current.store.watch(request, signal),
     };
     Object.defineProperty(store, "timeoutMs", { get: () => own.store.timeoutMs });
+    Object.defineProperty(store, "isDiskStalled", { get: () => own.store.isDiskStalled });
     this.platform = { ...own, clock, store };
   }
 

@@ -51,6 +51,8 @@ const STANDBY_MS = 250;
 const STANDBYS_MAX = 20;
 /** A removed record stays away this long, as the other processes may be about to drop it, too. */
 const REMOVED_MS = 1000;
+/** How often a member whose disk has stalled looks whether it can take a run again. */
+const STALLED_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class Schedule {
@@ -218,6 +220,9 @@ export class Schedule {
     }
     const at = run === undefined ? this.#parts.planner.upcoming(record, now) : (run.retryAt ?? now);
     const waitMs = isRequested === true ? 0 : at - now;
+    // A member that falls behind amid a run would keep the others from the name for a whole TTL.
+    if (waitMs <= 0 && this.#host.platform.store.isDiskStalled)
+      return { kind: "run", waitMs: STALLED_MS };
     return { kind: isBackup ? "step-in" : "run", waitMs, isBackup };
   }
 

@@ -108,6 +108,12 @@ export class MemberStore implements StorePort {
     return this.#calls.timeoutMs;
   }
 
+  get isDiskStalled(): boolean {
+    const { replica } = this.#calls;
+    const { isDiskFull, diskWaitMs } = replica.coreStatus();
+    return isDiskFull || diskWaitMs > replica.standing.electionTimeoutMs;
+  }
+
   get quota(): Pick<Quota, "bytes" | "usedBytes" | "isFull"> {
     return this.#machine.quota;
   }
