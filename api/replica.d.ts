@@ -249,7 +249,10 @@ export class Replica<R> {
     get space(): {
         readonly reserve: {
             readonly spareBytes: number;
-            readonly lacksSpace: boolean;
+            readonly local: {
+                readonly lacksSpace: boolean;
+                readonly taking: Index | undefined;
+            };
             measure(): void;
             takeEarly(): Promise<void>;
         };
