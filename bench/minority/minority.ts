@@ -82,7 +82,7 @@ async function moveLeader(addresses: readonly string[], to: number): Promise<voi
   });
 }
 
-/** The first server falls ill. Resolves with the figures while it is ill, and once it is stopped. */
+/** The first server falls ill. Resolves with the figures then, and once it is stopped. */
 async function run(home: string, { server, illness, role }: Case): Promise<[Figures, Figures]> {
   const dir = join(home, "server-1");
   const wrapper = ["taskset", "-c", `${LAST_CORE}`, ...(illness.wrapper?.(dir) ?? [])];

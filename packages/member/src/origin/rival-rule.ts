@@ -37,7 +37,7 @@ export function winnerOver(own: Claim, others: readonly Claim[], hosts: number):
   if (size > 1 && 2 * size > hosts && hasWrites(own)) return undefined;
   const [best] = others
     .filter(({ from, clusterId }) => from === own.from && clusterId !== own.clusterId)
-    // A member that is left of a lost cluster must stop neither several members nor one with writes.
+    // The remnant of a lost cluster must stop neither several members nor one with writes.
     .filter(
       (one) => one.isLeader === true || (size === 1 && !(hasWrites(own) && (one.size ?? 1) > 1)),
     )

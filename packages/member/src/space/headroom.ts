@@ -86,7 +86,7 @@ export class Headroom {
   get #memoryBytes(): number {
     const { dataBytes, movableBytes, liveBytes, onDiskBytes, hasPacks } = this.#parts.store.local;
     const { fittingBytes, cacheBytes, memoryQuotaBytes } = this.#budget;
-    // Until its first packs, all values count as keys. Members that have packs go on admitting more.
+    // Until its first packs, all values count as keys. Members with packs go on admitting more.
     const keyBytesMax = !hasPacks && this.#isDiskStuck ? memoryQuotaBytes : dataBytes;
     const keyBytes = Math.max(fittingBytes, Math.min(dataBytes - movableBytes, keyBytesMax));
     const historyBytes = Math.min(historyBytesWithin(keyBytes), keyBytes);
