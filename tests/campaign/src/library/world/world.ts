@@ -151,8 +151,8 @@ export class World {
     this.dice = new Dice(this.#random.fork("world"));
     this.clock = new VirtualClock(scheduler);
     const random = this.#random.fork("network");
-    // Entries of the largest size need queues of the real size.
-    const sizes = plan.script === "links" && { queueBytesMax: 16 << 20 };
+    // Large entries need queues of the real size.
+    const sizes = ["links", "minority"].includes(`${plan.script}`) && { queueBytesMax: 16 << 20 };
     this.network = new SimNetwork(scheduler, random, { carrying: "connections", ...sizes });
     this.network.weather = { delayMs: latencyMs, jitterMs: latencyMs / 4, lost: 0, repeated: 0 };
     this.hosts = Array.from({ length: members + clients }, (_, at) =>
