@@ -25,7 +25,7 @@ import { RecentDelay } from "./priorities/recent-delay.ts";
 
 /** Readiness, leadership and remedy by code. The first unready condition becomes `trouble`. */
 export const CONDITIONS = {
-  // It comes first, because it explains why the member knows no leader.
+  // This condition comes first, because it explains why the member knows no leader.
   "values-stuck": ["unready", "resigns", "Free some space, or repair the disk."],
   // The replica finds these, one at a time. A full or silent disk hides those that it may cause.
   stopped: ["unready", "waits", "Correct the error, and restart the process."],

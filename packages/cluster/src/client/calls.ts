@@ -95,7 +95,7 @@ export class Calls {
   readonly #hedges: Hedges;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
-  /** Those that may fill the connection, oldest first. */
+  /** The calls that may fill the connection, oldest first. */
   readonly #large = new SlotMap<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;

@@ -23,7 +23,7 @@ export interface ComingCommand {
   readonly timeMs: number;
   /** False if it may never reach the store, for example because its session has ended. */
   readonly isCertain: boolean;
-  /** It isn't committed, so the next leader's log may end before it. Default false. */
+  /** The command isn't committed, so the next leader's log may end before it. Default false. */
   readonly mayBeLost?: boolean;
 }
 

@@ -16,7 +16,7 @@ import { type Claim, isClaim } from "./rival-rule.ts";
 
 interface Rival {
   readonly number: number;
-  /** It has answered at an address in the list. Otherwise it has only called. */
+  /** True if the rival has answered at a listed address, and false if it has only called. */
   isListed: boolean;
   metAt: number;
   asking?: Promise<void> | undefined;

@@ -144,7 +144,7 @@ export class RestoredMember {
     ]);
   }
 
-  /** Only members can compute it. Unlike their credentials, it is good for no other call. */
+  /** Only members can compute this proof. Unlike their credentials, it allows no other call. */
   get #proof(): string {
     return this.host.hash(`give-way ${this.replica.secret}`);
   }

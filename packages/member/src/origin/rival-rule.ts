@@ -13,7 +13,7 @@ const STAGES = ["held", "alone", "grown"] as const;
 export interface Restored {
   /** The id of the earlier cluster. */
   readonly from: number;
-  /** The last entry that was taken from it. */
+  /** The last entry that was taken from the earlier cluster. */
   readonly index: number;
   readonly stage: (typeof STAGES)[number];
   /** A caller has written since the restore, or may have. */

@@ -172,7 +172,7 @@ export class Driver implements Core, DiskQueueEvents {
     return this.#now;
   }
 
-  /** It takes urgent proposals even if the disk or the machine can't keep up. */
+  /** The driver takes urgent proposals even if the disk or the machine can't keep up. */
   step(input: Input): StepResult {
     const parts = this.#parts;
     if (parts === undefined) return STOPPED;
