@@ -131,7 +131,7 @@ test("a step ends when the release gets SIGKILL", async (t) => {
 });
 
 test("the steps have every planted bug once, and all the seeds", () => {
-  const rows = releaseRows({ from: 1, count: 20_000, dir: "" });
+  const rows = releaseRows({ from: 1, count: 10_000, dir: "" });
   const valuesOf = (flag: string, some: readonly Row[]): string[] =>
     some.flatMap(({ steps }) =>
       steps.flatMap(({ args }) => args[args.indexOf(flag) + 1]?.split(",") ?? []),
@@ -146,8 +146,11 @@ test("the steps have every planted bug once, and all the seeds", () => {
   );
   assert.equal(
     counts.reduce((sum, count) => sum + Number(count), 0),
-    20_000,
+    10_000,
   );
+  // A step would skip the seeds that another step has recorded in the same file.
+  const files = rows.flatMap(({ steps }) => steps.flatMap((step) => step.progressFile ?? []));
+  assert.equal(new Set(files).size, files.length);
   assert.deepEqual(
     selectRows(rows, ["store"]).map(({ name }) => name),
     ["seeds/store", "bugs/store"],

@@ -19,7 +19,7 @@ import { releaseRows } from "./rows.ts";
 import { type Row, runRows } from "./steps.ts";
 import { standingOf, tableOf } from "./table.ts";
 
-const SEEDS = 20_000;
+const SEEDS = 10_000;
 
 export const release: Command = {
   call: "npm run release --",

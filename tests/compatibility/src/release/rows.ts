@@ -42,18 +42,9 @@ const SIM_V8_FLAGS = [
   "--max-inlined-bytecode-size-cumulative=200",
 ];
 
-/**
- * Each world's share of the seeds, and the seeds in a step. Both follow what a seed costs. In its
- * first minute, a step spends up to half of its CPU time in the JIT compiler, so steps are long.
- */
-const SIZES: Readonly<Record<string, readonly [percent: number, perStep: number]>> = {
-  replicas: [60, 4000],
-  store: [10, 2000],
-  library: [10, 1000],
-  deployments: [10, 2000],
-  discovery: [10, 1000],
-};
-const RECIPE_SHARE = 1 / 500;
+/** In its first minute, a step spends up to half of its CPU time in the JIT compiler. */
+const SEEDS_PER_STEP = 1000;
+const RECIPE_SHARE = 1 / 250;
 const BUGS_PER_STEP = 12;
 const COURSE_SEEDS = 1000;
 const COURSE_SEEDS_PER_STEP = 100;
@@ -106,11 +97,11 @@ function nameOf({ flag }: World): string {
 }
 
 function seedRow(world: World, seeds: Seeds): Row {
-  const [percent, perStep] = SIZES[nameOf(world)] ?? assert.fail("A world has no share of seeds");
-  const all = Math.ceil((seeds.count * percent) / 100);
-  const steps = Array.from({ length: Math.ceil(all / perStep) }, (_, at) => {
-    const [from, count] = [seeds.from + at * perStep, Math.min(perStep, all - at * perStep)];
-    return campaignStep(world, { ...seeds, from, count });
+  const all = Math.ceil(seeds.count / WORLDS.length);
+  const steps = Array.from({ length: Math.ceil(all / SEEDS_PER_STEP) }, (_, at) => {
+    const before = at * SEEDS_PER_STEP;
+    const count = Math.min(SEEDS_PER_STEP, all - before);
+    return campaignStep(world, { ...seeds, from: seeds.from + before, count });
   });
   return {
     name: `seeds/${nameOf(world)}`,
@@ -155,7 +146,7 @@ function recipeRow(seeds: Seeds): Row {
 function campaignStep(world: World, { from, count, dir }: Seeds, recipe?: string): Step {
   const choice = `${world.flag ? `--${world.flag}` : ""} ${recipe ? `--recipe ${recipe}` : ""}`;
   const { name, args } = stepOf("sim", `${choice} --from ${from} --seeds ${count}`);
-  const json = join(dir, `${recipe ?? nameOf(world)}-${from}-${count}.ndjson`);
+  const json = join(dir, `${nameOf(world)}-${recipe ?? "any"}-${from}-${count}.ndjson`);
   return {
     name,
     // The limit is long, because real servers may leave a simulation little CPU time.
