@@ -1,7 +1,7 @@
 /** Programs that restart an application when its files change, with data among those files. */
 
 import assert from "node:assert/strict";
-import { readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -40,6 +40,31 @@ for (const [name, args] of Object.entries(WATCHERS)) {
   });
 }
 
+for (const [name, args] of Object.entries({ ...WATCHERS, "node --watch": ["--watch", "app.js"] })) {
+  test(`the README's first program counts on after an edit under ${name}`, async (t) => {
+    const readme = readFileSync(new URL("../../../../README.md", import.meta.url), "utf8");
+    // Without a pause between the commands, only `close` can save the state.
+    const app = /```js\n(.*?)```/s.exec(readme)?.[1]?.replace(", 500)", ", 20)") ?? "";
+    const file = args.at(-1) ?? "";
+    const cwd = userProject(t, { "package.json": `{ "type": "module" }`, [file]: app });
+    const watcher = watch(t, args, cwd);
+    await watcher.prints(/^9$/m);
+
+    writeFileSync(join(cwd, file), app.replace("+= n", "+= n * 1e6"));
+
+    await watcher.prints(/^3\d{6}$/m);
+    assert.doesNotMatch(watcher.output, /differs|crashed|NotDone|^3000000$/m);
+  });
+}
+
+function watch(t: TestContext, args: string[], cwd: string, env = {}): Program {
+  const options = { cwd, env: { ...process.env, HOME: cwd, ...env }, detached: true };
+  const watcher = new Program([process.execPath, ...args], options);
+  // The whole group, as the application would outlive its watcher.
+  t.after(() => process.kill(-watcher.pid, "SIGKILL") && watcher.exited);
+  return watcher;
+}
+
 /** Starts a member for each environment on an empty directory, and saves a file once. */
 async function develop(t: TestContext, args: string[], envs: Record<string, string>[]) {
   const cwd = userProject(t, {
@@ -48,13 +73,7 @@ async function develop(t: TestContext, args: string[], envs: Record<string, stri
     "app.ts": APP,
     "draft.js": "export const draft = 1;",
   });
-  const watchers = envs.map((env) => {
-    const options = { cwd, env: { ...process.env, HOME: cwd, ...env }, detached: true };
-    const watcher = new Program([process.execPath, ...args], options);
-    // The whole group, as the application would outlive its watcher.
-    t.after(() => process.kill(-watcher.pid, "SIGKILL") && watcher.exited);
-    return watcher;
-  });
+  const watchers = envs.map((env) => watch(t, args, cwd, env));
   await Promise.all(watchers.map((watcher) => watcher.prints(/^drafts 1$/m)));
   for (const { HOLDFAST_DIR: dir = "data" } of envs) {
     const isSaved = () => readdirSync(join(cwd, dir)).some((name) => /^members\.\w+$/.test(name));

@@ -92,7 +92,7 @@ export function replayDiffers(place: Place, outlook: Outlook): Difference & Plac
 }
 
 export function codeChanged(commands: readonly string[] | undefined): MachineEvent {
-  const rest = "it keeps the state that it had, and runs new calls with the new code";
+  const rest = "it keeps the state that it had saved, and uses the new code from there on";
   const text = `has found that ${named(commands)} now has another effect: ${rest}`;
   return { kind: "saved-state", subject: "changed", text };
 }
