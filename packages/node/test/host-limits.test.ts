@@ -10,6 +10,11 @@ import { cgroupMemoryBytes } from "../src/system/cgroup.ts";
 const SHARED_FOLDER = { type: 0x65735546, bsize: 1 << 20, blocks: 100, bavail: 10 };
 const skip = process.platform !== "linux" && "needs Linux";
 
+test("a volume with a block size of 0 has unknown space", () => {
+  const statfs = () => ({ type: 0, bsize: 0, blocks: 100, bavail: 10 });
+  assert.equal(freeBytesAt("shared", statfs), Number.POSITIVE_INFINITY);
+});
+
 test("free blocks count in frsize, not in the size of a transfer", () => {
   const statfs = () => ({ ...SHARED_FOLDER, frsize: 4096 });
   assert.equal(freeBytesAt("shared", statfs), 40_960);

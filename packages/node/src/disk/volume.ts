@@ -51,7 +51,8 @@ function bytesAt(
   try {
     const counts = statfs(path);
     // File systems without a size, such as ramfs and some of FUSE, report zeros.
-    return counts.blocks > 0 ? counts[count] * unitBytes(path, counts) : Number.POSITIVE_INFINITY;
+    const unit = counts.blocks > 0 ? unitBytes(path, counts) : 0;
+    return unit > 0 ? counts[count] * unit : Number.POSITIVE_INFINITY;
   } catch {
     // A directory that can't be used gets its own error elsewhere.
     return Number.POSITIVE_INFINITY;
