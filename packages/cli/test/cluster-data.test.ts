@@ -7,11 +7,11 @@ import { test } from "node:test";
 import { tmpDir } from "@holdfast/testkit";
 import { openClusterData } from "../src/local-cluster/cluster-data.ts";
 
-test("another number of nodes is rejected, as majorities need not overlap (§6)", (t) => {
+test("another number of nodes is rejected, as majorities need not overlap (§6)", async (t) => {
   const dir = tmpDir(t);
-  openClusterData(dir, 3);
-  openClusterData(dir, 3);
-  assert.throws(() => openClusterData(dir, 5), {
+  await openClusterData(dir, 3);
+  await openClusterData(dir, 3);
+  await assert.rejects(openClusterData(dir, 5), {
     code: "CLI_FAILED",
     message:
       `The data in ${dir} belongs to a cluster of 3 members: start it with --nodes 3, ` +
@@ -19,28 +19,28 @@ test("another number of nodes is rejected, as majorities need not overlap (§6)"
   });
 });
 
-test("a file that can't be read isn't taken for a missing one", (t) => {
+test("a file that can't be read isn't taken for a missing one", async (t) => {
   const dir = tmpDir(t);
   mkdirSync(join(dir, "cluster.json"));
-  assert.throws(() => openClusterData(dir, 3), { message: /^Cannot read the data directory/ });
+  await assert.rejects(openClusterData(dir, 3), { message: /^Cannot read the data directory/ });
 });
 
-test("the file gets its name only when it is synced", (t) => {
+test("the file gets its name only when it is synced", async (t) => {
   const dir = tmpDir(t);
   const sync = t.mock.method(fs, "fsyncSync", () => assert.fail("EIO"));
-  assert.throws(() => openClusterData(dir, 3), { message: /^Cannot write to .*EIO/ });
+  await assert.rejects(openClusterData(dir, 3), { message: /^Cannot write to .*EIO/ });
   sync.mock.restore();
   assert.equal(existsSync(join(dir, "cluster.json")), false);
 });
 
-test("a damaged file and a directory that can't be created are named in the error", (t) => {
+test("a damaged file and a directory that can't be created are named in the error", async (t) => {
   const dir = tmpDir(t);
   const file = join(dir, "cluster.json");
   for (const text of ["{", "{}", '{"nodes":"3"}']) {
     writeFileSync(file, text);
-    assert.throws(() => openClusterData(dir, 3), { message: `The file ${file} is damaged` });
+    await assert.rejects(openClusterData(dir, 3), { message: `The file ${file} is damaged` });
   }
-  assert.throws(() => openClusterData(join(file, "sub"), 3), {
+  await assert.rejects(openClusterData(join(file, "sub"), 3), {
     code: "CLI_FAILED",
     message: /^Cannot (read|write to) the data directory /,
   });

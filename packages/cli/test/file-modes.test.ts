@@ -35,7 +35,7 @@ test("data, locks, traces, backups, and restored and recovered directories", {
   const at = (name: string): string => join(home, name);
   const any = "127.0.0.1:0";
   const dir = at("local/data/1");
-  openClusterData(at("local"), 1);
+  await openClusterData(at("local"), 1);
   const options = { id: 1, dir, listen: any, peers: { 1: any }, client: any, trace: at("trace") };
   const server = await openServer({ ...options, log });
   try {

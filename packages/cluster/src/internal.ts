@@ -29,6 +29,7 @@ export {
   type ClusterHandleOptions,
   type HandlePlatform,
 } from "./handle/cluster-handle.ts";
+export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./handle/contexts.ts";
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
 export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
 export { heldNamesOf, type MapSize, mapsOf } from "./keyspace/overview.ts";

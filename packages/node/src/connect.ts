@@ -20,13 +20,14 @@ import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
-import { type Logger, standardErrorLog, writeLog } from "./observing/node-log.ts";
+import { type AnyLogger, debugLog, standardErrorLog, writeLog } from "./observing/logger.ts";
 import { checkLog, checkObject } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
 import { warnOfVariables } from "./settings/mistakes.ts";
 import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
+import { contexts } from "./system/contexts.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
@@ -48,7 +49,7 @@ export interface ConnectOptions<S, C, Q> {
   /** Files for TLS, if the members have it. */
   readonly tls?: TlsOptions | undefined;
   /** Default: warnings go to standard error. */
-  readonly log?: Logger | undefined;
+  readonly log?: AnyLogger | undefined;
 }
 
 /** A process that uses the cluster and isn't a member. */
@@ -91,6 +92,12 @@ export async function connect<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: Optional<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
+  return await contexts.detach(() => openClient(options));
+}
+
+async function openClient<S extends object, C extends object, Q extends object>(
+  options: Optional<ConnectOptions<S, C, Q>>,
+): Promise<Client<C, Q>> {
   checkObject(options, ["members", "discover", "machine", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;
   checkLog(log);
@@ -114,11 +121,13 @@ export async function connect<
   const platform = {
     ...systemPlatform(),
     observe,
+    debug: debugLog(log, {}),
     openStandIn: () => openStandIn(port.members, tls),
   };
   const port: ClientPort = new ClientPort({
     members,
     ...(name && { lookUp: () => lookUpReplicas(name) }),
+    machineVersion: machine && (machine.version ?? 1),
     clock: platform.clock,
     dialer: new ClientDialer(transport ?? PLAIN_TCP),
     random: () => randomInt(2 ** 47) / 2 ** 47,

@@ -14,14 +14,17 @@ import { logMemoryBytes } from "./member/memory.ts";
 import { numberedEvent } from "./member/numbers.ts";
 import { peerAccess } from "./member/peer-access.ts";
 import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
-import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
+import { standardErrorLog } from "./observing/logger.ts";
+import { NodeLog } from "./observing/node-log.ts";
 import { NodeMetrics } from "./observing/node-metrics.ts";
 import type { TracedNode } from "./observing/trace-node.ts";
+import { buildOutputWarning } from "./settings/build-output.ts";
 import { checkOptions, numbersFor } from "./settings/check-options.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
 import { checkDirectoryName } from "./settings/odd-directory.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { systemClock } from "./system/clock.ts";
+import { contexts } from "./system/contexts.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
 const FRAME_OVERHEAD_BYTES = 1 << 20;
@@ -50,7 +53,7 @@ const FIRST_ANSWERS_MS = 1000;
 export async function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
 ): Promise<HoldfastNode<R, M>> {
-  return new HoldfastNode(await openParts<R, M>(options));
+  return await contexts.detach(async () => new HoldfastNode<R, M>(await openParts<R, M>(options)));
 }
 
 /** Opens what a node runs on. Rejects like `openNode`. */
@@ -82,7 +85,8 @@ export async function openParts<R, M extends Machine<R>>(
   let trace: TracedNode | undefined;
   let replica: Replica<R> | undefined;
   try {
-    log.openDirectory(openDirectoryWarning(disk.dir));
+    log.directory("open-directory", openDirectoryWarning(disk.dir));
+    log.directory("build-output", buildOutputWarning(disk.dir));
     // Loaded only if needed, so that nodes start faster.
     if (settings.trace !== undefined) {
       const { openTrace } = await import("./observing/trace-node.ts");

@@ -10,7 +10,7 @@ import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
-import { standardErrorLog, writeLog } from "./observing/node-log.ts";
+import { standardErrorLog, writeLog } from "./observing/logger.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";

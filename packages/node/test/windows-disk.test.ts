@@ -84,3 +84,23 @@ test("a file can be listed and opened at each step of its replacement", async (t
 
   assert.equal((await Promise.all(checks)).length, 10);
 });
+
+for (const code of ["EPERM", "EBUSY", "EACCES"]) {
+  test(`files are renamed and removed although a scanner holds them, with ${code}`, async (t) => {
+    const dir = tmpDir(t);
+    for (const name of ["a", "c", "d"]) fs.writeFileSync(join(dir, name), name);
+    let tries = 0;
+    const scanned = likeWindows(() => {
+      if (++tries % 3 !== 0) throw Object.assign(new Error("held"), { code });
+    });
+    const disk = await openDiskOn(scanned, dir, undefined, true);
+
+    await disk.rename("a", "b");
+    await disk.rename("b", "c");
+    await disk.remove("d");
+    await disk.close();
+
+    assert.deepEqual(fs.readdirSync(dir), ["c"]);
+    assert.equal(fs.readFileSync(join(dir, "c"), "utf8"), "a");
+  });
+}

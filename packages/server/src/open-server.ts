@@ -3,6 +3,7 @@
 import type { BackupOptions, Machine } from "holdfast";
 import {
   checkOptionsOf,
+  contexts,
   type MemberSettings,
   openDiscovering,
   openMember,
@@ -46,7 +47,7 @@ export async function openServer(
   const all = { ...given, isServer: true, ignoresCertificateNames };
   const member = await (isDiscovering(all) ? openDiscovering(all) : openMember(all));
   try {
-    return await startServer(member, settings, () => member.close());
+    return await contexts.detach(() => startServer(member, settings, () => member.close()));
   } catch (error) {
     await member.close();
     throw error;

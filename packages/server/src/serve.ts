@@ -1,7 +1,13 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
 import type { Member, NodeStatus } from "holdfast";
-import { checkOptionsOf, formatAddress, RunningMember, writeLog } from "holdfast/internal";
+import {
+  checkOptionsOf,
+  contexts,
+  formatAddress,
+  RunningMember,
+  writeLog,
+} from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
@@ -102,7 +108,7 @@ export class HoldfastServer {
  * ```
  */
 export async function serve(member: Member, options: ServeOptions): Promise<HoldfastServer> {
-  return await startServer(member, checkServeOptions(options));
+  return await contexts.detach(() => startServer(member, checkServeOptions(options)));
 }
 
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */

@@ -38,6 +38,8 @@ export function jobTable({ first, count, at }: SchedulesPage): Table {
 
 function rowsOf(schedule: Schedule, now: number): Table["rows"] {
   const { name, last, error } = schedule;
+  const stop = last?.stoppedBy === "cancel" ? "canceled, " : "cut short, ";
+  const failure = last?.hasFailed ? "failed, " : "";
   const row: readonly Cell[] = [
     { label: keyLabel(toBytes(name)) },
     stateOf(schedule, now),
@@ -45,7 +47,7 @@ function rowsOf(schedule: Schedule, now: number): Table["rows"] {
       ? "none yet"
       : {
           text: `${formatDuration(now - last.endedAt)} ago`,
-          detail: `${last.hasFailed ? "failed, " : ""}${counted(last.attempts, "attempt", "attempts")}`,
+          detail: `${last.stoppedBy ? stop : failure}${counted(last.attempts, "attempt", "attempts")}`,
         },
     nextOf(schedule, now),
   ];

@@ -1,14 +1,16 @@
 /** `holdfast ask` and `holdfast do`: the queries and commands of the application's machine. */
 
+import { text as readText } from "node:stream/consumers";
 import { inspect } from "node:util";
-import { type MachineNames, shown } from "holdfast/internal";
+import { type InputUse, type MachineNames, shown } from "holdfast/internal";
 import { UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
 import { harmless, printLine, table } from "../program/output.ts";
+import { mayHavePipedInput } from "../program/piped-input.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
-import { readMachine } from "../remote/read-machine.ts";
+import { isTooOld, readMachine } from "../remote/read-machine.ts";
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null };
 const STRINGS_AND_NUMBERS = /"(?:[^"\\]|\\.)*"|\d[\d.e+-]*/gi;
@@ -28,7 +30,11 @@ export const doCommand: Command = {
   summary: "Run a command of the application's state machine, or list the commands",
   operands: ["[NAME]", "[JSON]"],
   flags: CLIENT_FLAGS,
-  examples: ["holdfast do", `holdfast do deposit '{"name":"ann","amount":20}'`],
+  examples: [
+    "holdfast do",
+    `holdfast do deposit '{"name":"ann","amount":20}'`,
+    "holdfast do setPrices - < prices.json",
+  ],
   run: (settings, [name, json]) =>
     name === undefined ? list(settings, "commands") : call(settings, "do", name, json),
 };
@@ -38,8 +44,13 @@ async function call(
   settings: Settings,
   verb: "ask" | "do",
   name: string,
-  json: string | undefined,
+  operand: string | undefined,
 ): Promise<number> {
+  if (operand === undefined && (await mayHavePipedInput(() => inputUse(settings, verb, name)))) {
+    const problem = `${shown(name)} would run without the data on standard input`;
+    throw new UsageError(`${problem}: add - to pass that data, or < /dev/null to pass no input`);
+  }
+  const json = operand === "-" ? await readText(process.stdin) : operand;
   const input = json === undefined ? undefined : inputIn(json);
   if (verb === "do" && json !== undefined) checkDigits(json);
   const answer = await withClient(
@@ -54,8 +65,25 @@ async function call(
   return 0;
 }
 
+/** An unknown name counts as taking no input, so that the call itself reports the mistake. */
+async function inputUse(settings: Settings, verb: "ask" | "do", name: string): Promise<InputUse> {
+  let use: InputUse = "optional";
+  await readMachine<MachineNames>(settings, { call: "names" }, ({ commands, queries }) => {
+    const found = (verb === "do" ? commands : queries).find((one) => one.name === name);
+    if (found === undefined || found.input === "none") use = "none";
+    // Without its input a query does no harm, and a validator decides for itself.
+    else if (verb === "do" && !found.hasValidator) use = found.input ?? use;
+    return true;
+  }).catch((error: Error) => {
+    // A member that is too old to say can still serve the call.
+    if (!isTooOld(error)) throw error;
+  });
+  return use;
+}
+
 async function list(settings: Settings, kind: keyof MachineNames): Promise<number> {
-  await readMachine<MachineNames>(settings, { call: "names" }, ({ [kind]: all }) => {
+  await readMachine<MachineNames>(settings, { call: "names" }, (names) => {
+    const all = names[kind].map(({ name, hasValidator }) => ({ name, hasValidator }));
     const header = [kind === "commands" ? "command" : "query", "validator"];
     const rows = all.map(({ name, hasValidator }) => [name, hasValidator ? "yes" : "no"]);
     printLine(settings.has("json") ? jsonOf(all) : table(header, rows));

@@ -5,7 +5,7 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
 import { fromEnv } from "holdfast";
-import { FILE_MODE, streamAt, syncFolder } from "holdfast/internal";
+import { FILE_MODE, retryWhileHeld, streamAt, syncFolder } from "holdfast/internal";
 import { CallError, NodeConfigError } from "holdfast/replica";
 import { openBackupDisk } from "../directory/backup-file.ts";
 import { newestBackupIn } from "../directory/backup-folder.ts";
@@ -116,7 +116,7 @@ async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<
       const reason = lineOf(damaged[0]?.error);
       throw new CliError(`Nothing was saved, try another member: ${reason}`);
     }
-    await rename(unfinished, to);
+    await retryWhileHeld(() => rename(unfinished, to));
     await syncFolder(dirname(to));
     return whole;
   } catch (error) {

@@ -30,7 +30,7 @@ export const cluster: Command = {
   async run(settings) {
     const options = clusterOptions(settings);
     await checkPorts(options);
-    const isNew = openClusterData(options.dir, options.nodes);
+    const isNew = await openClusterData(options.dir, options.nodes);
     makeTraceDir(options.traceDir);
     const print = linePrinter();
     let page: PageServer | undefined;

@@ -18,6 +18,11 @@ const UNATTENDED =
 const STUCK =
   "A wrong clock has moved what is stuck into the future. Correct the clocks of all\n" +
   "processes and of this machine, and run holdfast jobs repair.";
+const STOPS = {
+  "time-limit": "cut short by its time limit",
+  cancel: "canceled",
+  signal: "cut short by its signal",
+} as const;
 
 export const jobs: Command = {
   call: "holdfast jobs",
@@ -111,10 +116,11 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
 
 function rowOf(schedule: ScheduleStatus, now: number): readonly string[] {
   const { name, nextAt, run, last, error } = schedule;
+  const ending = last?.stoppedBy ? STOPS[last.stoppedBy] : last?.hasFailed && "failed";
   return [
     cell(name),
     stateOf(schedule, now),
-    last ? `${relative(last.endedAt, now)}${last.hasFailed ? ", failed" : ""}` : "-",
+    last ? `${relative(last.endedAt, now)}${ending ? `, ${ending}` : ""}` : "-",
     String((run ?? last)?.attempts ?? "-"),
     nextAt === null ? "-" : `${utc(nextAt)} (${relative(nextAt, now)})`,
     error ? `${relative(error.at, now)}: ${cell(error.message)}` : "-",

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DIRECTORY_MODE, FILE_MODE, namingOwner } from "holdfast/internal";
+import { DIRECTORY_MODE, FILE_MODE, namingOwner, retryWhileHeld } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 
 const FILE = "cluster.json";
@@ -12,7 +12,7 @@ const FILE = "cluster.json";
  * afterwards: the majorities before and after need not overlap, so acknowledged writes could be
  * lost (§6). Returns whether the cluster is new. Throws `CliError`.
  */
-export function openClusterData(dir: string, nodes: number): boolean {
+export async function openClusterData(dir: string, nodes: number): Promise<boolean> {
   const known = read(dir);
   if (known === nodes) return false;
   if (known !== undefined) {
@@ -25,7 +25,7 @@ export function openClusterData(dir: string, nodes: number): boolean {
     mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE });
     const text = `${JSON.stringify({ nodes })}\n`;
     writeFileSync(join(dir, `${FILE}.new`), text, { flush: true, mode: FILE_MODE });
-    renameSync(join(dir, `${FILE}.new`), join(dir, FILE));
+    await retryWhileHeld(() => renameSync(join(dir, `${FILE}.new`), join(dir, FILE)));
   } catch (cause) {
     const reason = lineOf(namingOwner(cause, dir));
     throw new CliError(`Cannot write to the data directory ${dir}: ${reason}`, { cause });

@@ -67,7 +67,8 @@ function isUnanswered(error: unknown): boolean {
 async function reach(settings: Settings, names: Names, timeoutMs: number): Promise<AnyClient> {
   const members = (await addressesOf(settings, "peer")).map(({ address }) => address);
   const tls = clusterTls(settings);
-  const machine = { state: () => ({}), commands: {}, ...names };
+  // Operators write their input for whichever version runs, so this client is never an older one.
+  const machine = { version: Number.MAX_SAFE_INTEGER, state: () => ({}), commands: {}, ...names };
   const options = { machine, ...(tls && { tls }) };
   let reached = await attempt({ ...options, members }, timeoutMs);
   if ("trouble" in reached && reached.reasons.includes("other-protocol")) {

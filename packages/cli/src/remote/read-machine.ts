@@ -47,3 +47,8 @@ export function readMachine<T>(
   };
   return askAnyNode(settings, ask, ({ reason }) => reason !== "not-found");
 }
+
+/** Whether `readMachine` has failed because the member doesn't know the request. */
+export function isTooOld({ message }: Error): boolean {
+  return message === TOO_OLD;
+}

@@ -21,6 +21,8 @@ export interface MemberLinkOptions {
   readonly members: readonly string[];
   /** Finds more addresses to try, at the start and whenever all have failed. */
   readonly lookUp?: () => Promise<readonly string[]>;
+  /** The version of the machine that the client's code has, if it has one. */
+  readonly machineVersion?: number | undefined;
   readonly dialer: Dialer;
   readonly clock: Clock;
   /** Returns a number from 0 to 1, exclusive. */
@@ -252,7 +254,9 @@ export class MemberLink {
     attempt.line = this.#options.dialer.dial(address, {
       opened: () => {
         this.#awaitAnswer(attempt);
-        attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+        const { machineVersion } = this.#options;
+        const own = machineVersion === undefined ? [] : ["client", machineVersion];
+        attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, ...own));
       },
       arriving: () => {
         if (attempt === this.#current) this.#heard();

@@ -14,15 +14,18 @@ import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { Schedules } from "../schedules/operations.ts";
 import type { Scheduler } from "../schedules/scheduler.ts";
+import { bindTimes } from "../schedules/timetable.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
+import { type Contexts, NO_CONTEXTS } from "./contexts.ts";
 import { Kv, throwFailure } from "./kv.ts";
 import { heldLease } from "./kv-requests.ts";
 import { type OpenChannel, Publisher } from "./publisher.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
-export interface HandlePlatform extends Omit<Platform, "store"> {
+export interface HandlePlatform extends Omit<Platform, "store" | "detach"> {
   readonly tracingChannel?: OpenChannel | undefined;
+  readonly contexts?: Contexts;
 }
 
 export interface ClusterHandleOptions<S, C extends object, Q extends object> {
@@ -48,6 +51,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   readonly #options: ClusterHandleOptions<S, C, Q>;
   readonly #recipes: Recipes;
   readonly #publisher: Publisher;
+  readonly #contexts: Contexts;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
   /** Fires with `#end`. An `AbortSignal` searches all its listeners whenever it gets one more. */
@@ -59,9 +63,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     this.#options = options;
     this.#end = platform.createController();
     this.#endOfWatches = new JoinedSignal(this.#end.signal);
-    const withStore = { ...platform, store: port.store };
+    this.#contexts = platform.contexts ?? NO_CONTEXTS;
+    const withStore = { ...platform, store: port.store, detach: this.#contexts.detach };
     this.#recipes = new Recipes(withStore);
-    this.#publisher = new Publisher(platform.tracingChannel);
+    this.#publisher = new Publisher(platform.tracingChannel, this.#contexts);
     this.kv = new Kv(withStore, this.#end.signal, this.#recipes, this.#publisher);
     this.schedules = new Schedules(withStore, this.#recipes.scheduler, this.#publisher);
     const calls = this.with({});
@@ -93,7 +98,9 @@ export class ClusterHandle<S, C extends object, Q extends object>
         ),
       ),
       watch: byName(queries, (name, given) =>
-        this.#answers(name, copyForQuery(inputOf(name, given)), options),
+        this.#publisher.stream(() =>
+          this.#answers(name, copyForQuery(inputOf(name, given)), options),
+        ),
       ),
     };
     // The names are those of the machine.
@@ -107,7 +114,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     }
     checkNames(options, ["signal", "timeoutMs"]);
     checkCall(options);
-    await this.#options.port.application.activate(version, options);
+    await this.#contexts.detach(() => this.#options.port.application.activate(version, options));
   }
 
   lock<T>(name: string, task: Task<T>, options?: LockOptions): Promise<Awaited<T>>;
@@ -115,11 +122,15 @@ export class ClusterHandle<S, C extends object, Q extends object>
   lock(
     ...args: [string, (LockOptions | Task<unknown> | undefined)?, (LockOptions | undefined)?]
   ): Promise<unknown> {
-    return this.#publisher.call("lock", args[0], async () => {
-      const max = typeof args[1] === "function" ? 3 : 2;
-      const [name, second, options] = knownArguments("lock", args, max);
-      if (typeof second !== "function") return this.#recipes.lock(name, second);
-      return this.#recipes.locked(name, this.#publisher.task("lock.task", name, second), options);
+    const [name, second] = args;
+    if (typeof second === "function") {
+      return this.#publisher.callWithTask("lock", name, second, async (task) =>
+        this.#recipes.locked(name, task, knownArguments("lock", args, 3)[2]),
+      );
+    }
+    return this.#publisher.call("lock", name, async () => {
+      knownArguments("lock", args, 2);
+      return this.#recipes.lock(name, second);
     });
   }
 
@@ -149,21 +160,23 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const max = typeof args[1] === "function" ? 3 : 2;
     const [name, second, options] = knownArguments("lead", args, max);
     if (typeof second === "function") {
-      return this.#recipes.leading(name, this.#publisher.task("lead.term", name, second), options);
+      const task = this.#publisher.task("lead.term", name, second);
+      return this.#contexts.detach(() => this.#recipes.leading(name, task, options));
     }
-    return this.#publisher.terms(name, this.#recipes.lead(name, second));
+    return this.#publisher.terms(name, () => this.#recipes.lead(name, second));
   }
 
   schedule(...args: Parameters<Scheduler["add"]>): void {
     const [name, times, task, options] = knownArguments("schedule", args, 4);
     const published = this.#publisher.task("schedule.run", name, task);
-    this.#recipes.scheduler.add(name, times, published, options);
+    const bound = bindTimes(times, this.#contexts.bind);
+    this.#contexts.detach(() => this.#recipes.scheduler.add(name, bound, published, options));
   }
 
   once(...args: [name: string, task: Task<unknown>, options?: OnceOptions]): Promise<boolean> {
-    return this.#publisher.call("once", args[0], async () => {
-      const [name, task, options] = knownArguments("once", args, 3);
-      return this.#recipes.once(name, this.#publisher.task("once.task", name, task), options);
+    return this.#publisher.callWithTask("once", args[0], args[1], async (task) => {
+      const [name, , options] = knownArguments("once", args, 3);
+      return this.#recipes.once(name, task, options);
     });
   }
 
@@ -185,7 +198,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
       // First, as listeners of the signals may call it again.
       const { opened, open } = latch();
       this.#closing = opened;
-      open(this.#close(graceMs));
+      open(this.#contexts.detach(() => this.#close(graceMs)));
     }
     return this.#closing;
   }

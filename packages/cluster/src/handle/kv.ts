@@ -216,7 +216,9 @@ export class Kv {
     // Only the key as it was shows whether a deleted one was hidden.
     const request = { ...range, startRevision: countOf("revision", revision), prevKv: true };
     const stop = eitherOf(signal ?? undefined, this.#closed);
-    return this.#changes(this.#store.watch(request, stop), range, stop);
+    return this.#publisher.stream(() =>
+      this.#changes(this.#store.watch(request, stop), range, stop),
+    );
   }
 
   async *#changes(

@@ -1,8 +1,13 @@
-/** Publishes calls and jobs on the host's diagnostics channels: see docs/guide/tools.md. */
+/**
+ * The boundary between a program and the handle. It publishes calls and tasks on the host's
+ * diagnostics channels (docs/guide/tools.md). Subscribers and tasks run in the caller's
+ * asynchronous context, and the work of a call runs outside of it.
+ */
 
 import { textOf } from "../recipes/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
 import { latch } from "../waiting/signals.ts";
+import { type Contexts, detachSteps, NO_CONTEXTS } from "./contexts.ts";
 
 /** Node's `tracingChannel`. */
 export type OpenChannel = (name: string) => Channel;
@@ -26,34 +31,59 @@ interface Message<T> {
 export class Publisher {
   readonly #calls: Channel | undefined;
   readonly #jobs: Channel | undefined;
+  readonly #contexts: Contexts;
 
-  constructor(open: OpenChannel | undefined) {
+  constructor(open: OpenChannel | undefined, contexts: Contexts = NO_CONTEXTS) {
+    this.#contexts = contexts;
     this.#calls = open?.("holdfast:call");
     this.#jobs = open?.("holdfast:job");
   }
 
   /** Runs a call. `subject` is its unchecked first argument. `run` must reject, not throw. */
   call<T>(operation: string, subject: unknown, run: () => Promise<T>): Promise<T> {
-    if (this.#calls?.hasSubscribers !== true) return run();
-    return publish(this.#calls, { operation, name: nameOf(subject), run });
+    const { detach } = this.#contexts;
+    if (this.#calls?.hasSubscribers !== true) return detach(run);
+    return publish(this.#calls, { operation, name: nameOf(subject), run: () => detach(run) });
   }
 
-  /** The same task, but each run is published. What isn't a function is left to be refused. */
+  /** Like `call`, for a call with a task. `run` gets that task as `task` returns it. */
+  callWithTask<T>(
+    operation: string,
+    name: string,
+    given: (lease: Lease) => unknown,
+    run: (task: (lease: Lease) => unknown) => Promise<T>,
+  ): Promise<T> {
+    // The task is bound within the call, whose span is then the parent of the task's span.
+    const start = (): Promise<T> => {
+      const task = this.task(`${operation}.task`, name, given);
+      return this.#contexts.detach(() => run(task));
+    };
+    if (this.#calls?.hasSubscribers !== true) return start();
+    return publish(this.#calls, { operation, name: nameOf(name), run: start });
+  }
+
+  /** Opens a watch, which isn't published. */
+  stream<T>(open: () => AsyncGenerator<T, void>): AsyncGenerator<T, void> {
+    return detachSteps(this.#contexts, open);
+  }
+
+  /** Binds a task to the current context, and publishes its runs. Leaves other values alone. */
   task<L extends Lease>(
     operation: string,
     name: string,
     task: (lease: L) => unknown,
   ): (lease: L) => unknown {
     const jobs = this.#jobs;
-    if (jobs === undefined || typeof task !== "function") return task;
-    return (lease) => {
-      if (!jobs.hasSubscribers) return task(lease);
+    if (typeof task !== "function") return task;
+    return this.#contexts.bind((lease) => {
+      if (jobs?.hasSubscribers !== true) return task(lease);
       return publish(jobs, { operation, name, lease, run: async () => task(lease) });
-    };
+    });
   }
 
   /** The same terms, each published until the body of the loop has ended. */
-  terms(name: string, terms: AsyncIterable<Lease>): AsyncIterable<Lease> {
+  terms(name: string, open: () => AsyncGenerator<Lease, void>): AsyncIterable<Lease> {
+    const terms = this.stream(open);
     return this.#jobs === undefined ? terms : this.#published(name, terms);
   }
 

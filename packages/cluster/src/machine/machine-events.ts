@@ -6,6 +6,7 @@ export interface MachineEvent {
     | "unstorable"
     | "first-state"
     | "lost-validator"
+    | "old-client"
     | "upgraded"
     | "upgrade-failed"
     | "orphaned-timers"

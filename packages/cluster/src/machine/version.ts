@@ -67,6 +67,13 @@ export class Version {
     return previous !== undefined && previous.number >= number ? previous.for(number) : this;
   }
 
+  /** Whether the command differs from version `since`. True if the code lacks that version. */
+  hasReplaced(name: string, since: number): boolean {
+    if (since >= this.number || !this.commands.has(name)) return false;
+    const old = this.for(since);
+    return old.number > since || old.commands.get(name) !== this.commands.get(name);
+  }
+
   get isDerived(): boolean {
     return Object.hasOwn(this.declared, DERIVED);
   }

@@ -4,7 +4,7 @@ import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { isTermLease, queueOf } from "./keys.ts";
+import { isPlainLease, isTermLease, queueOf } from "./keys.ts";
 import { holderIn, permitsIn } from "./queue.ts";
 import { readKeys } from "./read-keys.ts";
 
@@ -28,9 +28,6 @@ export interface NameClaim {
   readonly lease: string;
 }
 
-/** `kv.lease` takes a lock on such a name, which no other process waits for. */
-const PLAIN_LEASE = /^lease\/[\da-f]{1,16}$/;
-
 /** The names that begin with `prefix`, as of one revision. Rejects like `StorePort.range`. */
 export async function readHeldNames(
   store: StorePort,
@@ -47,7 +44,7 @@ export function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
   const queues = new Map<string, KeyValue[]>();
   for (const kv of kvs.toSorted((a, b) => a.createRevision - b.createRevision)) {
     const name = queueOf(kv);
-    if (name === undefined || PLAIN_LEASE.test(name)) continue;
+    if (name === undefined || isPlainLease(name)) continue;
     const queue = queues.get(name) ?? [];
     queue.push(kv);
     queues.set(name, queue);

@@ -72,3 +72,8 @@ function encodeInto(text: string, bytes: Uint8Array): Uint8Array {
   }
   return bytes;
 }
+
+/** `kv.lease` takes a lock on such a name, which no other process waits for. */
+export function isPlainLease(name: string): boolean {
+  return /^lease\/[\da-f]{1,16}$/.test(name);
+}

@@ -100,6 +100,10 @@ export interface Platform {
   readonly listBytesMax?: number;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
   readonly observe?: Observe;
+  /** Logs a routine event at the level `debug`. Never throws. */
+  readonly debug?: (event: string, text: string) => void;
+  /** Calls `run` outside of the caller's asynchronous context. Default: it stays there. */
+  readonly detach?: <T>(run: () => T) => T;
   /**
    * Calls `run` once nothing else can happen at this moment, which only a test cluster can tell.
    * There it replaces the pause in which others may act, so that schedules are exactly on time.
@@ -179,8 +183,8 @@ export class HeldLease implements Lease {
   readonly ttlS: number;
   /** The revision that has created the key of this lease; 0 before. */
   token = 0;
-  /** Its turn has come. */
-  isHolding = false;
+  /** When its turn has come, by the steady clock; undefined before. */
+  heldAt: number | undefined;
   /** It waits for its name. Nothing relies on it, so only the store ends it (locks-11). */
   isWaiting = false;
   /** It has ended for lack of renewals, not by the will of its caller or an operator. */
@@ -255,6 +259,15 @@ export class HeldLease implements Lease {
       if (this.#why !== undefined) this.#abort();
     }
     return this.#controller.signal;
+  }
+
+  get isHolding(): boolean {
+    return this.heldAt !== undefined;
+  }
+
+  /** Whether `signal` has been read and has fired, so that work may have stopped because of it. */
+  get isSignaled(): boolean {
+    return this.#controller?.signal.aborted === true;
   }
 
   /** Like `signal`, without a reason. */
@@ -359,8 +372,11 @@ export class HeldLease implements Lease {
     this.#firedMs = this.#ageMs();
     this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
-    this.#abort();
-    this.#fired.fire();
+    // Any caller can end a lease, and the listeners must not see that caller's context.
+    detached(this.#platform, () => {
+      this.#abort();
+      this.#fired.fire();
+    });
   }
 
   /** Like `release`, for callers that don't wait. */
@@ -433,6 +449,10 @@ export class HeldLease implements Lease {
     const look = this.#look;
     return look.ageMs + Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs);
   }
+}
+
+export function detached<T>({ detach }: Platform, run: () => T): T {
+  return detach === undefined ? run() : detach(run);
 }
 
 /** Resolves once a command that has failed with `error` can no longer be on its way. */

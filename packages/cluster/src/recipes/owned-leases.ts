@@ -13,6 +13,7 @@ import { Turns } from "../waiting/turns.ts";
 import { type Arrival, busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
 import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
+import { LongWaits } from "./long-waits.ts";
 import { readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
 import { hasSuccessor } from "./successors.ts";
@@ -32,6 +33,8 @@ export interface Claim {
   readonly keepMs?: number;
   /** It is for `lead`. Default false. */
   readonly isTerm?: boolean;
+  /** The process stands by for the name, so a long wait is normal. Default false. */
+  readonly isStandby?: boolean;
   /**
    * Runs each time that the call has its turn, as the last part of its wait. It calls `onWait`
    * before it waits for anything but the cluster.
@@ -63,6 +66,9 @@ export class OwnedLeases {
   readonly #starts: CallWindow;
   readonly #revokes = new Throttle(UPKEEP_MAX);
   readonly #leases = new Set<HeldLease>();
+  readonly #longWaits: LongWaits;
+  /** The lease whose task is running up to its first `await`. */
+  #starting: HeldLease | undefined;
   readonly #closing = new JoinedSignal();
   readonly #stopped = new JoinedSignal();
   #failure: Error | undefined;
@@ -74,6 +80,7 @@ export class OwnedLeases {
     this.#platform = platform;
     this.#starts = new CallWindow(platform.clock, STARTS);
     this.#waiters = new Waiters(platform);
+    this.#longWaits = new LongWaits(platform, this.#leases);
     this.#keeper = new LeaseKeeper(platform);
   }
 
@@ -112,21 +119,21 @@ export class OwnedLeases {
     // It would only ask again after a timeout, with another lease (overload-3).
     if (claim.isTerm === true) deadline.beginWait();
     let mustLook = isNeedless !== undefined || !deadline.canWait;
+    const outer = this.#starting;
     for (let tries = 1; ; tries++) {
       let lease: HeldLease | undefined;
+      let endWait: (() => void) | undefined;
       try {
         await this.#inTurn(claim, tries === 1, async (slot) => {
           if (mustLook && !(await this.#isWorthQueueing(claim, isNeedless, slot))) return;
           mustLook = false;
           this.#checkWanted(name, options);
           lease = this.#newLease(claim);
-          const arrival = await this.#waiters.acquire(
-            lease,
-            permits,
-            deadline,
-            slot.free,
-            conditions,
-          );
+          const onWait = (): void => {
+            slot.free();
+            if (claim.isStandby !== true) endWait = this.#longWaits.begin(name, outer);
+          };
+          const arrival = await this.#waiters.acquire(lease, permits, deadline, onWait, conditions);
           if (arrival !== "declined") return await claim.onTurn?.(lease, slot.free, arrival);
           lease.drop();
           lease = undefined;
@@ -136,6 +143,8 @@ export class OwnedLeases {
         if (isPutOff(error, claim)) await this.#backOff(lease, claim, tries);
         else if (lease === undefined) throw error;
         else await this.#recover(lease, error, claim, tries);
+      } finally {
+        endWait?.();
       }
     }
   }
@@ -164,10 +173,20 @@ export class OwnedLeases {
   async run<T>(task: (lease: Lease) => T, lease: HeldLease): Promise<T> {
     try {
       this.#checkHeld(lease);
-      return await task(lease);
+      return await this.start(task, lease);
     } catch (error) {
       await lease.release();
       throw error;
+    }
+  }
+
+  /** Calls the task, and notes that the locks which it asks for at once are nested in its lease. */
+  start<L extends HeldLease, T>(task: (lease: L) => T, lease: L): T {
+    this.#starting = lease;
+    try {
+      return task(lease);
+    } finally {
+      this.#starting = undefined;
     }
   }
 
@@ -301,7 +320,7 @@ export class OwnedLeases {
 
   #grant(lease: HeldLease): HeldLease {
     this.#checkHeld(lease);
-    lease.isHolding = true;
+    lease.heldAt = this.#platform.clock.now();
     // Not for work that ends in the same turn.
     this.#platform.clock.soon(() => void this.#watchKey(lease));
     return lease;

@@ -62,6 +62,15 @@ export async function readQueue(read: Read, name: string, part: QueuePart): Prom
   return scanQueue(read, name, filter);
 }
 
+/** The oldest holder of the name; undefined if it is free. */
+export async function readHolder(
+  read: Read,
+  name: string,
+): Promise<{ readonly holder: string; readonly token: number } | undefined> {
+  const oldest = (await readQueue(read, name, { end: "oldest", count: 1 })).kvs.at(-1);
+  return oldest && { holder: holderIn(oldest), token: oldest.createRevision };
+}
+
 /** There are too many keys to sort, or their values are too large for an answer. */
 function unlessTooMuch(error: unknown): undefined {
   if (error instanceof Refused || isTooLarge(error)) return undefined;

@@ -20,7 +20,7 @@ import {
   REMEMBER_MS,
 } from "./lease-options.ts";
 import { type Claim, OwnedLeases } from "./owned-leases.ts";
-import { holderIn, readQueue } from "./queue.ts";
+import { readHolder } from "./queue.ts";
 import { QueueDeadline } from "./queue-deadline.ts";
 import type { Read } from "./read-keys.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
@@ -105,11 +105,10 @@ export class Recipes {
     const { deadline } = this.#claim(name, {});
     const { store } = this.#platform;
     const read: Read = (request) => store.range(request, { timeoutMs: deadline.timeoutMs });
-    const oldest = (await readQueue(read, name, { end: "oldest", count: 1 })).kvs.at(-1);
-    return oldest && { holder: holderIn(oldest), token: oldest.createRevision };
+    return await readHolder(read, name);
   }
 
-  lead(name: string, options: LeaseOptions = {}): AsyncIterable<HeldLease> {
+  lead(name: string, options: LeaseOptions = {}): AsyncGenerator<HeldLease> {
     checkName(name);
     checkOptions(options);
     return this.#terms(name, options);
@@ -204,7 +203,7 @@ export class Recipes {
   ): Promise<HeldLease | undefined> {
     try {
       const claim = this.#claim(name, options, TERM_KEEP_MS);
-      return await this.#leases.acquire({ ...claim, isTerm: true });
+      return await this.#leases.acquire({ ...claim, isTerm: true, isStandby: true });
     } catch (error) {
       if (!(error instanceof NotDone) || error.reason === "failed") throw error;
       const unwanted = new JoinedSignal(options.signal, this.#leases.closing);

@@ -18,7 +18,7 @@ import { retryMs } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { Meter, type Steps } from "../waiting/steps.ts";
 import { encodeJson } from "./json-value.ts";
-import type { Platform } from "./lease.ts";
+import { detached, type Platform } from "./lease.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
@@ -183,7 +183,9 @@ export class LiveMap<V> implements SharedMap<V> {
   }
 
   #write(write: Write, limits: CallOptions): Promise<Written> {
-    return this.#space.write({ ...write, isHidden: (kv) => this.#layout.isHidden(kv) }, limits);
+    return detached(this.#platform, () =>
+      this.#space.write({ ...write, isHidden: (kv) => this.#layout.isHidden(kv) }, limits),
+    );
   }
 
   /** After a write, this process must see it. The outcome of `Unknown` waits for that, too. */

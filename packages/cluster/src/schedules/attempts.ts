@@ -2,7 +2,7 @@
 
 import { pauseInRange } from "@holdfast/replica/internal";
 import { bytesOf } from "../recipes/keys.ts";
-import type { Run, ScheduleRecord } from "./record.ts";
+import type { Run, RunStop, ScheduleRecord } from "./record.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
 export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt">;
@@ -44,6 +44,12 @@ export function ended(
     runs: record.runs + 1,
     failedRuns: record.failedRuns + Number(hasFailed),
   };
+}
+
+/** Notes what has stopped the run that has just ended. A run that goes on stays as it is. */
+export function stopped(record: ScheduleRecord, stoppedBy: RunStop | undefined): ScheduleRecord {
+  const { run, last } = record;
+  return stoppedBy && last && !run ? { ...record, last: { ...last, stoppedBy } } : record;
 }
 
 /** The run pauses until its next attempt. Without `pauseMs` it has failed. */

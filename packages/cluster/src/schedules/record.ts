@@ -63,7 +63,12 @@ export interface EndedRun {
   readonly endedAt: number;
   readonly attempts: number;
   readonly hasFailed: boolean;
+  readonly stoppedBy?: RunStop | undefined;
 }
+
+/** What can stop a run before its task is done. See `ScheduleStatus.last`. */
+export const RUN_STOPS = ["time-limit", "cancel", "signal"] as const;
+export type RunStop = (typeof RUN_STOPS)[number];
 
 /** A record as it was read. */
 export interface Stored {

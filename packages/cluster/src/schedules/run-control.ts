@@ -10,7 +10,7 @@ import type { Platform } from "../recipes/lease.ts";
 import { answerOf } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { ended } from "./attempts.ts";
+import { ended, stopped } from "./attempts.ts";
 import {
   decodeRecord,
   holderKey,
@@ -32,8 +32,9 @@ export async function cancelRun(
   const unlock = (run: Run) => ({ kind: "delete-range", key: holderKey(name, run) }) as const;
   let { record, version } = await readRecord(store, name, limits);
   while (record?.run !== undefined) {
+    const canceled = stopped(ended(record, record.run, date(), CANCELED), "cancel");
     // Without a runner, all processes stand by, which gives the task a moment to stop.
-    const next = { ...ended(record, record.run, date(), CANCELED), runner: undefined };
+    const next = { ...canceled, runner: undefined };
     const swap = { name, version, record: next, also: [unlock(record.run)] };
     const now = await swapRecord(store, swap, limits);
     if (now.isWritten) return true;

@@ -18,12 +18,13 @@ import {
   isHopeless,
   pauseAfter,
   resumed,
+  stopped,
   threw,
 } from "./attempts.ts";
 import { dateOf } from "./dates.ts";
 import type { Change, FollowedRecord } from "./followed-record.ts";
 import type { Planner } from "./planner.ts";
-import type { Run, ScheduleRecord } from "./record.ts";
+import type { Run, RunStop, ScheduleRecord } from "./record.ts";
 import { Rotation } from "./rotation.ts";
 import type { ScheduleLog } from "./schedule-log.ts";
 import type { Policy, ScheduledRun } from "./schedule-options.ts";
@@ -123,7 +124,7 @@ export class Runner {
     const options = { ttlMs: policy.ttlMs, signal };
     this.#wait = signal;
     try {
-      return await leases.acquire({ name, options, deadline, keepMs: NEVER });
+      return await leases.acquire({ name, options, deadline, keepMs: NEVER, isStandby: true });
     } catch (error) {
       if (!signal.aborted) throw error;
       return undefined;
@@ -134,7 +135,7 @@ export class Runner {
   }
 
   async #useTurn(lease: HeldLease): Promise<void> {
-    const { token, id, guard, signal } = lease;
+    const { token, id, guard, fired: signal } = lease;
     const { platform, id: runner } = this.#host;
     const beganAt = platform.date();
     const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt };
@@ -145,7 +146,7 @@ export class Runner {
     await this.#copy.update(begin, signal, guard);
     const run = this.#copy.record?.run;
     // Reads the signal again, because that looks at the clocks.
-    if (run?.token === token && !lease.signal.aborted) await this.#attempt(lease, run);
+    if (run?.token === token && !lease.fired.aborted) await this.#attempt(lease, run);
   }
 
   /** What the holder of the name writes first. No other process can be running the task. */
@@ -174,36 +175,53 @@ export class Runner {
     const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
     let timeout: Error | undefined;
     this.#isInTask = true;
-    try {
-      const outcome = await supervise(() => task(given), {
-        clock: platform.clock,
-        stopped: leases.stopped,
-        timeoutMs,
-        onTimeout() {
-          timeout = new Error(`The attempt has reached its time limit of ${timeoutMs} ms`);
-          lease.fire(`has reached its time limit of ${timeoutMs} ms`);
-        },
-        // A task that has only lost its lease may still finish its run (schedules-2).
-        isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
-      });
-      if (outcome === "abandoned") {
-        log.abandoned(name, run);
-        return timeout && this.#fail(lease, run, timeout);
-      }
-    } catch (error) {
-      return this.#fail(lease, run, isAbort(error, lease.signal) ? (timeout ?? error) : error);
-    } finally {
-      this.#isInTask = false;
-    }
+    const ending = await supervise(() => leases.start(task, given), {
+      clock: platform.clock,
+      stopped: leases.stopped,
+      timeoutMs,
+      onTimeout() {
+        timeout = new Error(`The attempt has reached its time limit of ${timeoutMs} ms`);
+        lease.fire(`has reached its time limit of ${timeoutMs} ms`);
+      },
+      // A task that has only lost its lease may still finish its run (schedules-2).
+      isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
+    }).catch((error: unknown) => ({ error }));
+    this.#isInTask = false;
+    if (ending === "abandoned") log.abandoned(name, run);
+    if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
+    if (ending === "returned") return this.#succeed(lease, run, timeout);
+    if (ending === "abandoned") return timeout && this.#fail(lease, run, timeout, "time-limit");
+    const { error } = ending;
+    const cause = isAbort(error, lease.signal) ? (timeout ?? error) : error;
+    return this.#fail(lease, run, cause, timeout && "time-limit");
+  }
+
+  /** The lease may learn of a cancellation before the copy of the record does. */
+  async #wasCanceled({ hasLapsed }: HeldLease, { id, dueAt }: Run): Promise<boolean> {
+    if (!hasLapsed) await this.#copy.read(this.#parts.unwanted).catch(() => {});
+    const { run, last } = this.#copy.record ?? {};
+    if (run?.id === id) return false;
+    // If the record has moved on, only an operator can have ended a lease that was still valid.
+    const isRevoked = !hasLapsed && !this.#parts.unwanted.aborted;
+    return last?.dueAt === dueAt ? last.stoppedBy === "cancel" : isRevoked;
+  }
+
+  async #succeed(lease: HeldLease, run: Run, timeout: Error | undefined): Promise<void> {
+    const { platform, log } = this.#host;
+    const { name } = this.#parts;
     const now = platform.date();
+    const reason = timeout ?? (lease.isSignaled ? lease.signal.reason : undefined);
+    const stop = timeout === undefined ? "signal" : "time-limit";
+    const stoppedBy = reason === undefined ? undefined : stop;
     this.#returned = run.id;
-    await this.#end(lease, (record) => ended(record, run, now));
+    await this.#end(lease, (record) => stopped(ended(record, run, now), stoppedBy));
     const record = this.#copy.record;
     const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
     if (isTakenOver && lease.signal.aborted) log.ranElsewhere(name, run);
+    else log.returned(name, run, reason);
   }
 
-  async #fail(lease: HeldLease, run: Run, error: unknown): Promise<void> {
+  async #fail(lease: HeldLease, run: Run, error: unknown, stop?: RunStop): Promise<void> {
     const { platform, log } = this.#host;
     const { name, policy, unwanted } = this.#parts;
     const isObeying = isAbort(error, lease.signal);
@@ -218,7 +236,7 @@ export class Runner {
     log.failed(name, run, pauseMs, error);
     const failure = { now: platform.date(), message: errorText(error) };
     await this.#end(lease, (record) =>
-      this.rotation.failed(threw(record, run, failure, pauseMs), failure.now),
+      this.rotation.failed(stopped(threw(record, run, failure, pauseMs), stop), failure.now),
     );
   }
 

@@ -36,6 +36,20 @@ export class ScheduleLog {
     this.#warn(name, `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`);
   }
 
+  /** `reason` is that of the task's signal, if the task may have returned because of it. */
+  returned(name: string, run: Run, reason: unknown): void {
+    if (reason === undefined) {
+      this.#platform.debug?.("run-finished", `has finished ${title(name, run)}`);
+      return;
+    }
+    const sequel = "its task has returned, so the run counts as done; to have it retried, throw";
+    this.#warn(name, `has cut short ${title(name, run)}: ${errorText(reason)}, but ${sequel}`);
+  }
+
+  canceled(name: string, run: Run): void {
+    this.#warn(name, `has stopped ${title(name, run)}, which an operator has canceled`);
+  }
+
   abandoned(name: string, run: Run): void {
     const remedy = "it may overlap with later runs, so make the task obey its signal";
     this.#warn(name, `no longer waits for ${title(name, run)}: ${remedy}`);

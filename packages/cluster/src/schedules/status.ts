@@ -1,6 +1,6 @@
 /** How a schedule is doing: for `schedules.list`, the live page and the metrics. */
 
-import type { ScheduleRecord } from "./record.ts";
+import { RUN_STOPS, type ScheduleRecord } from "./record.ts";
 
 /** An item of `schedules.list()`. Times are in ms since 1970. */
 export interface ScheduleStatus {
@@ -43,6 +43,11 @@ export interface ScheduleStatus {
     readonly endedAt: number;
     readonly attempts: number;
     readonly hasFailed: boolean;
+    /**
+     * What has cut the run short, if anything: its time limit, an operator, or a signal that has
+     * fired for another reason, such as `close`. A canceled run has always failed.
+     */
+    readonly stoppedBy?: "time-limit" | "cancel" | "signal";
   } | null;
   /** Of the last attempt that has failed. It stays after later successes. */
   readonly error: { readonly at: number; readonly message: string } | null;
@@ -68,6 +73,7 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
   const { next, run, last, error, runs, failedRuns } = record;
   const lateMs = (at: number | null): number => (at !== null && now - at > GRACE_MS ? now - at : 0);
   const awaitedAt = run === undefined ? next : (run.retryAt ?? (isRunning ? next : run.dueAt));
+  const stoppedBy = RUN_STOPS.find((one) => one === last?.stoppedBy);
   // Clients of etcd can write anything to the key, and `decodeRecord` checks only what it needs.
   return {
     name,
@@ -90,6 +96,7 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
           endedAt: asNumber(last.endedAt),
           attempts: asNumber(last.attempts),
           hasFailed: last.hasFailed === true,
+          ...(stoppedBy && { stoppedBy }),
         }
       : null,
     error: error ? { at: asNumber(error.at), message: asText(error.message) } : null,

@@ -19,6 +19,8 @@ export type ScheduleTimes =
     }
   | { nextRun(after: CalendarDate): CalendarDate | null | undefined };
 
+type NextRun = (after: CalendarDate) => CalendarDate | null | undefined;
+
 /** An hour that the clocks repeat makes some rules return a time that has passed. */
 const PROBE_MS = 60_000;
 const PROBES_MAX = 180;
@@ -62,10 +64,20 @@ export class Timetable {
   }
 }
 
+/** The same times, with `nextRun` wrapped by `bind`. The times may still be invalid. */
+export function bindTimes(
+  times: ScheduleTimes,
+  bind: (nextRun: NextRun) => NextRun,
+): ScheduleTimes {
+  return hasNextRun(times) ? { nextRun: bind((after) => times.nextRun(after)) } : times;
+}
+
+function hasNextRun(times: ScheduleTimes): times is { nextRun: NextRun } {
+  return typeof Object(times).nextRun === "function";
+}
+
 function ruleOf(name: string, times: ScheduleTimes): (after: number) => number | null {
-  if (typeof Object(times).nextRun === "function" && "nextRun" in times) {
-    return (after) => timeOf(times.nextRun(dateOf(after)));
-  }
+  if (hasNextRun(times)) return (after) => timeOf(times.nextRun(dateOf(after)));
   if (!isRecord(times) || !("everyMs" in times)) {
     const given = isRecord(times) ? `{ ${Object.keys(times).join(", ")} }` : shown(times);
     throw new ConfigError("times", `must be ${FORMS}, got ${given}`);

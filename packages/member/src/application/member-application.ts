@@ -56,6 +56,8 @@ export class MemberApplication implements ApplicationPort {
   readonly #order: CommandOrder;
   readonly #proposals: PacedProposals;
   readonly #watches: QueryWatches;
+  /** For each command that an older client has called, the version that ran at the warning. */
+  readonly #warnedOfClients = new Map<string, number>();
 
   constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
@@ -173,6 +175,21 @@ export class MemberApplication implements ApplicationPort {
     if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, options);
     const rest = { name, date: this.#date(), version: this.#releases.version, holder };
     return this.#machine.combined.command("app", encodeCallAround(input, rest));
+  }
+
+  /**
+   * Warns once if the command may expect another input than a client of this version sends. The
+   * call still runs, because most commands keep their input when they are replaced.
+   */
+  noteClientCall(name: string, clientVersion: number): void {
+    const { version } = this.#machine.application.current;
+    if (!version.hasReplaced(name, clientVersion) || this.#hasSchema(name)) return;
+    if (this.#warnedOfClients.get(name) === version.number) return;
+    this.#warnedOfClients.set(name, version.number);
+    const call = `runs version ${version.number} of ${shown(name)}, which has no validator,`;
+    const remedy = "if its input has changed, update the client and give the command a validator";
+    const text = `${call} for a client of version ${clientVersion}: ${remedy}`;
+    this.#machine.observe({ kind: "old-client", subject: `${version.number} ${name}`, text });
   }
 
   /** Answers a query from the copy of this member. Throws like `ask`. */

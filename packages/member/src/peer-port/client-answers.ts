@@ -43,6 +43,8 @@ const NO_MACHINE =
 
 /** Answers the calls on one connection. None has a time limit: the client cancels it, or leaves. */
 export class ClientAnswers {
+  /** The version of the machine in the client's code. Not every client states it. */
+  machineVersion: number | undefined;
   readonly #host: ClientHost;
   readonly #isTrusted: boolean;
   readonly #guard: Guard;
@@ -208,6 +210,9 @@ export class ClientAnswers {
       command = this.#cluster.application.entryOf(text(args[4]), bytes(args[5]), options);
     } catch (error) {
       return this.#refuse(place, error, signal);
+    }
+    if (this.machineVersion !== undefined) {
+      this.#cluster.application.noteClientCall(text(args[4]), this.machineVersion);
     }
     if (command instanceof Uint8Array) return this.#propose(place, command, signal);
     return command.then(

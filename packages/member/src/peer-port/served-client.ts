@@ -128,7 +128,8 @@ export class ServedClient {
     return state?.isFinal === true ? store?.why : state?.why;
   }
 
-  #greet([, , oldest, newest, role]: Packet): void {
+  #greet([, , oldest, newest, role, machineVersion]: Packet): void {
+    if (Number.isSafeInteger(machineVersion)) this.#answers.machineVersion = Number(machineVersion);
     // Operators are judged by their requests.
     this.#isOperator = role === "operator";
     const forbidden = this.#isOperator ? undefined : this.#guard();

@@ -8,6 +8,7 @@ import { basename, join } from "node:path";
 import type { TargetDisk, TargetFile } from "@holdfast/member/internal";
 import { DiskError } from "@holdfast/replica";
 import { attempt } from "../disk/disk-error.ts";
+import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 import { type CallName, type SpareThread, startSpareThread } from "../disk/spare-thread.ts";
 import { codeOf } from "../system/error-code.ts";
@@ -51,7 +52,9 @@ export class ThreadDisk implements TargetDisk {
 
   rename(from: string, to: string): Promise<void> {
     const paths = [from, to].map((name) => join(this.#dir, name));
-    return attempt("Cannot name the file", () => this.#call("renameSync", ...paths));
+    return attempt("Cannot name the file", () =>
+      retryWhileHeld(() => this.#call("renameSync", ...paths)),
+    );
   }
 
   remove(name: string): Promise<void> {

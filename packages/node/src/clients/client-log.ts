@@ -4,16 +4,16 @@ import type { LinkEvent, MachineEvent } from "@holdfast/cluster/internal";
 import { NO_NODE } from "@holdfast/raft";
 import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
-import { type Logger, writeLog } from "../observing/node-log.ts";
+import { type AnyLogger, writeLog } from "../observing/logger.ts";
 
 const SLOW =
   ", so its calls wait for their turn: give the members more CPU or a faster disk, or call less often";
 
 export class ClientLog {
   readonly events: EventLog = new EventLog(NO_NODE);
-  readonly #log: Logger;
+  readonly #log: AnyLogger;
 
-  constructor(log: Logger) {
+  constructor(log: AnyLogger) {
     this.#log = log;
   }
 

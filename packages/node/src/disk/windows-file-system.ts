@@ -11,6 +11,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { codeOf } from "../system/error-code.ts";
 import type { FileSystem } from "./file-system.ts";
+import { retryWhileHeld } from "./held-files.ts";
 
 const REPLACED = ".holdfast-replaced";
 const REMOVED = ".holdfast-removed";
@@ -41,22 +42,27 @@ async function recover(fs: FileSystem, dir: string): Promise<void> {
   for (const name of names) {
     const [path, original] = [join(dir, name), name.replace(REPLACED, "")];
     if (name.endsWith(REMOVED)) await fs.remove(path).catch(() => {});
-    else if (!names.includes(original)) await fs.rename(path, join(dir, original));
+    else if (!names.includes(original)) await rename(fs, path, join(dir, original));
     else if (name !== original) await remove(fs, path);
   }
 }
 
 async function replace(fs: FileSystem, from: string, to: string): Promise<void> {
+  let isAside = false;
+  await retryWhileHeld(async () => {
+    try {
+      await fs.rename(from, to);
+    } catch (error) {
+      if (codeOf(error) !== "EPERM") throw error;
+      await fs.rename(to, to + REPLACED).catch(() => Promise.reject(error));
+      isAside = true;
+    }
+  }, true);
+  if (!isAside) return;
   try {
-    return await fs.rename(from, to);
+    await rename(fs, from, to);
   } catch (error) {
-    if (codeOf(error) !== "EPERM") throw error;
-    await fs.rename(to, to + REPLACED).catch(() => Promise.reject(error));
-  }
-  try {
-    await fs.rename(from, to);
-  } catch (error) {
-    await fs.rename(to + REPLACED, to);
+    await rename(fs, to + REPLACED, to);
     throw error;
   }
   await remove(fs, to + REPLACED);
@@ -64,6 +70,10 @@ async function replace(fs: FileSystem, from: string, to: string): Promise<void> 
 
 async function remove(fs: FileSystem, path: string): Promise<void> {
   const aside = `${path}.${randomUUID()}${REMOVED}`;
-  await fs.rename(path, aside);
-  await fs.remove(aside);
+  await rename(fs, path, aside);
+  await retryWhileHeld(() => fs.remove(aside), true);
+}
+
+function rename(fs: FileSystem, from: string, to: string): Promise<void> {
+  return retryWhileHeld(() => fs.rename(from, to), true);
 }

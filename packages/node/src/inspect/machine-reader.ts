@@ -3,6 +3,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { MemberCalls, MemberMachine } from "@holdfast/member/internal";
+import { type InputUse, inputUseOf } from "./input-use.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { partAt } from "./state-path.ts";
 
@@ -12,8 +13,12 @@ export interface StateChunk {
   readonly hasChanged: boolean;
 }
 
+/** Members before version 0.7 leave out `input`. */
 export type MachineNames = Readonly<
-  Record<"commands" | "queries", readonly { name: string; hasValidator: boolean }[]>
+  Record<
+    "commands" | "queries",
+    readonly { name: string; hasValidator: boolean; input?: InputUse }[]
+  >
 >;
 
 interface ReadMember {
@@ -34,9 +39,11 @@ const NO_MACHINE = "This member runs no state machine: for its keys, use holdfas
 export function readNames(member: ReadMember, request: OperatorRequest): Promise<MachineNames> {
   return read(member, request, () => {
     const { commands, queries, inputs } = member.machine.application.current.version;
-    const listed = (names: Iterable<string>) =>
-      [...names].sort().map((name) => ({ name, hasValidator: inputs.has(name) }));
-    return { commands: listed(commands.keys()), queries: listed(queries.keys()) };
+    const listed = (calls: typeof commands) =>
+      [...calls]
+        .sort(([one], [other]) => (one < other ? -1 : 1))
+        .map(([name, call]) => ({ name, hasValidator: inputs.has(name), input: inputUseOf(call) }));
+    return { commands: listed(commands), queries: listed(queries) };
   });
 }
 

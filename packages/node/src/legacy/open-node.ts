@@ -9,7 +9,7 @@ import {
   ResultLostError,
 } from "@holdfast/replica";
 import { NodeConfigError } from "../errors.ts";
-import { standardErrorLog } from "../observing/node-log.ts";
+import { standardErrorLog, writeLog } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { openNode as openByteNode } from "../open-node.ts";
 import { checkOptions } from "../settings/check-options.ts";
@@ -110,7 +110,7 @@ async function checkClusterId(
   await checkOldCluster(settings.dir, clusterId);
   const { id, log = standardErrorLog() } = settings;
   const text = "no longer needs the option clusterId: a directory knows its cluster";
-  log.warn({ node: id, event: "deprecated" }, text);
+  writeLog(log, "warn", { node: id, event: "deprecated" }, text);
 }
 
 /** A command whose result is lost was one of unknown outcome then. */

@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { CopyFolder } from "@holdfast/member/internal";
+import { retryWhileHeld } from "../disk/held-files.ts";
 import { codeOf } from "../system/error-code.ts";
 
 /** One file is written at a time. */
@@ -37,7 +38,7 @@ export function copyFolderIn(dir: string): CopyFolder {
       });
       try {
         await writeFile(unfinished, chunks, { flush: true, mode: 0o600 });
-        await rename(unfinished, pathOf(name));
+        await retryWhileHeld(() => rename(unfinished, pathOf(name)));
       } finally {
         await rm(unfinished, { force: true });
       }

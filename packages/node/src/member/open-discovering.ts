@@ -8,7 +8,7 @@ import { Discovery, DRAWN_MIN } from "@holdfast/member/internal";
 import { NodeConfigError } from "../errors.ts";
 import { addressFlaw, anyHost, isHidden, parseAddress } from "../network/address.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
-import { standardErrorLog, writeLog } from "../observing/node-log.ts";
+import { standardErrorLog, writeLog } from "../observing/logger.ts";
 import { need } from "../settings/check-options.ts";
 import { discoverIn, numberFor, tlsFor } from "../settings/discover.ts";
 import { systemClock } from "../system/clock.ts";

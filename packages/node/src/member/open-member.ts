@@ -27,10 +27,11 @@ import { openStandIn } from "../clients/stand-in.ts";
 import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import type { TcpNetwork } from "../network/network.ts";
-import { standardErrorLog } from "../observing/node-log.ts";
+import { debugLog, standardErrorLog } from "../observing/logger.ts";
 import { openParts } from "../open-node.ts";
 import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
+import { contexts } from "../system/contexts.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
@@ -60,13 +61,14 @@ export async function openMember<S extends object, C extends object, Q extends o
   options: MemberOptions<S, C, Q>,
   discovery?: MemberHost["discovery"],
 ): Promise<RunningMember<S, C, Q>> {
+  const start = (): Promise<RunningMember<S, C, Q>> => openOnce(options, discovery);
   try {
-    return await openOnce(options, discovery);
+    return await contexts.detach(start);
   } catch (error) {
     // The log needs a value that no member has. The next start verifies all files (cache-6).
     const hasFailed = Object(error).code === "MACHINE_FAILED";
     if (!hasFailed || !existsSync(join(options.dir, VERIFY_NAME))) throw error;
-    return await openOnce(options, discovery);
+    return await contexts.detach(start);
   }
 }
 
@@ -139,15 +141,14 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const { log = standardErrorLog(), tls } = options;
   const { disk } = parts;
   const keepNames = async (): ReturnType<typeof openStandIn> => {
-    const others = node.members
-      .list()
-      .flatMap(({ id, address }) => (id === node.status().id || !address ? [] : address));
+    const others = otherAddressesOf(node);
     if (others.length > 0) forgetOwners(disk);
     return openStandIn(others, tls);
   };
+  const debug = debugLog(log, { node: options.id });
   running = new RunningMember(
     { node, port: member, inspector, fronts: new Fronts(), log, tls },
-    { platform: { ...platform, observe, openStandIn: keepNames }, machine: declared },
+    { platform: { ...platform, observe, debug, openStandIn: keepNames }, machine: declared },
   );
   if (earlyFailure !== undefined) {
     await running.close().catch(() => {});
@@ -155,6 +156,11 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
   return running;
+}
+
+function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {
+  const own = node.status().id;
+  return node.members.list().flatMap(({ id, address }) => (id === own || !address ? [] : address));
 }
 
 function budgetOf(options: MemberSettings & { readonly dir: string }, memoryBytes: number): Budget {

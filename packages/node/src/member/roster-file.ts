@@ -5,6 +5,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
 import { isNumber } from "@holdfast/replica/internal";
+import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 
 /** How a member that serves etcd's API presents itself. */
@@ -47,7 +48,7 @@ export function readRoster(dir: string): RosterData | undefined {
 export async function writeRoster(dir: string, text: string): Promise<void> {
   const file = join(dir, FILE_NAME);
   await writeFile(`${file}.tmp`, text, { flush: true, mode: FILE_MODE });
-  await rename(`${file}.tmp`, file);
+  await retryWhileHeld(() => rename(`${file}.tmp`, file));
   await rm(join(dir, OLD_NAME), { force: true });
 }
 

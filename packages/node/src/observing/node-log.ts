@@ -12,26 +12,11 @@ import { SHUT_DOWN } from "../network/outgoing.ts";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
-import { framesOf, oneLine } from "./plain-text.ts";
+import { type AnyLogger, type Level, writeLog } from "./logger.ts";
 import { ProgressLog } from "./progress-log.ts";
 import { count, describe, seconds, sentence } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
-import { writeStandardError } from "./standard-error.ts";
 
-/**
- * A logger whose methods take fields for programs, then text for people. Pino and similar loggers
- * fit as they are. The fields are `node`, its id, `event`, what happened, and sometimes `term` or
- * the `code` of a condition. The text has no control characters, and no line breaks except before
- * the frames of a stack.
- */
-export interface Logger {
-  debug(fields: object, text: string): void;
-  info(fields: object, text: string): void;
-  warn(fields: object, text: string): void;
-  error(fields: object, text: string): void;
-}
-
-type Level = "debug" | "info" | "warn" | "error";
 type Checked = { readonly snapshotIndex: number; readonly conditions?: readonly Condition[] };
 
 interface LogFields {
@@ -128,7 +113,7 @@ export class NodeLog {
   readonly events: EventLog;
   readonly progress: ProgressLog;
   readonly #id: NodeId;
-  readonly #log: Logger;
+  readonly #log: AnyLogger;
   readonly #now: () => number;
   readonly #hasDiscovery: boolean;
   /** By the peer or part that has the problem. */
@@ -143,7 +128,7 @@ export class NodeLog {
   /** Peers that asked for votes with an older log, since the last leader. */
   readonly #outdated = new Set<NodeId>();
 
-  constructor(id: NodeId, log: Logger, now: () => number, hasDiscovery = false) {
+  constructor(id: NodeId, log: AnyLogger, now: () => number, hasDiscovery = false) {
     this.events = new EventLog(id);
     this.progress = new ProgressLog(
       (text) => this.#write("info", text, { event: "progress" }),
@@ -155,8 +140,8 @@ export class NodeLog {
     this.#hasDiscovery = hasDiscovery;
   }
 
-  openDirectory(warning: string | undefined): void {
-    if (warning !== undefined) this.#write("warn", warning, { event: "open-directory" });
+  directory(event: string, warning: string | undefined): void {
+    if (warning !== undefined) this.#write("warn", warning, { event });
   }
 
   listening(forMs: number): void {
@@ -432,24 +417,4 @@ export class NodeLog {
 /** Different numbers don't make it a different problem. */
 function keyOf(subject: string, text: string): string {
   return `${subject} ${text.replaceAll(/\d+/g, "")}`;
-}
-
-/** Gives a logger one line of plain text, followed by the frames of what was thrown. */
-export function writeLog(
-  log: Logger,
-  level: Level,
-  fields: object,
-  text: string,
-  thrown?: unknown,
-): void {
-  log[level](fields, oneLine(text) + framesOf(thrown));
-}
-
-/** Writes warnings and errors to standard error. For programs without a logger. */
-export function standardErrorLog(): Logger {
-  const print = (fields: object, text: string): void => {
-    const whose = "node" in fields ? `member ${fields.node}: ` : "";
-    writeStandardError(`holdfast: ${whose}${text}\n`);
-  };
-  return { debug: () => {}, info: () => {}, warn: print, error: print };
 }

@@ -7,7 +7,7 @@ import { membersOf } from "@holdfast/raft/internal";
 import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica/internal";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
 import { parseAddress } from "../network/address.ts";
-import type { Logger } from "../observing/node-log.ts";
+import { isLogger } from "../observing/logger.ts";
 import { protocolFault, type TlsRules } from "../tls/rules.ts";
 import type { PemFiles, TlsOptions } from "../tls-credentials.ts";
 import { type NodeOptions, OPTIONS, type Taker } from "./node-options.ts";
@@ -180,11 +180,9 @@ function isText(value: unknown): boolean {
   return typeof value === "string" && value !== "";
 }
 
-export function checkLog(log: Partial<Logger> | undefined): void {
+export function checkLog(log: unknown): void {
   if (log === undefined) return;
-  const levels = ["debug", "info", "warn", "error"] as const;
-  const isLogger = levels.every((level) => typeof log?.[level] === "function");
-  need(isLogger, "log", "must have debug(), info(), warn() and error()", log);
+  need(isLogger(log), "log", "must have debug(), info(), warn() and error()", log);
 }
 
 function checkMachine(machine: AnyMachine): void {

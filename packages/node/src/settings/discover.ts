@@ -4,7 +4,7 @@ import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
 import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member/internal";
 import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
-import { standardErrorLog } from "../observing/node-log.ts";
+import { standardErrorLog } from "../observing/logger.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import { addressIn, type Refuse } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";

@@ -3,7 +3,7 @@
 import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member/internal";
 import { type BackupSetting, backupIn } from "../backups/backup-settings.ts";
 import { NodeConfigError } from "../errors.ts";
-import { standardErrorLog } from "../observing/node-log.ts";
+import { standardErrorLog } from "../observing/logger.ts";
 import { membersIn } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
 import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";

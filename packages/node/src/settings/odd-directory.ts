@@ -7,7 +7,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
-import type { Logger } from "../observing/node-log.ts";
+import { type AnyLogger, writeLog } from "../observing/logger.ts";
 import { lineEndFlaw, shown, trimmed } from "./written.ts";
 
 const ODD = `[\\s\\p{Cf}"'“”‘’]`;
@@ -18,7 +18,7 @@ const ODD_END = new RegExp(`${ODD}+(# .*)?$`, "u");
  * Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new, and either has a line end
  * in its name or a twin that is not new.
  */
-export function checkDirectoryName(dir: string, node: number, log: Logger): void {
+export function checkDirectoryName(dir: string, node: number, log: AnyLogger): void {
   const flaw = lineEndFlaw(dir);
   if (flaw !== undefined) throw new NodeConfigError("dir", flaw);
   const clean = trimmed(dir);
@@ -36,7 +36,12 @@ export function checkDirectoryName(dir: string, node: number, log: Logger): void
   if (clean === dir) return;
   const first = existsSync(clean) ? `move the other ${shown(clean)} away, ` : "";
   const remedy = `stop the member, ${first}and rename this directory to ${shown(clean)}`;
-  log.warn({ node, event: "odd-directory" }, `keeps its data in ${shown(dir)}: ${remedy}`);
+  writeLog(
+    log,
+    "warn",
+    { node, event: "odd-directory" },
+    `keeps its data in ${shown(dir)}: ${remedy}`,
+  );
 }
 
 /** Whether a node has run in this directory. */

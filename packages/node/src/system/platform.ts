@@ -7,6 +7,7 @@ import { hostname } from "node:os";
 import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster/internal";
 import { usableBytes } from "../member/memory.ts";
 import { systemClock } from "./clock.ts";
+import { contexts } from "./contexts.ts";
 
 export function systemPlatform(): HandlePlatform & LeaseOwner {
   return {
@@ -18,6 +19,7 @@ export function systemPlatform(): HandlePlatform & LeaseOwner {
     holder: `${hostname()} ${process.pid}`,
     listBytesMax: listBytesFor(usableBytes()),
     tracingChannel,
+    contexts,
   };
 }
 

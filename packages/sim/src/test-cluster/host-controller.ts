@@ -1,9 +1,16 @@
 /**
  * The host's `AbortController`, as users pass the signals of leases on to the host's functions, and
- * its diagnostics channels.
+ * its diagnostics channels and asynchronous contexts.
  */
 
-import type { HandlePlatform, Platform } from "@holdfast/cluster/internal";
+import {
+  type Contexts,
+  contextsOf,
+  type HandlePlatform,
+  NO_CONTEXTS,
+  type Platform,
+  type ResourceClass,
+} from "@holdfast/cluster/internal";
 
 type Controller = ReturnType<Platform["createController"]>;
 
@@ -15,6 +22,7 @@ interface Host {
 }
 
 interface Modules {
+  readonly "node:async_hooks": { readonly AsyncResource: ResourceClass };
   readonly "node:events": { setMaxListeners(max: number, of: unknown): void };
   readonly "node:diagnostics_channel": Pick<HandlePlatform, "tracingChannel">;
 }
@@ -25,6 +33,9 @@ const host = globalThis as unknown as Host;
 export const tracingChannel: HandlePlatform["tracingChannel"] = host.process?.getBuiltinModule?.(
   "node:diagnostics_channel",
 ).tracingChannel;
+
+const hooks = host.process?.getBuiltinModule?.("node:async_hooks");
+export const contexts: Contexts = hooks ? contextsOf(hooks.AsyncResource) : NO_CONTEXTS;
 
 export function createController(): Controller {
   const controller = new host.AbortController();

@@ -2,6 +2,7 @@
 
 import type { Clock, Timer } from "@holdfast/replica";
 import { hostPump, Scheduler } from "@holdfast/virtual";
+import { contexts } from "./host-controller.ts";
 
 export class ManualClock implements Clock {
   readonly #scheduler = new Scheduler({ eventsMax: Number.POSITIVE_INFINITY });
@@ -67,7 +68,8 @@ export class ManualClock implements Clock {
       const until = this.#runs > 0 ? Number.POSITIVE_INFINITY : Math.max(this.#until, this.now());
       let hasRun = false;
       try {
-        hasRun = this.#step(until);
+        // All tests share the pump, which has the context of whichever call has started it.
+        hasRun = contexts.detach(() => this.#step(until));
       } finally {
         if (!hasRun) this.#pumping = undefined;
       }

@@ -22,7 +22,7 @@ import { ConfigError, makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
-import { createController, tracingChannel } from "./host-controller.ts";
+import { contexts, createController, tracingChannel } from "./host-controller.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { TestProcess } from "./test-process.ts";
 
@@ -86,7 +86,7 @@ export async function testCluster<
     openReplica: (own) =>
       openReplica({ ...inMemory(clock, random.fork("replica")), ...own, onFailure }),
   };
-  const port = await createMember(host, { declared, observe });
+  const port = await contexts.detach(() => createMember(host, { declared, observe }));
   const drawLeaseId = (): bigint => (BigInt(random.word()) << 30n) + BigInt(random.word()) + 1n;
   const platform = {
     clock,
@@ -95,6 +95,7 @@ export async function testCluster<
     drawLeaseId,
     observe,
     tracingChannel,
+    contexts,
     holder: "process 1",
     whenSettled: (run: () => void) => clock.whenSettled(run),
   };

@@ -1,0 +1,30 @@
+/**
+ * Recognizes a data directory that the next build will delete. A relative `dir` gets there without
+ * anyone's intent, as the standalone server of Next.js changes into `.next/standalone`.
+ */
+
+import { existsSync, realpathSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { shown } from "./written.ts";
+
+const OF_FRAMEWORKS = [".next", ".nuxt", ".output", ".svelte-kit"];
+/** These names have other uses too, so they count only beside a `package.json`. */
+const OF_PROJECTS = ["build", "dist", "out"];
+
+/** Undefined unless `dir`, which must exist, is in a build's output. A link may lead out of it. */
+export function buildOutputWarning(dir: string): string | undefined {
+  for (let folder = realpathSync(dir); folder !== dirname(folder); folder = dirname(folder)) {
+    if (!isBuildOutput(folder)) continue;
+    const danger = `the next build will delete it with the rest of ${shown(basename(folder))}`;
+    const remedy =
+      "stop the member, move the data out, and give dir (HOLDFAST_DIR) the absolute path";
+    return `keeps its data in ${shown(dir)}, where ${danger}: ${remedy}`;
+  }
+  return undefined;
+}
+
+function isBuildOutput(folder: string): boolean {
+  const name = basename(folder);
+  if (OF_FRAMEWORKS.includes(name)) return true;
+  return OF_PROJECTS.includes(name) && existsSync(join(folder, "..", "package.json"));
+}

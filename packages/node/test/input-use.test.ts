@@ -1,0 +1,32 @@
+/** Whether a command uses its input, as read from its source. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runInThisContext } from "node:vm";
+import { inputUseOf } from "../src/inspect/input-use.ts";
+
+for (const [use, sources] of Object.entries({
+  none: [
+    "() => 1",
+    "s => Math.max(s.a, s.b)",
+    "({ a, b = ',' }, /* input, */) => a + b",
+    "({ tick(state, _, at) { state.at = at.date; } }).tick",
+    "(e,t,n)=>e.t=n.date",
+  ],
+  optional: [
+    "(s, n = 1) => n",
+    "(...all) => all",
+    "(s, ...r) => r",
+    "(function () { arguments; })",
+  ],
+  required: [
+    "(s, prices) => ({ ...prices })",
+    "({ a = f(1, ')') }, { to, euros }) => a",
+    "(s, größe) => `$" + "{größe}`",
+    "((s, n) => n).bind(null)",
+  ],
+})) {
+  test(`the input counts as ${use}`, () => {
+    for (const source of sources) assert.equal(inputUseOf(runInThisContext(source)), use, source);
+  });
+}
