@@ -1,7 +1,7 @@
-/** The manual has every call and option, and a test for each kind of trouble. */
+/** The manual has every call and option of today's release, and a test for each kind of trouble. */
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -50,6 +50,29 @@ test("each case in docs/reference/failures.md links to a test", () => {
   assert.ok(cases.length > 10, `only ${cases.length} cases`);
   assert.deepEqual(
     cases.filter((text) => !/\]\(\S+\.test\.ts\)\)$/.test(text)),
+    [],
+  );
+});
+
+/** The pages on upgrades and on formats. */
+const MAY_NAME_RELEASES = /(holdfast-versions|-format|client-protocol|key-layout)\.md$/;
+/** Such as "version 0.4" or "members of 0.2", but not "of 0.3 s". */
+const RELEASE = /\b(?:versions?|release|Holdfast|of|before|runs)\s+0\.\d+\b(?!\s+(?:m?s\b|%))/gi;
+
+test("only the pages on upgrades and formats name a release", () => {
+  const pages = ["docs/guide", "docs/reference", "docs/internals"]
+    .flatMap((folder) => readdirSync(path.join(ROOT, folder)).map((name) => `${folder}/${name}`))
+    .filter((page) => page.endsWith(".md") && !MAY_NAME_RELEASES.test(page))
+    .concat("ARCHITECTURE.md", "SECURITY.md");
+  assert.ok(pages.length > 40, `only ${pages.length} pages`);
+  assert.match(read("docs/reference/holdfast-versions.md"), RELEASE);
+  assert.deepEqual(
+    pages.flatMap(
+      (page) =>
+        read(page)
+          .match(RELEASE)
+          ?.map((words) => `${page}: ${words}`) ?? [],
+    ),
     [],
   );
 });

@@ -67,9 +67,9 @@ export const EXEMPTIONS = {
   "learner-of-unknown-release": {
     check: "forgetting: only a learner that has long been silent",
     condition: "the leader has never heard the learner, or the log lacks the newest release",
-    page: "reference/membership.md",
+    page: "internals/protocol.md",
     sentence:
-      "A minute is also enough if the leader hasn't heard the learner since its own start, or if the log has yet to record the newest commands and version.",
+      "`replaceAfterMs` is enough if the leader doesn't know the learner's commands, or if a member has a version or command that the learner or the ledger lacks.",
   },
   "silent-address-keeps-learner": {
     check: "forgetting: a learner that has left DNS is forgotten",
@@ -81,7 +81,7 @@ export const EXEMPTIONS = {
     check: "restore: the cluster comes back",
     condition: "an address in DNS doesn't answer, and a replica names it in its status",
     page: "reference/backups.md",
-    sentence: "So a restore waits for as long as an address in DNS is silent",
+    sentence: "a restore waits for as long as an address in DNS is silent",
   },
   "success-not-stored": {
     check: "schedule: a stored success never runs again",
@@ -143,7 +143,7 @@ export const EXEMPTIONS = {
     condition: "a timer is set in a new cluster, in which a member hasn't heard from another yet",
     page: "reference/api.md",
     sentence:
-      "If a founder stops during the founding, and those that have met it restart or are cut off just then, `at.schedule` can throw until you start or remove that member.",
+      "If a member stops before its version is recorded, `at.schedule` can throw until you start or remove that member.",
   },
   "removed-true-state": {
     check: "members: no repair replaces the true state",
@@ -391,8 +391,8 @@ export const UNSIMULATED_LIMITS = {
   },
   "inherited-upgrade-beside-old-member": {
     condition: "a machine inherits `upgrade` while a member runs version 0.5",
-    page: "reference/api.md",
-    sentence: "Members of Holdfast 0.5 lack this protection.",
+    page: "reference/holdfast-versions.md",
+    sentence: "Old members don't protect you from an inherited `upgrade`",
   },
   "inherited-upgrade-of-large-state": {
     condition: "a machine inherits `upgrade`, and the state is too large to try that on a copy",

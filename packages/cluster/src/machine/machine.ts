@@ -12,7 +12,7 @@ export interface At<Name extends string = string> {
   readonly index: number;
   /**
    * When the command was called or its timer has fired, in ms since 1970, by the clock of a member.
-   * For records. It may go back, so don't let anything expire by it.
+   * A later command may have an earlier date, so measure durations with `time` or a timer.
    */
   readonly date: number;
   /**

@@ -114,6 +114,9 @@ export interface CommitSecond {
   readonly second: number;
   /** Entries committed in it. */
   readonly count: number;
-  /** Times from append to commit: upper bound in ms and count of each bucket in use. */
+  /**
+   * Times from append to commit: upper bound in ms and count of each bucket in use. Each bound is a
+   * quarter above the one before.
+   */
   readonly timesMs: readonly (readonly [number, number])[];
 }
