@@ -345,12 +345,11 @@ export function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown
 
 export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8Array, void, void>;
 
-export function machine<S extends object, C extends Commands<S, Name>, Q extends Queries<S> = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, C & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>>, (Q & Taking<S, I, []> & Queries<S>) | undefined, Old, [
+export function machine<S extends object, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, Typing<S, I, [at: At<Fixed<Name>>]> & OnceInferred<IsAny<C> extends true ? NoCalls : C, C & Sound<C> & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>> & {
+    readonly [Key in Name]?: unknown;
+}>, (Typing<S, I, []> & OnceInferred<Q, Q & Taking<S, I, []> & Queries<S>>) | undefined, Old, [
     at: UpgradeAt<Fixed<Name>>
 ]> & {
-    readonly commands: Sound<C> & {
-        readonly [Key in Name]?: unknown;
-    };
     readonly inputs?: I | undefined;
 }): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
 
@@ -397,6 +396,8 @@ interface Verdict {
 
 type AnyMachine = Machine<object, object, object>;
 
+type AnyNames<T> = [T] extends [never] ? Record<string, 0> : Record<string, 1>;
+
 type CalendarDate = Date;
 
 type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
@@ -406,8 +407,10 @@ type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends
 } & {
     readonly state?: (() => S) | undefined;
     readonly upgrade?: ([S] extends [never] ? Upgrade<Old, U, keyof OldC | CName> : Upgrade<Old, Fixed<S>, keyof OldC | CName>) | undefined;
-    readonly commands?: (C & Sound<C> & Group<NewState<Old, S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>) | Unchecked<S, U, Field> | undefined;
-    readonly queries?: (Q & Group<NewState<Old, S, U>, OldQ, I, QName, []>) | Unchecked<S, U, Field> | undefined;
+    readonly commands?: (OnceInferred<C, Sound<Fixed<C>>> & Group<C, NewState<Old, S, U>, OldC, I, CName, [
+        at: At<Fixed<(keyof OldC & string) | CName>>
+    ]>) | Unchecked<S, U, Field> | undefined;
+    readonly queries?: Group<Q, NewState<Old, S, U>, OldQ, I, QName, []> | Unchecked<S, U, Field> | undefined;
     readonly inputs?: I | undefined;
     readonly version?: number | undefined;
 } & Pick<Machine<Fixed<NewState<Old, S, U>>, C, Q>, "onThrow" | "activation" | "snapshot" | "restore"> & ([Old] extends [NewState<Old, S, Old>] ? unknown : {
@@ -436,11 +439,13 @@ type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : 
     readonly [Name in keyof F]: Name extends keyof I ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest> : F[Name];
 };
 
-type Group<S, Old, I, Names extends string, Rest extends unknown[]> = {
+type Group<F, S, Old, I, Names extends string, Rest extends unknown[]> = {
+    readonly [Name in keyof AnyNames<I>]: Call<S, Valid<Validation<Old, I, Name>, Unannotated>, Rest> | null;
+} & OnceInferred<F, F & {
     readonly [Name in Names]?: unknown;
 } & {
     readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
-} & Readonly<Record<string, Call<S, never, Rest> | null>>;
+}>;
 
 type HasNewItems<Old, New> = [Old] extends [New] ? false : Old extends Iterable<unknown> & object ? true : string extends keyof Old ? true : {
     [Key in keyof Old & keyof New]: HasNewItems<Old[Key], New[Key]>;
@@ -449,6 +454,12 @@ type HasNewItems<Old, New> = [Old] extends [New] ? false : Old extends Iterable<
 type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]] extends [never] ? [] : undefined extends R[0] ? [input?: R[0]] : [input: R[0]];
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
+
+type IsAny<T> = 0 extends 1 & T ? true : false;
+
+type IsNull<T> = IsAny<T> extends true ? (null extends 0 ? true : false) : T extends null ? true : false;
+
+type IsUnknown<T> = IsAny<T> extends true ? false : unknown extends T ? true : false;
 
 type IsUnset<U> = typeof UNSET extends keyof U ? true : false;
 
@@ -475,7 +486,7 @@ type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5 ? 
 }[keyof Old & string] : false;
 
 type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All ? {
-    readonly [Name in keyof All as All[Name] extends null ? never : Name]: Revalidated<All[Name], Validation<Old, I, Name>>;
+    readonly [Name in keyof All as IsNull<All[Name]> extends true ? never : Name]: Revalidated<All[Name], Validation<Old, I, Name>>;
 } : never;
 
 type Method<Args extends unknown[], Result> = {
@@ -491,9 +502,13 @@ type Misfits<S, Kept, I> = {
 
 type NewState<Old, S, U> = [S] extends [never] ? (IsUnset<U> extends true ? Old : U) : S;
 
+type OnceInferred<F, Checks> = [keyof F] extends [never] ? unknown : true extends {
+    [Name in keyof F]-?: IsUnknown<F[Name]>;
+}[keyof F] ? unknown : Checks;
+
 type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
 
-type Problem<Result> = Result extends readonly [never] ? unknown : Result extends readonly [PromiseLike<unknown>] ? "A command can't wait: wait before you call it, and pass the result as its input" : Result extends readonly [ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>] ? "A command returns what its caller needs, not a whole Map or Set" : unknown;
+type Problem<Result> = Result extends readonly [null | undefined] ? unknown : Result extends readonly [PromiseLike<unknown>] ? "A command can't wait: wait before you call it, and pass the result as its input" : Result extends readonly [ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>] ? "A command returns what its caller needs, not a whole Map or Set" : unknown;
 
 type Queries<S> = Readonly<Record<string, (state: S, input: never) => unknown>>;
 
@@ -504,7 +519,7 @@ type QueriesOf<C> = C extends {
 
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 
-type Revalidated<F, V> = V extends [infer In, infer Out] ? Checked<F, In, Out, RestOf<F>> : V extends null ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F> : F;
+type Revalidated<F, V> = V extends [infer In, infer Out] ? Checked<F, In, Out, RestOf<F>> : V extends "removed" ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F> : F;
 
 type Schemas = Readonly<Record<string, Schema>>;
 
@@ -520,6 +535,12 @@ type Taking<S, I, Rest extends unknown[]> = {
     readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
 };
 
+type Typing<S, I, Rest extends unknown[]> = {
+    readonly [Name in keyof AnyNames<I>]: (state: S, input: Name extends Validated<I> ? OutputOf<I[Name]> : Unannotated, ...rest: Rest) => unknown;
+};
+
+type Unannotated = ((one: 0) => void) extends (one: number) => void ? any : never;
+
 type Unchecked<S, U, Field> = [S, IsUnset<U>, "upgrade"] extends [never, true, Field] ? object : never;
 
 type Unset = {
@@ -534,6 +555,6 @@ type Validated<I> = string extends keyof I ? never : keyof I;
 
 type Validated<Old, I, Name = keyof Old | keyof I> = Name extends string ? Validation<Old, I, Name> extends unknown[] ? Name : never : never;
 
-type Validation<Old, I, Name> = string extends keyof I ? undefined : Name extends keyof I ? I[Name] extends null ? null : [InputOf<I[Name]>, OutputOf<I[Name]>] : Name extends keyof Old ? ValidationOf<Old[Name]> : undefined;
+type Validation<Old, I, Name> = string extends keyof I ? "none" : Name extends keyof I ? IsNull<I[Name]> extends true ? "removed" : [InputOf<I[Name]>, OutputOf<I[Name]>] : Name extends keyof Old ? ValidationOf<Old[Name]> : "none";
 
-type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : undefined;
+type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : "none";

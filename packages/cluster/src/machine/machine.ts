@@ -151,9 +151,40 @@ export type NoCalls = Readonly<Record<never, never>>;
 /** Like `NoInfer`, which needs TypeScript 5.4. */
 export type Fixed<T> = [T][T extends unknown ? 0 : never];
 
+/**
+ * Gives each function the types of its parameters. `Rest` are those after the input.
+ *
+ * The compiler must find only this one signature for a function. Without `noImplicitAny` it doesn't
+ * combine several, and makes all parameters `any`. TypeScript 5.4 also needs this type to stand
+ * alone. So whatever is intersected with it vanishes until the functions have their types.
+ */
+type Typing<S, I, Rest extends unknown[]> = {
+  readonly [Name in keyof AnyNames<I>]: (
+    state: S,
+    input: Name extends Validated<I> ? OutputOf<I[Name]> : Unannotated,
+    ...rest: Rest
+  ) => unknown;
+};
+/** While `T` is being inferred, a type that maps over this is evaluated for each name. */
+export type AnyNames<T> = [T] extends [never] ? Record<string, 0> : Record<string, 1>;
+/** Applies `Checks` once the functions `F` are inferred. Until then they are missing or unknown. */
+export type OnceInferred<F, Checks> = [keyof F] extends [never]
+  ? unknown
+  : true extends { [Name in keyof F]-?: IsUnknown<F[Name]> }[keyof F]
+    ? unknown
+    : Checks;
+type IsUnknown<T> = IsAny<T> extends true ? false : unknown extends T ? true : false;
+export type IsAny<T> = 0 extends 1 & T ? true : false;
+/**
+ * An input without annotation or validator: none with `strict`, and otherwise `any`, like other
+ * parameters there. The condition holds only without `strictFunctionTypes`.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: The user's settings allow an implicit `any`.
+export type Unannotated = ((one: 0) => void) extends (one: number) => void ? any : never;
+
 /** The names that have a validator. */
 type Validated<I> = string extends keyof I ? never : keyof I;
-/** Gives functions the output of their validators as input. `Rest` are their other arguments. */
+/** Checks that functions take the output of their validators as input. */
 type Taking<S, I, Rest extends unknown[]> = {
   readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
 };
@@ -183,7 +214,8 @@ export type Sound<C> = {
     ? C[Name] & Problem<[R]>
     : C[Name];
 };
-type Problem<Result> = Result extends readonly [never]
+/** `any` is assignable to a promise, and without `strictNullChecks` so are null and undefined. */
+type Problem<Result> = Result extends readonly [null | undefined]
   ? unknown
   : Result extends readonly [PromiseLike<unknown>]
     ? "A command can't wait: wait before you call it, and pass the result as its input"
@@ -215,22 +247,27 @@ type Problem<Result> = Result extends readonly [never]
  */
 export function machine<
   S extends object,
-  C extends Commands<S, Name>,
-  Q extends Queries<S> = NoCalls,
+  // biome-ignore lint/suspicious/noExplicitAny: A definition that is `any` may have any command.
+  C extends object = any,
+  Q extends object = NoCalls,
   I extends Schemas = NoCalls,
   Old = unknown,
   Name extends string = string,
 >(
   definition: Machine<
     S,
-    C & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>>,
-    (Q & Taking<S, I, []> & Queries<S>) | undefined,
+    Typing<S, I, [at: At<Fixed<Name>>]> &
+      OnceInferred<
+        IsAny<C> extends true ? NoCalls : C,
+        C &
+          Sound<C> &
+          Taking<S, I, [at: At<Fixed<Name>>]> &
+          Commands<S, Fixed<Name>> & { readonly [Key in Name]?: unknown }
+      >,
+    (Typing<S, I, []> & OnceInferred<Q, Q & Taking<S, I, []> & Queries<S>>) | undefined,
     Old,
     [at: UpgradeAt<Fixed<Name>>]
-  > & {
-    readonly commands: Sound<C> & { readonly [Key in Name]?: unknown };
-    readonly inputs?: I | undefined;
-  },
+  > & { readonly inputs?: I | undefined },
 ): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
   noteOrigins(definition);
   return definition as never;

@@ -6,7 +6,20 @@
  */
 
 import type { InputOf, OutputOf } from "./inputs.ts";
-import type { At, Checked, Fixed, Machine, Output, Sound, StateOf, UpgradeAt } from "./machine.ts";
+import type {
+  AnyNames,
+  At,
+  Checked,
+  Fixed,
+  IsAny,
+  Machine,
+  OnceInferred,
+  Output,
+  Sound,
+  StateOf,
+  Unannotated,
+  UpgradeAt,
+} from "./machine.ts";
 
 export type NewState<Old, S, U> = [S] extends [never] ? (IsUnset<U> extends true ? Old : U) : S;
 
@@ -47,14 +60,20 @@ export type Changes<
     | undefined;
   /** New and replaced commands. `null` removes a command. */
   readonly commands?:
-    | (C &
-        Sound<C> &
-        Group<NewState<Old, S, U>, OldC, I, CName, [at: At<Fixed<(keyof OldC & string) | CName>>]>)
+    | (OnceInferred<C, Sound<Fixed<C>>> &
+        Group<
+          C,
+          NewState<Old, S, U>,
+          OldC,
+          I,
+          CName,
+          [at: At<Fixed<(keyof OldC & string) | CName>>]
+        >)
     | Unchecked<S, U, Field>
     | undefined;
   /** New and replaced queries. `null` removes a query. */
   readonly queries?:
-    | (Q & Group<NewState<Old, S, U>, OldQ, I, QName, []>)
+    | Group<Q, NewState<Old, S, U>, OldQ, I, QName, []>
     | Unchecked<S, U, Field>
     | undefined;
   /** New and replaced validators. `null` removes a validator. */
@@ -73,7 +92,7 @@ export type Changes<
 /** The commands or queries of the new version, as callers see them. */
 export type Merged<Old, New, I> = Omit<Old, keyof New> & New extends infer All
   ? {
-      readonly [Name in keyof All as All[Name] extends null ? never : Name]: Revalidated<
+      readonly [Name in keyof All as IsNull<All[Name]> extends true ? never : Name]: Revalidated<
         All[Name],
         Validation<Old, I, Name>
       >;
@@ -86,25 +105,39 @@ type Upgrade<Old, New, Name> = (
   at: UpgradeAt<Fixed<Name & string>>,
 ) => New;
 
-/** Gives functions the new state, and the output of their validators as input. */
-type Group<S, Old, I, Names extends string, Rest extends unknown[]> = {
-  readonly [Name in Names]?: unknown;
-} & {
-  readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
-} & Readonly<Record<string, Call<S, never, Rest> | null>>;
+/**
+ * Gives the functions `F` the new state, and the output of their validators as input. `Typing` in
+ * machine.ts explains why the checks come later.
+ */
+type Group<F, S, Old, I, Names extends string, Rest extends unknown[]> = {
+  readonly [Name in keyof AnyNames<I>]: Call<
+    S,
+    Valid<Validation<Old, I, Name>, Unannotated>,
+    Rest
+  > | null;
+} & OnceInferred<
+  F,
+  F & { readonly [Name in Names]?: unknown } & {
+    readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
+  }
+>;
 type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
 
-/** The input and output of the validator for a name. Null if it is removed. */
+/** Without `strictNullChecks`, the compiler infers `any` for a property that is null. */
+type IsNull<T> =
+  IsAny<T> extends true ? (null extends 0 ? true : false) : T extends null ? true : false;
+
+/** The input and output of the validator for a name, or else "none" or "removed". */
 type Validation<Old, I, Name> = string extends keyof I
-  ? undefined
+  ? "none"
   : Name extends keyof I
-    ? I[Name] extends null
-      ? null
+    ? IsNull<I[Name]> extends true
+      ? "removed"
       : [InputOf<I[Name]>, OutputOf<I[Name]>]
     : Name extends keyof Old
       ? ValidationOf<Old[Name]>
-      : undefined;
-type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : undefined;
+      : "none";
+type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : "none";
 type Valid<V, Otherwise = never> = V extends [unknown, infer Out] ? Out : Otherwise;
 type Validated<Old, I, Name = keyof Old | keyof I> = Name extends string
   ? Validation<Old, I, Name> extends unknown[]
@@ -120,7 +153,7 @@ type Taken<F> = Valid<
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 type Revalidated<F, V> = V extends [infer In, infer Out]
   ? Checked<F, In, Out, RestOf<F>>
-  : V extends null
+  : V extends "removed"
     ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F>
     : F;
 
