@@ -1,6 +1,7 @@
 /** `connect`: a client of a cluster, without data and without a vote. */
 
 import { randomInt } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import type { Cluster, Machine, NoCalls } from "@holdfast/cluster";
 import {
   ClientPort,
@@ -29,6 +30,7 @@ import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { contexts } from "./system/contexts.ts";
 import { systemPlatform } from "./system/platform.ts";
+import { requireRealTimers } from "./system/timers.ts";
 import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
@@ -108,6 +110,7 @@ async function openClient<S extends object, C extends object, Q extends object>(
   const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
   const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
+  requireRealTimers();
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
   const transport = tls && (await openTls(tls, undefined));
   const clientLog = new ClientLog(log);

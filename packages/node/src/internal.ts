@@ -120,6 +120,16 @@ export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
 export { softLimit } from "./system/soft-limit.ts";
 export { claimPool } from "./system/thread-pool.ts";
+export {
+  clearInterval,
+  clearTimeout,
+  nextTick,
+  nextTurn,
+  setImmediate,
+  setInterval,
+  setTimeout,
+  sleep,
+} from "./system/timers.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";
 export { serverWith, trustIn } from "./tls/context.ts";
 export { protocolFault, protocolOf } from "./tls/rules.ts";

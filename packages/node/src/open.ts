@@ -18,6 +18,7 @@ import type { NodeOptions } from "./settings/node-options.ts";
 import { hasData } from "./settings/odd-directory.ts";
 import { shown } from "./settings/written.ts";
 import { readOptions } from "./settings/written-options.ts";
+import { setTimeout } from "./system/timers.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
 export interface OpenOptions<S, C, Q>

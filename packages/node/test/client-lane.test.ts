@@ -16,6 +16,7 @@ import type { Address } from "../src/network/address.ts";
 import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import { PLAIN_TCP } from "../src/network/transport.ts";
 import { systemClock } from "../src/system/clock.ts";
+import { useMockedTimers } from "./mock-timers.ts";
 
 const REQUEST = { call: "any" };
 const CHUNK = new Uint8Array(256 << 10).fill(7);
@@ -26,6 +27,7 @@ async function serve(
   operate: ClientHost["operate"],
 ): Promise<Address & { readonly sockets: readonly Socket[] }> {
   t.mock.timers.enable({ apis: ["setTimeout"] });
+  useMockedTimers(t);
   const host = {
     clusterId: 1,
     members: [],

@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Resolver, type SystemLookup } from "../src/network/resolver.ts";
+import { useMockedTimers } from "./mock-timers.ts";
 
 /** A resolver in mocked time, whose lookups end when the test says so. */
 function scene(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
+  useMockedTimers(t);
   const running: Parameters<SystemLookup>[] = [];
   const resolver = new Resolver((...lookup) => running.push(lookup), Date.now);
   const take = (host: string) => {

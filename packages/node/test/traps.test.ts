@@ -7,6 +7,7 @@ import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
 import { eventually, freeAddresses, freePorts, nodeEval, Program, tmpDir } from "@holdfast/testkit";
 import { fromEnv, type Logger, machine, type OpenOptions, open, Refused } from "holdfast";
+import { useMockedTimers } from "./mock-timers.ts";
 
 const TIMING = {
   electionTimeoutMs: 300,
@@ -72,6 +73,7 @@ test("a member that restores by itself doesn't advise adding the others", async 
     polls++;
     return real(run, 1);
   });
+  useMockedTimers(context);
   const restored = await Promise.all(all.map(start));
   await eventually("all are ready", () =>
     restored.every((one) => one.status().trouble === undefined),

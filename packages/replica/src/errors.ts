@@ -6,6 +6,7 @@
 import { type Index, InvariantError, type Term } from "@holdfast/raft";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Position } from "./machine/machine.ts";
+import { isError } from "./sandbox.ts";
 
 /**
  * Why a command was not applied and never will be, or why a read was not done.
@@ -242,5 +243,5 @@ shareClasses({
 
 /** The message of anything that was thrown. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }

@@ -63,6 +63,7 @@ export type { WatchOrigin } from "./replica.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
 export { withoutStack } from "./requests/without-stack.ts";
+export { isError, isFakeTimer } from "./sandbox.ts";
 export { decodeServiceCommand } from "./sessions/service-command.ts";
 export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";

@@ -1,6 +1,7 @@
 /** A failed check of the simulator. It ends the run. */
 
 import type { NodeId } from "@holdfast/raft";
+import { isError } from "@holdfast/replica/internal";
 
 /** `check` is constant text that identifies the check; `message` adds the values. */
 export class CheckFailed extends Error {
@@ -18,5 +19,5 @@ export class CheckFailed extends Error {
 
 /** What the code under test has thrown, for the message of a check. */
 export function thrownText(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  return isError(error) ? `${error.name}: ${error.message}` : String(error);
 }

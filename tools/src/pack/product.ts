@@ -6,13 +6,14 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build, type Plugin } from "esbuild";
+import { COMMONJS_FOLDER, conditionsOf, writeCommonJs } from "./commonjs.ts";
 import { bundleDependency, bundledFile, outsideDependencies } from "./dependencies.ts";
 import { MANUAL_FILES } from "./manual.ts";
 import { embeddedPage } from "./page.ts";
 import { entryFields, metadataOf, PRODUCT, type PublishedPackage } from "./published.ts";
 
 /** What `writeProduct` generates, except `package.json`. */
-export const GENERATED: readonly string[] = ["dist/src", "dist/packages"];
+export const GENERATED: readonly string[] = ["dist/src", "dist/packages", COMMONJS_FOLDER];
 
 /** Entries that are other packages. `packages/node/entries` has the same for the checkout. */
 const PUBLIC_PACKAGES = { "./server": "@holdfast/server", "./sim": "@holdfast/sim" };
@@ -49,6 +50,8 @@ export async function writeProduct(
     const outer = { ...metadataOf(manifest), ...productFields(modules) };
     writeManifest(path.join(target, place), name === PRODUCT ? outer : inner);
   }
+  const publicEntries = entriesIn(modules).filter(([subpath]) => isPublic(subpath));
+  await writeCommonJs(publicEntries, target);
 }
 
 /** The entry of `holdfast` that has what `specifier` has in the checkout. */
@@ -60,16 +63,25 @@ export function writeManifest(folder: string, manifest: object): void {
   writeFileSync(path.join(folder, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
 }
 
-function productFields(modules: Modules): object {
+/** Each subpath of the package, with its ES module. */
+function entriesIn(modules: Modules): (readonly [subpath: string, file: string])[] {
   const subpaths = [...modules.keys()].map(
     (specifier) => [`.${productSpecifier(specifier).slice(PRODUCT.length)}`, specifier] as const,
   );
-  const exports = [...Object.entries(PUBLIC_PACKAGES), ...subpaths].map(([subpath, specifier]) => {
-    const file = `./${moduleOf(specifier, modules)}`;
-    // What only the aliases import is not listed as API. The compiler finds its types anyway.
-    if (subpath.startsWith("./packages/")) return [subpath, file];
-    return [subpath, { types: file.replace(/\.js$/, ".d.ts"), default: file }];
-  });
+  const all = [...Object.entries(PUBLIC_PACKAGES), ...subpaths];
+  return all.map(([subpath, specifier]) => [subpath, `./${moduleOf(specifier, modules)}`]);
+}
+
+/** What only this project imports is not listed as API. The compiler finds its types anyway. */
+function isPublic(subpath: string): boolean {
+  return !subpath.startsWith("./packages/") && subpath !== "./internal";
+}
+
+function productFields(modules: Modules): object {
+  const exports = entriesIn(modules).map(([subpath, file]) => [
+    subpath,
+    isPublic(subpath) ? conditionsOf(subpath, file) : file,
+  ]);
   return {
     bin: { holdfast: "bin/holdfast.js" },
     imports: { "#cli": `./${moduleOf("@holdfast/cli/main", modules)}` },

@@ -84,7 +84,13 @@ export function tagOf(object: object): number | undefined {
   if (prototype === Object.prototype) return OBJECT;
   if (prototype === Array.prototype) return ARRAY;
   // Test runners use sandboxes with their own `Map`, which has the same source text.
-  return TAGS.get(prototype) ?? TAGS.get(String(classOf(object)));
+  return TAGS.get(prototype) ?? TAGS.get(String(classOf(object))) ?? dateTagOf(object);
+}
+
+/** Fake timers replace `Date` with a subclass, before or after this module is loaded. */
+function dateTagOf(object: object): number | undefined {
+  const isDate = Object.prototype.toString.call(object) === "[object Date]";
+  return isDate && /^(Clock|Mock)?Date$/.test(classOf(object)?.name ?? "") ? DATE : undefined;
 }
 
 /** Whether its prototype is data, as after `users[name] = user` with the name `__proto__`. */

@@ -11,6 +11,7 @@ import { type Clock, DiskError, type Replica } from "@holdfast/replica";
 import {
   Backoff,
   type Finder,
+  isError,
   isNumber,
   isPlausibleDate,
   listed,
@@ -257,7 +258,7 @@ export class Restorer implements Restoring {
     const answers = await Promise.all(addresses.map((address) => this.#ask(address, request)));
     const at = answers.findIndex((answer) => answer !== null && !isOffer(answer));
     if (at === -1) return answers.filter(isOffer);
-    const why = answers[at] instanceof Error ? messageOf(answers[at]) : "its answer can't be read";
+    const why = isError(answers[at]) ? messageOf(answers[at]) : "its answer can't be read";
     const remedy = "check that it runs, and can read its folder for backups";
     return `restores nothing until ${addresses[at]} says which backups it has: ${why}; ${remedy}`;
   }

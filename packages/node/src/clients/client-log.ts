@@ -2,6 +2,7 @@
 
 import type { LinkEvent, MachineEvent } from "@holdfast/cluster/internal";
 import { NO_NODE } from "@holdfast/raft";
+import { isError } from "@holdfast/replica/internal";
 import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
 import { type AnyLogger, writeLog } from "../observing/logger.ts";
@@ -42,7 +43,7 @@ export class ClientLog {
   }
 
   #write(level: "info" | "warn" | "error", kind: string, text: string, thrown?: unknown): void {
-    const error = thrown instanceof Error ? { error: thrown } : {};
+    const error = isError(thrown) ? { error: thrown } : {};
     writeLog(this.#log, level, { event: kind, ...error }, `client: ${text}`, thrown);
     const trouble = level === "info" ? {} : { isTrouble: true };
     const event = { at: Date.now(), node: NO_NODE, kind, text: `This client ${text}.`, ...trouble };

@@ -25,8 +25,8 @@ import {
 import { connect, createServer, type Server } from "node:net";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf } from "../system/error-code.ts";
+import { sleep } from "../system/timers.ts";
 import { FILE_MODE } from "./permissions.ts";
 
 /** Prefix of all names that the lock uses in a directory. */

@@ -3,9 +3,9 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { createServer } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { shareClasses } from "@holdfast/raft/internal";
 import { codeOf } from "../system/error-code.ts";
+import { sleep } from "../system/timers.ts";
 import {
   accepts,
   claimDirectory,

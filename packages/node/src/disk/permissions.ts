@@ -3,6 +3,7 @@
 import { existsSync, lstatSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DiskError } from "@holdfast/replica";
+import { isError } from "@holdfast/replica/internal";
 import { codeOf } from "../system/error-code.ts";
 
 /** The mode of each directory that Holdfast creates, as in etcd. A umask can only remove bits. */
@@ -34,14 +35,14 @@ export function namingOwner(
   dir: string,
   self: number | undefined = process.geteuid?.(),
 ): unknown {
-  if (self === undefined || !(error instanceof Error) || !isDenied(error)) return error;
+  if (self === undefined || !isError(error) || !isDenied(error)) return error;
   const fault = ownerFault(resolve(dir), self);
   if (fault === undefined) return error;
   return new DiskError("io", `${error.message}. ${fault}`, { cause: error });
 }
 
 function isDenied(error: unknown): boolean {
-  return error instanceof Error && (DENIED.includes(codeOf(error)) || isDenied(error.cause));
+  return isError(error) && (DENIED.includes(codeOf(error)) || isDenied(error.cause));
 }
 
 function ownerFault(dir: string, self: number): string | undefined {

@@ -6,6 +6,7 @@
  * The thread costs memory and start time, so it exists only while there are many such reads.
  */
 
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { type SpareThread, startSpareThread } from "./spare-thread.ts";
 
 /** The thread starts after this many reads. A long range usually has more in a single batch. */

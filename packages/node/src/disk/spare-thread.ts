@@ -7,6 +7,7 @@
 
 import type { Worker } from "node:worker_threads";
 import { startThread } from "../system/text-thread.ts";
+import { setTimeout } from "../system/timers.ts";
 
 /** On a slow disk, a batch of reads ends after this time, so that other reads get their turn. */
 const BATCH_MS = 20;

@@ -9,6 +9,7 @@ import type { ClusterMembers } from "../member/members.ts";
 import type { EventLog, NumberedEvent } from "../observing/event-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { summaryOf } from "../observing/status-summary.ts";
+import { setImmediate } from "../system/timers.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
 import { inspectStore } from "./inspect-store.ts";
 import { type KeysPage, keysOf } from "./keys-page.ts";

@@ -1,9 +1,9 @@
 /** Answers `holdfast state`, and lists the commands and queries for `holdfast do` and `ask`. */
 
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { MemberCalls, MemberMachine } from "@holdfast/member/internal";
 import { type InputUse, inputUseOf } from "./input-use.ts";
+import { nextTurn } from "../system/timers.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { partAt } from "./state-path.ts";
 

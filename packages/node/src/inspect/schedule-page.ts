@@ -1,5 +1,6 @@
 /** The schedules that a member shows on the live page and in its metrics. */
 
+import { performance } from "node:perf_hooks";
 import type { ScheduleStatus } from "@holdfast/cluster";
 import {
   decodeRecord,

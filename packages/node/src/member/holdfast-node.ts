@@ -1,6 +1,7 @@
 /** The running node that `openNode` returns. */
 
 import { stat } from "node:fs/promises";
+import { performance } from "node:perf_hooks";
 import {
   type Administration,
   type Condition,
@@ -44,6 +45,7 @@ import type { TraceFile } from "../observing/trace-file.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
+import { clearInterval, setInterval } from "../system/timers.ts";
 import type { ApplicationHost } from "./application-host.ts";
 import { ClusterMembers } from "./members.ts";
 import { numbered, numberedStatus } from "./numbers.ts";

@@ -3,7 +3,6 @@
 import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Discovery, DRAWN_MIN } from "@holdfast/member/internal";
 import { NodeConfigError } from "../errors.ts";
 import { addressFlaw, anyHost, isHidden, parseAddress } from "../network/address.ts";
@@ -12,6 +11,7 @@ import { standardErrorLog, writeLog } from "../observing/logger.ts";
 import { need } from "../settings/check-options.ts";
 import { discoverIn, numberFor, tlsFor } from "../settings/discover.ts";
 import { systemClock } from "../system/clock.ts";
+import { sleep } from "../system/timers.ts";
 import { type MemberOptions, openMember } from "./open-member.ts";
 import type { RunningMember } from "./running-member.ts";
 
@@ -74,7 +74,7 @@ function isOfThisHost(address: string): boolean {
 async function isNumberTaken(discovery: Discovery): Promise<boolean> {
   const { number, clusterId } = discovery.who();
   if (number < DRAWN_MIN || clusterId !== 0) return false;
-  await Promise.race([discovery.survey.next(), sleep(FIRST_ROUND_MS, undefined, { ref: false })]);
+  await Promise.race([discovery.survey.next(), sleep(FIRST_ROUND_MS, { ref: false })]);
   return discovery.survey.answers.some((who) => who.number === number);
 }
 

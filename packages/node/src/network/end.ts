@@ -1,6 +1,7 @@
 /** Closes connections that are no longer needed. */
 
 import type { Socket } from "node:net";
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 
 /** Time for the last bytes to leave. */
 const END_MS_MAX = 250;

@@ -5,6 +5,7 @@ import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Greeting, Lane, Receiver } from "@holdfast/replica";
 import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { formatRemote, sourceOf } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";

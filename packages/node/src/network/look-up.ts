@@ -3,6 +3,7 @@
  * the last addresses: those may belong to other deployments by now.
  */
 
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { formatAddress, parseAddress } from "./address.ts";
 import { lookupFault, NO_SUCH_NAME, systemLookup, unanswered } from "./resolver.ts";
 

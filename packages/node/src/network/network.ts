@@ -14,6 +14,7 @@ import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import { serveClient } from "../clients/client-lane.ts";
 import { systemClock } from "../system/clock.ts";
+import { clearInterval, setInterval } from "../system/timers.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";

@@ -4,10 +4,12 @@
  */
 
 import { isIP, type Socket } from "node:net";
+import { performance } from "node:perf_hooks";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
 import { backoffMs, FRAME_HEADER_BYTES, NOT_YET } from "@holdfast/replica/internal";
+import { clearTimeout, nextTick, setTimeout } from "../system/timers.ts";
 import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";
 import { endSocket } from "./end.ts";
@@ -342,7 +344,7 @@ export class OutgoingLane {
   private scheduleFlush(): void {
     if (this.isFlushDue) return;
     this.isFlushDue = true;
-    process.nextTick(this.flushIfDue);
+    nextTick(this.flushIfDue);
   }
 
   readonly flushIfDue = (): void => {

@@ -6,6 +6,7 @@
 import dns, { type LookupAddress } from "node:dns";
 import { performance } from "node:perf_hooks";
 import { isPoolFull, Marker } from "../system/thread-pool.ts";
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 
 /** The addresses of a name, and why they aren't fresh. With a `problem`, there may be none. */
 export interface Resolution {

@@ -1,6 +1,7 @@
 /** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
 
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
+import { nextTick } from "../system/timers.ts";
 import { CHAIN_FAULTS } from "../tls/certificate.ts";
 import type { Address } from "./address.ts";
 import type { RejectReason } from "./report.ts";
@@ -40,7 +41,7 @@ export function viaIp(transport: Transport, ip: string): Transport {
   const found = { address: ip, family: isIP(ip) };
   // Like a real lookup, it answers after the caller has added its listeners to the socket.
   const lookup: LookupFunction = (_, { all }, done) =>
-    process.nextTick(() => (all === true ? done(null, [found]) : done(null, ip, found.family)));
+    nextTick(() => (all === true ? done(null, [found]) : done(null, ip, found.family)));
   return {
     connect: (target, onReady) => transport.connect({ ...target, lookup }, onReady),
     accept: (socket, caller) => transport.accept(socket, caller),

@@ -7,7 +7,7 @@ import type { MachineEvent } from "@holdfast/cluster/internal";
 import { type Condition, raise } from "@holdfast/member/internal";
 import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus, Verdict } from "@holdfast/replica";
-import { listed, NOT_YET } from "@holdfast/replica/internal";
+import { isError, listed, NOT_YET } from "@holdfast/replica/internal";
 import { SHUT_DOWN } from "../network/outgoing.ts";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
@@ -272,7 +272,7 @@ export class NodeLog {
       this.#write("warn", text, { event: kind });
     // Each failure of a task is news, and tasks limit their other warnings themselves.
     else if (kind === "task" || this.#isDue(`${kind} ${subject}`)) {
-      const error = thrown instanceof Error ? { error: thrown } : {};
+      const error = isError(thrown) ? { error: thrown } : {};
       const level = thrown === undefined ? "warn" : "error";
       const code = EVENTS.includes(kind) && { code: kind };
       this.#write(level, text, { event: kind, ...code, ...error }, thrown);

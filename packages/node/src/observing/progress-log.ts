@@ -1,6 +1,7 @@
 /** Says how far long work with a large state has got, so that nobody takes the node for stuck. */
 
 import type { ReplicaStatus } from "@holdfast/replica";
+import { clearInterval, setInterval } from "../system/timers.ts";
 import { count } from "./sentences.ts";
 
 /** Shorter work gets no line. */

@@ -8,6 +8,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { messageOf } from "@holdfast/replica/internal";
 import { type TraceHeader, TraceLines, type TraceOutput, type TraceStamp } from "@holdfast/trace";
 import { FILE_MODE } from "../disk/permissions.ts";
+import { clearTimeout, setTimeout } from "../system/timers.ts";
 
 export interface TraceFileOptions {
   readonly path: string;

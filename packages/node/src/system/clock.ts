@@ -2,6 +2,7 @@
 
 import { performance } from "node:perf_hooks";
 import type { Clock, Timer } from "@holdfast/replica";
+import { clearTimeout, setImmediate, setTimeout } from "./timers.ts";
 
 /** Node fires timers with a longer delay at once. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;

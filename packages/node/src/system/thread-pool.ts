@@ -3,6 +3,7 @@
  */
 
 import { randomFill } from "node:crypto";
+import { clearTimeout, setTimeout } from "./timers.ts";
 
 /** A pool that starts nothing for this long is full. Far less than an election timeout. */
 const PATIENCE_MS = 100;

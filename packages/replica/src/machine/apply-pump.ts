@@ -14,6 +14,7 @@ import type { Probe } from "../probe.ts";
 import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { Outcomes } from "../requests/outcomes.ts";
 import type { Reads } from "../requests/reads.ts";
+import { isError } from "../sandbox.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import type { IdleSpan } from "../store/applied-file.ts";
 import type { LocalSnapshots } from "./local-snapshots.ts";
@@ -378,7 +379,7 @@ export class ApplyPump<R> {
   #fail(error: unknown): void {
     if (this.#isStopped) return;
     this.stop();
-    this.#parts.core.fail(error instanceof Error ? error : new Error(String(error)));
+    this.#parts.core.fail(isError(error) ? error : new Error(String(error)));
   }
 
   #report(): void {

@@ -1,7 +1,9 @@
 /** Serves the table of methods by gRPC, on the streams of HTTP/2 that ask for it. */
 
 import type { Socket } from "node:net";
+import { performance } from "node:perf_hooks";
 import { Chain } from "@holdfast/replica/internal";
+import { clearInterval, setInterval } from "holdfast/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Peer } from "../rpc/call.ts";
 import type { Method } from "../rpc/method.ts";

@@ -1,5 +1,6 @@
 /** One call by gRPC: reads its requests, runs its method, and sends as fast as the client reads. */
 
+import { performance } from "node:perf_hooks";
 import type { Turns } from "@holdfast/cluster/internal";
 import { Link } from "@holdfast/replica/internal";
 import { ENHANCE_YOUR_CALM } from "../http2/frames.ts";

@@ -1,6 +1,7 @@
 /** TLS for clients. New certificates are used without a restart. */
 
 import type { Socket } from "node:net";
+import { performance } from "node:perf_hooks";
 import type { Server, TLSSocket } from "node:tls";
 import { TlsError, type TlsRules } from "holdfast";
 import {

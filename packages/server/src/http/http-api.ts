@@ -5,8 +5,15 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Address } from "holdfast/internal";
+import {
+  clearInterval,
+  clearTimeout,
+  nextTurn,
+  setInterval,
+  setTimeout,
+  sleep,
+} from "holdfast/internal";
 import type { Engine } from "../grpc/engine.ts";
 import type { GrpcApi } from "../grpc/grpc-api.ts";
 import { ownHttp2 } from "../http2/own-http2.ts";
@@ -176,7 +183,7 @@ export class HttpApi {
     this.#http2.close();
     const closed = this.#listeners.close();
     const force = setTimeout(() => this.#connections.closeAll(), graceMs);
-    await Promise.race([closed, sleep(LAST_REQUEST_MS, undefined, { ref: false })]);
+    await Promise.race([closed, sleep(LAST_REQUEST_MS, { ref: false })]);
     await nextTurn();
     this.#keepsIdle = false;
     this.#server.close();

@@ -1,6 +1,15 @@
 /** The engine on our `Session`: connects it to a socket and to the clock. */
 
+import { performance } from "node:perf_hooks";
 import type { Duplex } from "node:stream";
+import {
+  clearInterval,
+  clearTimeout,
+  nextTick,
+  setImmediate,
+  setInterval,
+  setTimeout,
+} from "holdfast/internal";
 import type { Engine, Http2Connection } from "../grpc/engine.ts";
 import type { Backlog, Debtor } from "../rpc/backlog.ts";
 import { recycle } from "./byte-list.ts";
@@ -120,7 +129,7 @@ class Link implements Http2Connection, Debtor {
     this.#isFlushDue = true;
     if (this.#isTurnEnding) return;
     this.#isTurnEnding = true;
-    process.nextTick(this.#flush);
+    nextTick(this.#flush);
     setImmediate(this.#endTurn);
   }
 

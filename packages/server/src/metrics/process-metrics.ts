@@ -4,6 +4,7 @@
  */
 
 import { readdirSync } from "node:fs";
+import { performance } from "node:perf_hooks";
 import { familyText, residentBytes, softLimit } from "holdfast/internal";
 
 export function processMetrics(): string {

@@ -1,5 +1,6 @@
 /** Asks an HTTP port for its status, for the live page and for the commands. */
 
+import { isError } from "@holdfast/replica/internal";
 import type { StatusPage } from "holdfast/internal";
 
 /** Enough to recognize a Holdfast server. */
@@ -34,6 +35,6 @@ export function hasHungUp(result: unknown): boolean {
 
 /** The actual reason for an error of `fetch`, which is in its `cause`. */
 export function codeOf(error: unknown): string | undefined {
-  const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error && "code" in cause ? String(cause.code) : undefined;
+  const cause = isError(error) ? error.cause : undefined;
+  return isError(cause) && "code" in cause ? String(cause.code) : undefined;
 }

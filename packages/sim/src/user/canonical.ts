@@ -62,17 +62,25 @@ function textOfObject(value: object, ancestors: readonly object[]): string {
   if (value instanceof Uint8Array) return `bytes(${hex(value)})`;
   if (value instanceof ArrayBuffer) return `bytes(${hex(new Uint8Array(value))})`;
   if (ArrayBuffer.isView(value)) return textByFields(value, text);
-  if (value instanceof Map) {
-    const pairs = [...value].map(([key, item]) => `${text(key)} => ${text(item)}`);
+  // Under Jest, `structuredClone` returns objects of another realm, for which `instanceof` fails.
+  const tag = tagOf(value);
+  if (tag === "Map") {
+    const pairs = [...(value as Map<unknown, unknown>)].map(
+      ([key, item]) => `${text(key)} => ${text(item)}`,
+    );
     return `Map{${pairs.sort().join(", ")}}`;
   }
-  if (value instanceof Set) return `Set{${[...value].map(text).sort().join(", ")}}`;
+  if (tag === "Set") return `Set{${[...(value as Set<unknown>)].map(text).sort().join(", ")}}`;
   if (value instanceof Error) return `${value.name}(${JSON.stringify(value.message)})`;
   return textByFields(value, text);
 }
 
+function tagOf(value: object): string {
+  return Object.prototype.toString.call(value).slice(8, -1);
+}
+
 function textByFields(value: object, text: (item: unknown) => string): string {
-  const tag = Object.prototype.toString.call(value).slice(8, -1);
+  const tag = tagOf(value);
   // Naming the class `Date` would break the rule against the platform's clock.
   if (tag === "Date") return `Date(${Number(value)})`;
   if (tag === "RegExp") return String(value);
@@ -80,7 +88,7 @@ function textByFields(value: object, text: (item: unknown) => string): string {
     .filter(([, item]) => item !== undefined)
     .map(([name, item]) => `${JSON.stringify(name)}:${text(item)}`);
   const { constructor: made } = value;
-  const isPlain = made === Object || typeof made !== "function";
+  const isPlain = typeof made !== "function" || made.name === "Object";
   return `${isPlain ? "" : `${made.name} `}{${fields.sort().join(",")}}`;
 }
 

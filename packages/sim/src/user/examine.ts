@@ -5,6 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
+import { isError } from "@holdfast/replica/internal";
 import { thrownText } from "../check-failed.ts";
 import type { Failure, Outcome } from "../outcome.ts";
 import { canonical } from "./canonical.ts";
@@ -31,7 +32,7 @@ export async function examine(run: FinishedRun): Promise<Failure | undefined> {
     return failure === undefined ? undefined : withCommand(run, failure);
   }
   const { at, node } = failure ?? { at: outcome.figures.simulatedMs, node: 0 };
-  const stack = record.thrown instanceof Error ? (record.thrown.stack ?? "") : "";
+  const stack = isError(record.thrown) ? (record.thrown.stack ?? "") : "";
   return { ...found, at, node, stack };
 }
 
@@ -41,7 +42,7 @@ type Finding = Pick<Failure, "check" | "message">;
 function withCommand(run: FinishedRun, failure: Failure): Failure {
   const { thrown, blamed } = run.record;
   const { check } = failure;
-  const stack = (thrown instanceof Error ? thrown.stack : undefined) ?? failure.stack;
+  const stack = (isError(thrown) ? thrown.stack : undefined) ?? failure.stack;
   const text = failure.message.replace(`${check}: `, "");
   const message = blamed === undefined ? text : `${text}\n${commandLine(run.record, blamed)}`;
   return { ...failure, message, stack };

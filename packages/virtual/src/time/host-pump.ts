@@ -4,6 +4,7 @@
  */
 
 import { shareClasses } from "@holdfast/raft/internal";
+import { isFakeTimer } from "@holdfast/replica/internal";
 import type { Pump } from "./scheduler.ts";
 
 /** The host can't run all promise jobs before the next step. Pass a `pump` that can. */
@@ -31,9 +32,15 @@ interface Host {
 
 const host = globalThis as unknown as Host;
 
-// Read early, before anything can replace them.
-const nextTick = host.process?.nextTick?.bind(host.process);
-const { setImmediate: nextTurn, setTimeout: setTimer, MessageChannel: Channel } = host;
+// These are read early, before a test replaces them. A fake that is already there would never fire.
+const nextTick = unlessFake(host.process?.nextTick)?.bind(host.process);
+const nextTurn = unlessFake(host.setImmediate);
+const setTimer = unlessFake(host.setTimeout);
+const Channel = host.MessageChannel;
+
+function unlessFake<F extends (...all: never[]) => unknown>(timer: F | undefined): F | undefined {
+  return timer === undefined || isFakeTimer(timer) ? undefined : timer;
+}
 
 /** Steps between two turns of the event loop. Without these turns a thread couldn't be stopped. */
 const STEPS_PER_TURN = 20_000;
@@ -87,7 +94,7 @@ const byTicks: OpenIdleSource = (turn) => {
   return { request, close: () => {} };
 };
 
-/** For browsers: all promise jobs run before the next message is delivered. */
+/** For browsers and under fake timers: all promise jobs run before the next message arrives. */
 const byMessages: OpenIdleSource = (turn) => {
   if (Channel === undefined) return undefined;
   const { port1, port2 } = new Channel();
