@@ -1,13 +1,8 @@
 /** Opens the member before the application starts, and closes it after the last request. */
 
 import { Inject, Module, type OnApplicationShutdown } from "@nestjs/common";
-import { fromEnv, type Member, machine, open } from "holdfast";
-
-const visits = machine({
-  state: () => ({ total: 0 }),
-  commands: { add: (state) => ++state.total },
-  queries: { total: (state) => state.total },
-});
+import { fromEnv, type Member, open } from "holdfast";
+import { visits } from "./visits";
 
 export type Visits = Member<typeof visits>;
 export const CLUSTER = Symbol("cluster");

@@ -1,16 +1,13 @@
 /** A NestJS application whose processes are the members of a cluster. */
 
-import "reflect-metadata";
-import { Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { ClusterModule } from "./cluster.module.js";
-import { ReporterService } from "./reporter.service.js";
-import { VisitsController } from "./visits.controller.js";
+import { AppModule } from "./app.module";
 
-@Module({ imports: [ClusterModule], controllers: [VisitsController], providers: [ReporterService] })
-class AppModule {}
+async function bootstrap(): Promise<void> {
+  const app = await NestFactory.create(AppModule);
+  // Without this, SIGTERM would end the process before the member has handed over.
+  app.enableShutdownHooks();
+  await app.listen(process.env.PORT ?? 3000, process.env.HOST ?? "0.0.0.0");
+}
 
-const app = await NestFactory.create(AppModule);
-// Without this, SIGTERM would end the process before the member has handed over.
-app.enableShutdownHooks();
-await app.listen(process.env.PORT ?? 3000);
+void bootstrap();

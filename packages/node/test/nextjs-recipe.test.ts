@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { tmpDir } from "@holdfast/testkit";
+import { transformSync } from "esbuild";
 import type { Member } from "holdfast";
 
 const GUIDE = new URL("../../../../docs/guide/tools.md", import.meta.url);
@@ -14,8 +15,9 @@ test("the recipe opens at its first call, again after a failure, and once for al
   const data = join(dir, "data");
   process.env["HOLDFAST_DIR"] = data;
   const [, recipe = ""] =
-    /^## Next\.js.*?```js\n(.*?)```/ms.exec(readFileSync(GUIDE, "utf8")) ?? [];
-  const code = recipe.replace('"holdfast"', JSON.stringify(import.meta.resolve("holdfast")));
+    /^## Next\.js.*?```ts\n(.*?)```/ms.exec(readFileSync(GUIDE, "utf8")) ?? [];
+  const script = transformSync(recipe, { loader: "ts" }).code;
+  const code = script.replace('"holdfast"', JSON.stringify(import.meta.resolve("holdfast")));
   const load = (copy: number): Promise<{ getCluster(): Promise<Member> }> =>
     import(`data:text/javascript,${encodeURIComponent(`${code}// ${copy}`)}`);
 

@@ -3,10 +3,15 @@
 import { closeCluster, getCluster } from "./cluster";
 
 export async function startMember(): Promise<void> {
-  // Without this variable, Next.js ends the process by itself and doesn't wait for `close`.
-  if (process.env.NEXT_MANUAL_SIG_HANDLE) {
-    const stop = () => void closeCluster().finally(() => process.exit());
-    process.once("SIGTERM", stop).once("SIGINT", stop);
-  }
+  process.once("SIGTERM", closeBeforeExit).once("SIGINT", closeBeforeExit);
   await getCluster().catch(console.error);
+}
+
+/**
+ * On a signal, Next.js finishes its running requests, which still need the cluster, and then calls
+ * `process.exit`. It has no hook in between, so that call has to wait for the member to hand over.
+ */
+function closeBeforeExit(): void {
+  const { exit } = process;
+  process.exit = (code) => closeCluster().finally(() => exit(code)) as never;
 }

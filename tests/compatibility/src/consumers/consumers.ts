@@ -13,7 +13,7 @@ import {
 } from "@holdfast/cli/internal";
 import { runAlerts } from "./alerts.ts";
 import { runEtcdctl } from "./etcdctl.ts";
-import { runNestjs, runNextjs } from "./frameworks.ts";
+import { runNestjs, runNextjs, runSveltekit } from "./frameworks.ts";
 import { runImport } from "./import.ts";
 import { installConda, installDebian, installKubectl, installKubernetes } from "./install.ts";
 import { runKubernetes } from "./kubernetes.ts";
@@ -23,6 +23,7 @@ import { runProxy } from "./proxies.ts";
 import { HAPROXY, NGINX, TRAEFIK } from "./proxy-programs.ts";
 import { runPython } from "./python.ts";
 import { runIsolated } from "./replicas/isolated.ts";
+import { runRunners } from "./runners.ts";
 import { runRuntimes } from "./runtimes.ts";
 import { Scene } from "./scene.ts";
 
@@ -40,6 +41,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   patroni: { needs: ["patroni", "postgresql", "python3-etcd"], run: runPatroni },
   nextjs: { needs: [], run: runNextjs },
   nestjs: { needs: [], run: runNestjs },
+  sveltekit: { needs: [], run: runSveltekit },
+  runners: { needs: [], run: runRunners },
   runtimes: { needs: [], run: runRuntimes },
   prometheus: { needs: [], run: runAlerts },
   nginx: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, NGINX) },

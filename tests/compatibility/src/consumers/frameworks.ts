@@ -1,135 +1,95 @@
-/** The examples for Next.js and NestJS, installed with the packed package as a user would. */
+/** Projects of NestJS, Next.js and SvelteKit, installed with the packed package as a user would. */
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
-import { freeAddresses, freePorts } from "@holdfast/testkit";
 import { WORKING_TREE } from "../checkout.ts";
 import { packedProduct } from "./install.ts";
+import { edit, install, npm, recipeFor, save } from "./project.ts";
 import type { Scene } from "./scene.ts";
+import { checkFailover, checkLifeCycle, startThree } from "./web-app.ts";
 
-type Env = Readonly<Record<string, string>>;
+const SVELTE_ROUTE = `
+import { json, type RequestHandler } from "@sveltejs/kit";
+import { getCluster } from "$lib/cluster";
 
-const ENV = { ...process.env, NEXT_TELEMETRY_DISABLED: "1" };
-const NEXT = [process.execPath, "node_modules/next/dist/bin/next"];
-const LOOPBACK = ["--hostname", "127.0.0.1"];
-
-export async function runNextjs(scene: Scene): Promise<void> {
-  await scene.check("it installs and builds, and opens no member", () => build(scene, "nextjs"));
-  const start = [...NEXT, "start", ...LOOPBACK];
-  await scene.check("three servers count together, through SIGTERM and kill -9", () =>
-    countTogether(scene, start, { NEXT_MANUAL_SIG_HANDLE: "true" }),
-  );
-  await scene.check("next dev outlives a failed open, and keeps its member after an edit", () =>
-    develop(scene),
-  );
-}
+export const POST: RequestHandler = async ({ request }) => {
+  await request.text();
+  const { kv } = await getCluster();
+  await kv.put("visits/" + crypto.randomUUID(), "");
+  return json({ total: await kv.list({ prefix: "visits/" }).then((all) => all.length) });
+};
+`;
 
 export async function runNestjs(scene: Scene): Promise<void> {
-  await scene.check("it installs and builds, and opens no member", () => build(scene, "nestjs"));
-  const reports: string[] = [];
-  let failures = 0;
-  const receiver = createServer(async (request, response) => {
-    const body = await text(request).catch(() => "");
-    if (++failures > 3) reports.push(body);
-    response.writeHead(failures > 3 ? 200 : 500).end();
-  }).listen(0, "127.0.0.1");
-  scene.after(() => receiver.close());
-  await once(receiver, "listening");
-  const REPORT_URL = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
-  let total = 0;
-  await scene.check("three processes count together, through SIGTERM and kill -9", async () => {
-    total = await countTogether(scene, [process.execPath, "dist/main.js"], { REPORT_URL });
+  await installExample(scene, "nestjs");
+  await scene.check("the Jest tests of the example and of the guide pass", async () => {
+    for (const name of ["cluster.module.ts", "sweep.service.ts", "sweep.service.spec.ts"]) {
+      save(scene, `src/guide/${name}`, recipeFor(`src/${name}`));
+    }
+    assert.match(await npm(scene, "test", "--", "--runInBand"), /Test Suites: 2 passed/);
   });
-  await scene.check("a leader reports the total, although its first reports have failed", () =>
-    scene.processes.until("the total is reported", () => reports.includes(`${total}`)),
-  );
+  edit(scene, "src/reports.service.ts", "everyMs: 60_000", "everyMs: 500");
+  const start = ["dist/main.js"];
+  await checkLifeCycle(scene, {
+    start,
+    develop: () => ["node_modules/.bin/nest", "start", "--watch"],
+    clusterFile: "src/cluster.module.ts",
+    routeFile: "src/app.controller.ts",
+  });
+  const ports = await startThree(scene, start);
+  await scene.check("each run of the schedule happens in one of three processes", async () => {
+    const { processes } = scene;
+    const linesOf = (pattern: RegExp): string[] =>
+      processes.names.flatMap((name) => processes.get(name).output.match(pattern) ?? []);
+    await processes.until("all have started", () => linesOf(/successfully started/).length === 3);
+    const reports = (): string[] => linesOf(/guests by \S+/g);
+    const wanted = reports().length + 6;
+    await processes.until("there are six more reports", () => reports().length >= wanted);
+    assert.deepEqual(reports(), [...new Set(reports())]);
+  });
+  await checkFailover(scene, ports);
 }
 
-async function build(scene: Scene, example: string): Promise<void> {
-  const run = async (program: string, ...args: readonly string[]): Promise<string> => {
-    const { isOk, stdout, output } = await scene.run(program, args, { env: ENV });
-    assert.ok(isOk, output);
-    return stdout;
-  };
-  const tarball = await packedProduct(scene);
-  cpSync(join(WORKING_TREE, "examples", example), scene.dir, { recursive: true });
-  await run("npm", "install", "--include=dev", "--no-audit", "--no-fund", tarball);
-  await run("npm", "run", "build");
-  assert.ok(!existsSync(join(scene.dir, "data")), "The build has opened a member");
+export async function runNextjs(scene: Scene): Promise<void> {
+  await installExample(scene, "nextjs");
+  save(scene, "next.config.mjs", 'export default { output: "standalone" };');
+  const routeFile = "src/app/visits/route.ts";
+  edit(scene, routeFile, "(): Promise<Response> {", "(request: Request) { await request.text();");
+  const [next, loopback] = ["node_modules/.bin/next", "--hostname=127.0.0.1"];
+  await checkLifeCycle(scene, {
+    start: [".next/standalone/server.js"],
+    develop: () => [next, "dev", loopback],
+    clusterFile: "src/lib/cluster.ts",
+    routeFile,
+  });
+  await checkFailover(scene, await startThree(scene, [next, "start", loopback]));
 }
 
-/** Leaves two of three members running, and resolves with their total. */
-async function countTogether(scene: Scene, command: readonly string[], own: Env): Promise<number> {
-  const { processes, dir: cwd } = scene;
-  const HOLDFAST_MEMBERS = (await freeAddresses(3)).join();
-  const [first = 0, second = 0, third = 0] = await freePorts(3);
-  for (const [at, port] of [first, second, third].entries()) {
-    const place = { HOLDFAST_MEMBERS, HOLDFAST_ID: `${at + 1}`, HOLDFAST_DIR: `data-${at + 1}` };
-    const env = { ...ENV, ...own, ...place, PORT: `${port}` };
-    processes.start(`member-${at + 1}`, command, { cwd, env });
-  }
-  // The others have had no request yet, so this passes only if they open at their start.
-  const totals = [await visit(scene, first)];
-  await processes.stop("member-1", "SIGTERM");
-  totals.push(await visit(scene, second));
-  processes.restart("member-1");
-  totals.push(await visit(scene, first));
-  await processes.stop("member-2");
-  totals.push(await visit(scene, third));
-  // A request that has failed may have counted.
-  const isRising = totals.every((total, at) => total > (totals[at - 1] ?? 0));
-  assert.ok(isRising, `The totals are ${totals.join(", ")}`);
-  return Math.max(...totals);
+export async function runSveltekit(scene: Scene): Promise<void> {
+  const [clusterFile, routeFile] = ["src/lib/cluster.ts", "src/routes/visits/+server.ts"];
+  await scene.check("a generated project with the guide's recipe passes its checks", async () => {
+    const choices = ["--template=minimal", "--types=ts", "--no-add-ons", "--no-install"];
+    await npm(scene, "exec", "--yes", "--", "sv@0.17.1", "create", ".", ...choices);
+    await install(scene, await packedProduct(scene), "@sveltejs/adapter-node@5", "@types/node@20");
+    edit(scene, "vite.config.ts", "adapter-auto", "adapter-node");
+    for (const file of [clusterFile, "src/hooks.server.ts"]) save(scene, file, recipeFor(file));
+    save(scene, routeFile, SVELTE_ROUTE);
+    await npm(scene, "run", "check");
+  });
+  const start = ["build"];
+  await checkLifeCycle(scene, {
+    start,
+    develop: (port) => ["node_modules/.bin/vite", "dev", "--host=127.0.0.1", `--port=${port}`],
+    clusterFile,
+    routeFile,
+  });
+  await checkFailover(scene, await startThree(scene, start));
 }
 
-async function develop(scene: Scene): Promise<void> {
-  const { processes, dir: cwd } = scene;
-  await Promise.all(processes.names.map((name) => processes.stop(name)));
-  const [port = 0] = await freePorts(1);
-  // A file in the place of the data directory makes `open` fail.
-  writeFileSync(join(cwd, "data"), "");
-  const env = { ...ENV, PORT: `${port}` };
-  processes.start("dev", [...NEXT, "dev", ...LOOPBACK], { cwd, env });
-  try {
-    await processes.until("a request fails", async () => (await post(port))?.status === 500, 200);
-    rmSync(join(cwd, "data"));
-    const before = await visit(scene, port);
-
-    const edit = (file: string, from: string, to: string): void => {
-      const path = join(cwd, "src", file);
-      writeFileSync(path, readFileSync(path, "utf8").replace(from, to));
-    };
-    edit("lib/cluster.ts", "// The next call", "// A later call");
-    edit("app/page.tsx", "Visits:", "Guests:");
-    const hasEdit = async (): Promise<boolean> => {
-      const page = await fetch(`http://127.0.0.1:${port}`);
-      return (await page.text()).includes(`Guests: ${before}`);
-    };
-    await processes.until("the page has the edit and the total", hasEdit, 200);
-    assert.equal(await visit(scene, port), before + 1);
-  } finally {
-    // Its server is a child process, which `kill -9` would leave behind.
-    await processes.stop("dev", "SIGTERM");
-  }
-}
-
-/** Tries until a visit is counted, and resolves with the total. */
-async function visit({ processes }: Scene, port: number): Promise<number> {
-  let total = 0;
-  const isCounted = async (): Promise<boolean> => {
-    const response = await post(port);
-    if (response?.ok === true) ({ total } = (await response.json()) as { total: number });
-    return total > 0;
-  };
-  await processes.until("a visit is counted", isCounted, 200);
-  return total;
-}
-
-function post(port: number): Promise<Response | undefined> {
-  return fetch(`http://127.0.0.1:${port}/visits`, { method: "POST" }).catch(() => undefined);
+function installExample(scene: Scene, example: string): Promise<void> {
+  return scene.check("the example installs", async () => {
+    cpSync(join(WORKING_TREE, "examples", example), scene.dir, { recursive: true });
+    await install(scene, await packedProduct(scene));
+  });
 }

@@ -1,0 +1,24 @@
+/** Reports the number of guests once a minute, in only one of the processes. */
+
+import { Inject, Injectable, Logger, type OnApplicationBootstrap } from "@nestjs/common";
+import { CLUSTER, type Visits } from "./cluster.module";
+
+@Injectable()
+export class ReportsService implements OnApplicationBootstrap {
+  private readonly logger = new Logger(ReportsService.name);
+
+  constructor(@Inject(CLUSTER) private readonly cluster: Visits) {}
+
+  onApplicationBootstrap(): void {
+    this.cluster.schedule("report", { everyMs: 60_000 }, ({ dueAt }) => this.send(dueAt));
+  }
+
+  /** A scheduled run holds the lock with the name of its schedule, so reports don't overlap. */
+  sendNow(): Promise<void> {
+    return this.cluster.lock("report", () => this.send(new Date()));
+  }
+
+  async send(date: Date): Promise<void> {
+    this.logger.log(`${await this.cluster.ask.total()} guests by ${date.toISOString()}`);
+  }
+}
