@@ -345,7 +345,7 @@ export function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown
 
 export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8Array, void, void>;
 
-export function machine<S extends object, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, Typing<S, I, [at: At<Fixed<Name>>]> & OnceInferred<IsAny<C> extends true ? NoCalls : C, C & Sound<C> & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>> & {
+export function machine<S extends object, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, Typing<S, I, [at: At<Fixed<Name>>]> & OnceInferred<unknown extends C ? NoCalls : C, C & Sound<C> & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>> & {
     readonly [Key in Name]?: unknown;
 }>, (Typing<S, I, []> & OnceInferred<Q, Q & Taking<S, I, []> & Queries<S>>) | undefined, Old, [
     at: UpgradeAt<Fixed<Name>>

@@ -1,6 +1,6 @@
 /** Opens the member before the application starts, and closes it after the last request. */
 
-import { Inject, Module, type OnApplicationShutdown } from "@nestjs/common";
+import { Inject, Logger, Module, type OnApplicationShutdown } from "@nestjs/common";
 import { fromEnv, type Member, open } from "holdfast";
 import { visits } from "./visits";
 
@@ -9,7 +9,8 @@ export const CLUSTER = Symbol("cluster");
 
 // A member stops after a failure of its disk, for example. Then its supervisor starts it again.
 const onFailure = () => process.exit(1);
-const useFactory = (): Promise<Visits> => open({ ...fromEnv(), machine: visits, onFailure });
+const useFactory = (): Promise<Visits> =>
+  open({ ...fromEnv(), machine: visits, log: new Logger("Holdfast"), onFailure });
 
 @Module({ providers: [{ provide: CLUSTER, useFactory }], exports: [CLUSTER] })
 export class ClusterModule implements OnApplicationShutdown {

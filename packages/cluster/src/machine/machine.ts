@@ -258,7 +258,7 @@ export function machine<
     S,
     Typing<S, I, [at: At<Fixed<Name>>]> &
       OnceInferred<
-        IsAny<C> extends true ? NoCalls : C,
+        unknown extends C ? NoCalls : C,
         C &
           Sound<C> &
           Taking<S, I, [at: At<Fixed<Name>>]> &

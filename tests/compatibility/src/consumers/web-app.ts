@@ -100,7 +100,8 @@ export function checkFailover(scene: Scene, ports: readonly number[]): Promise<v
 async function editWhileRunning(scene: Scene, app: WebApp, port: number): Promise<number> {
   let last = await visit(scene, port);
   edit(scene, app.clusterFile, "\nexport ", "\nexport const isEdited = true;\nexport ");
-  edit(scene, app.routeFile, "{ total: await", "{ isEdited: true, total: await");
+  // The spread gets the new field past the return type of the route.
+  edit(scene, app.routeFile, "{ total: await", "{ ...{ isEdited: true }, total: await");
   const hasEdit = async (): Promise<boolean> => {
     const { total } = last;
     last = await visit(scene, port);
