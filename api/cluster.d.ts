@@ -252,6 +252,7 @@ export interface ScheduleStatus {
         readonly endedAt: number;
         readonly attempts: number;
         readonly hasFailed: boolean;
+        readonly stoppedBy?: "time-limit" | "cancel" | "signal";
     } | null;
     readonly error: {
         readonly at: number;

@@ -244,7 +244,7 @@ export interface NodeOptions<M> {
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
-    readonly log?: Logger | undefined;
+    readonly log?: AnyLogger | undefined;
     readonly observe?: ((event: RaftEvent) => void) | undefined;
     readonly report?: ((report: NetworkReport) => void) | undefined;
     readonly onFailure?: ((error: Error) => void) | undefined;
@@ -631,6 +631,14 @@ interface TermRun {
     readonly leader: number;
 }
 
+interface TextLogger {
+    readonly debug?: object;
+    readonly info?: undefined;
+    readonly log: object;
+    readonly warn: object;
+    readonly error: object;
+}
+
 interface TimerPage {
     readonly key: string;
     readonly leftMs: number;
@@ -646,13 +654,18 @@ interface WatcherPage {
     readonly behind: number;
 }
 
+type AnyLogger = Logger | TextLogger;
+
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+
+type InputUse = "none" | "optional" | "required";
 
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 
 type MachineNames = Readonly<Record<"commands" | "queries", readonly {
     name: string;
     hasValidator: boolean;
+    input?: InputUse;
 }[]>>;
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];

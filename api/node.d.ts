@@ -96,7 +96,7 @@ export interface ConnectOptions<S, C, Q> {
     readonly discover?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
     readonly tls?: TlsOptions | undefined;
-    readonly log?: Logger | undefined;
+    readonly log?: AnyLogger | undefined;
 }
 
 export class DirectoryInUseError extends Error {
@@ -431,13 +431,23 @@ interface NodeOptions<M> {
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
-    readonly log?: Logger | undefined;
+    readonly log?: AnyLogger | undefined;
     readonly observe?: ((event: RaftEvent) => void) | undefined;
     readonly report?: ((report: NetworkReport) => void) | undefined;
     readonly onFailure?: ((error: Error) => void) | undefined;
     readonly trace?: string | undefined;
     readonly signal?: AbortSignal | undefined;
 }
+
+interface TextLogger {
+    readonly debug?: object;
+    readonly info?: undefined;
+    readonly log: object;
+    readonly warn: object;
+    readonly error: object;
+}
+
+type AnyLogger = Logger | TextLogger;
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 

@@ -266,7 +266,10 @@ test("schedules-6 after its time limit, a task fails by throwing or hanging, but
   await cluster.advance(1.5 * MINUTE);
   assert.deepEqual(starts, [0, 2500, 10_000]);
   assert.equal((await cluster.schedules.list())[0]?.state, "ok");
-  assert.match(cluster.warnings.join(), /limit of 2500 ms,.*no longer waits.*limit of 2500 ms,.*cut short/);
+  assert.match(
+    cluster.warnings.join(),
+    /limit of 2500 ms,.*no longer waits.*limit of 2500 ms,.*cut short/,
+  );
 });
 
 test("whatever a task or its rule throws is only logged", async () => {

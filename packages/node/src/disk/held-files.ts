@@ -1,7 +1,7 @@
 /** On Windows, a virus scanner opens each new file, which can't be renamed for that moment. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf } from "../system/error-code.ts";
+import { sleep } from "../system/timers.ts";
 
 const HELD = ["EPERM", "EACCES", "EBUSY"];
 /** A missing permission has the same codes, so the retries end after about two seconds. */

@@ -2,8 +2,8 @@
 
 import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { MemberCalls, MemberMachine } from "@holdfast/member/internal";
-import { type InputUse, inputUseOf } from "./input-use.ts";
 import { nextTurn } from "../system/timers.ts";
+import { type InputUse, inputUseOf } from "./input-use.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { partAt } from "./state-path.ts";
 

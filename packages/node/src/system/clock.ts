@@ -1,7 +1,11 @@
-/** The Clock port on Node: monotonic time, `setTimeout` for timers, `setImmediate` for `soon`. */
+/**
+ * The Clock port on Node: monotonic time, `setTimeout` for timers, `setImmediate` for `soon`. Each
+ * timer sets the next one, so none may inherit the asynchronous context of a caller.
+ */
 
 import { performance } from "node:perf_hooks";
 import type { Clock, Timer } from "@holdfast/replica";
+import { contexts } from "./contexts.ts";
 import { clearTimeout, setImmediate, setTimeout } from "./timers.ts";
 
 /** Node fires timers with a longer delay at once. */
@@ -19,7 +23,7 @@ export function backgroundClock(): Clock {
 
 /** `soon` runs after the data that the event loop has already read from sockets in this round. */
 function soon(run: () => void): void {
-  setImmediate(run);
+  contexts.detach(() => setImmediate(run));
 }
 
 function setTimer(delayMs: number, run: () => void, isBackground = false): Timer {
@@ -28,10 +32,11 @@ function setTimer(delayMs: number, run: () => void, isBackground = false): Timer
     rest = setTimer(delayMs - TIMEOUT_MS_MAX, run, isBackground);
   };
   // Round up, as Node drops fractions. An infinite delay waits in steps, forever.
-  const handle =
+  const handle = contexts.detach(() =>
     delayMs > TIMEOUT_MS_MAX
       ? setTimeout(wait, TIMEOUT_MS_MAX)
-      : setTimeout(run, Math.max(0, Math.ceil(delayMs)));
+      : setTimeout(run, Math.max(0, Math.ceil(delayMs))),
+  );
   if (isBackground) handle.unref();
   return { cancel: () => (rest === undefined ? clearTimeout(handle) : rest.cancel()) };
 }
