@@ -25,6 +25,8 @@ const SETTINGS = {
 
 for (const [version, compiler] of Object.entries(COMPILERS)) {
   for (const [name, settings] of Object.entries(SETTINGS)) {
+    // TypeScript 5 takes seconds, so it gets only the loosest and the strictest settings.
+    if (version === "5" && name === "NestJS 11") continue;
     test(`TypeScript ${version} as in ${name} reports the mistakes, and only those`, async (t) => {
       const config = JSON.stringify({ compilerOptions: { ...COMMON, ...settings } });
       const cwd = userProject(t, {

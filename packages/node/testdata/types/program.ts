@@ -144,7 +144,7 @@ export const careless = machine({
   state: () => [0],
   commands: { add: (list, n) => void list.push(n) },
 });
-export const add = (cluster: Cluster<typeof careless>) => cluster.do.add(1); // strict error: Expected 0
+export const add = (one: Cluster<typeof careless>) => one.do.add(1); // strict error: Expected 0
 
 export const opening = open({ ...fromEnv(), machine: guests });
 export const connecting = connect({ machine: third });
