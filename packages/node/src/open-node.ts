@@ -8,6 +8,7 @@ import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@h
 import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
 import { openDirectoryDisk } from "./disk/disk.ts";
+import { ignoreInProject } from "./disk/git-ignore.ts";
 import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
 import { NodeConfigError } from "./errors.ts";
 import { HoldfastNode, type NodeParts } from "./member/holdfast-node.ts";
@@ -88,6 +89,7 @@ export async function openParts<R, M extends Machine<R>>(
   let trace: TracedNode | undefined;
   let replica: Replica<R> | undefined;
   try {
+    ignoreInProject(disk.dir);
     log.directory("open-directory", openDirectoryWarning(disk.dir));
     log.directory("build-output", buildOutputWarning(disk.dir));
     // Loaded only if needed, so that nodes start faster.

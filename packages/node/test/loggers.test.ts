@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Console } from "node:console";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Writable } from "node:stream";
 import { test } from "node:test";
@@ -58,6 +58,22 @@ test("a data directory in a build's output gets a warning", async (t) => {
   assert.deepEqual(
     dirs.filter((dir) => buildOutputWarning(join(root, dir))),
     dirs.slice(0, 3),
+  );
+});
+
+test("a new data directory in a project is hidden from git, but none with other files", async (t) => {
+  const [before, project] = [process.cwd(), tmpDir(t)];
+  process.chdir(project);
+  t.after(() => process.chdir(before));
+  writeFileSync(".gitignore", "");
+  mkdirSync("src/routes", { recursive: true });
+  const dirs = ["data", "src", tmpDir(t)];
+
+  for (const dir of dirs) await (await open({ dir, log: pino(output().stream) })).close();
+
+  assert.deepEqual(
+    dirs.filter((dir) => existsSync(join(dir, ".gitignore"))),
+    ["data"],
   );
 });
 

@@ -63,7 +63,8 @@ export async function writeNewCluster(
 
 async function openEmpty(dir: string): Promise<DirectoryDisk> {
   const disk = await openDirectoryDisk(dir).catch(failWith);
-  if ((await disk.list()).length === 0) return disk;
+  // A member may have written this file, and `rm dir/*` leaves it.
+  if ((await disk.list()).every((name) => name === ".gitignore")) return disk;
   await disk.close();
   throw new CliError(`${dir} isn't empty: choose a new directory`);
 }

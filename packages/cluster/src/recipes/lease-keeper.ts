@@ -75,7 +75,8 @@ export class LeaseKeeper {
     const { id } = lease;
     // A holder may have attached other keys, so the batch says nothing about its own (locks-7).
     const hasKey = lease.isHolding ? this.#hasKey(lease) : undefined;
-    const [verdict, isThere = true] = hasKey ? await Promise.all([batch, hasKey]) : [await batch];
+    const [verdict, isThere = true] =
+      hasKey === undefined ? [await batch] : await Promise.all([batch, hasKey]);
     const isRenewed = verdict?.(id);
     if (isRenewed !== undefined) return isThere && isRenewed;
     const [renewed, isOwn] = await Promise.all([
