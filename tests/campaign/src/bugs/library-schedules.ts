@@ -53,7 +53,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-frees-name-early",
     "A run releases the name of its schedule while its task is running",
-    ["schedules/runner", "task(given)", "(lease.lastWrite = lease.release(), task(given))"],
+    ["schedules/runner", "leases.start(", "(lease.lastWrite = lease.release(), leases).start("],
     "lease.signal:",
     "lock: a free name is granted",
     "close:",

@@ -55,7 +55,8 @@ export async function timeLimit(schedule: Schedule): Promise<void> {
   const check = "runs: the time limit fails an attempt";
   await schedule.amidFault(() => schedule.reaches(check, "failedRuns", 1));
   const status = await schedule.status();
-  const isNamed = /time limit/.test(`${status?.error?.message}`);
+  const isNamed =
+    status?.last?.stoppedBy === "time-limit" && /time limit/.test(`${status.error?.message}`);
   cluster.expect(check, attempts.length === 2 && isNamed, status);
   let freeAt = 0;
   for (const { beganAt, firedAt = 0 } of attempts) {
@@ -91,7 +92,9 @@ export async function cancellation(schedule: Schedule): Promise<void> {
     cluster.expect("runs: list shows the holder", before?.run?.holder === attempt.holder, before);
     const isCanceled = await schedules.cancel(NAME, PATIENT);
     const [after, isHeld] = [await schedule.status(), await schedule.isHeld()];
-    const isEnded = !after?.run && (isRemoved || /canceled/.test(`${after?.error?.message}`));
+    const isNamed =
+      after?.last?.stoppedBy === "cancel" && /canceled/.test(`${after.error?.message}`);
+    const isEnded = !after?.run && (isRemoved || isNamed);
     cluster.expect("runs: cancel ends the run", isCanceled && isEnded && !isHeld, [after, isHeld]);
   });
   if (heal) heal();
