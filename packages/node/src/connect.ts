@@ -21,7 +21,13 @@ import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
-import { type AnyLogger, debugLog, standardErrorLog, writeLog } from "./observing/logger.ts";
+import {
+  type AnyLogger,
+  debugLog,
+  type Logger,
+  standardErrorLog,
+  writeLog,
+} from "./observing/logger.ts";
 import { checkLog, checkObject } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
@@ -35,7 +41,7 @@ import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
 /** The options of {@link connect}. None is needed if a variable says where the cluster is. */
-export interface ConnectOptions<S, C, Q> {
+export interface ConnectOptions<S, C, Q, Log = Logger> {
   /**
    * Addresses of members, `host:port`. One that runs is enough: the client learns the others.
    * Default: those in `HOLDFAST_MEMBERS`.
@@ -51,7 +57,7 @@ export interface ConnectOptions<S, C, Q> {
   /** Files for TLS, if the members have it. */
   readonly tls?: TlsOptions | undefined;
   /** Default: warnings go to standard error. */
-  readonly log?: AnyLogger | undefined;
+  readonly log?: Log | undefined;
 }
 
 /** A process that uses the cluster and isn't a member. */
@@ -93,12 +99,12 @@ export async function connect<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: Optional<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
+>(options: Optional<ConnectOptions<S, C, Q, AnyLogger>> = {}): Promise<Client<C, Q>> {
   return await contexts.detach(() => openClient(options));
 }
 
 async function openClient<S extends object, C extends object, Q extends object>(
-  options: Optional<ConnectOptions<S, C, Q>>,
+  options: Optional<ConnectOptions<S, C, Q, AnyLogger>>,
 ): Promise<Client<C, Q>> {
   checkObject(options, ["members", "discover", "machine", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;

@@ -10,7 +10,7 @@ import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
-import { standardErrorLog, writeLog } from "./observing/logger.ts";
+import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./observing/logger.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
@@ -21,10 +21,10 @@ import { readOptions } from "./settings/written-options.ts";
 import { setTimeout } from "./system/timers.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
-export interface OpenOptions<S, C, Q>
+export interface OpenOptions<S, C, Q, Log = Logger>
   extends Pick<
       NodeOptions<unknown>,
-      "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"
+      "dir" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace"
     >,
     MemberSettings {
   /**
@@ -51,6 +51,8 @@ export interface OpenOptions<S, C, Q>
   readonly machine?: Machine<S, C, Q> | undefined;
   /** This member writes backups by itself, verifies them and removes old ones. Default: none. */
   readonly backup?: BackupOptions | undefined;
+  /** Default: warnings and errors go to standard error. */
+  readonly log?: Log | undefined;
 }
 
 const ALONE = "127.0.0.1:0";
@@ -73,8 +75,9 @@ export async function open<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
-  const settings = readOptions(options);
+>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<Member<C, Q>> {
+  // Only `writeLog` calls the logger, and that takes every kind.
+  const settings = readOptions(options as OpenOptions<S, C, Q>);
   checkOptionsOf("open", settings);
   const { id = 1, members, discover, listen, ...others } = settings;
   if (discover !== undefined) return await openDiscovering({ ...settings, discover });

@@ -98,3 +98,10 @@ test("a package that is loaded during a request doesn't keep that request's cont
     undefined,
   );
 });
+
+test("a context that one run enters doesn't reach the next run", () => {
+  const { detach, bind } = contextsOf(AsyncResource);
+  const enter = () => [tenants.getStore(), tenants.enterWith({ name: "acme" })][0];
+  const bound = bind(enter);
+  assert.deepEqual([detach(enter), detach(enter), bound(1), bound(2)].filter(Boolean), []);
+});

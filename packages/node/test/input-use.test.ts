@@ -11,6 +11,7 @@ for (const [use, sources] of Object.entries({
     "s => Math.max(s.a, s.b)",
     "({ a, b = ',' }, /* input, */) => a + b",
     "({ tick(state, _, at) { state.at = at.date; } }).tick",
+    "(s, _, at) => s.list.map((_, i) => at.date + i)",
     "(e,t,n)=>e.t=n.date",
   ],
   optional: [

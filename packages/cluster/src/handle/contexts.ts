@@ -30,11 +30,13 @@ export function contextsOf(Resource: ResourceClass): Contexts {
   for (const key of Object.getOwnPropertySymbols(outside)) {
     if (CONTEXT_SYMBOLS.includes(key.description)) Reflect.set(outside, key, undefined);
   }
+  // Before Node 24, `enterWith` changes the current resource, so each run gets a copy.
+  const inCopy = <T>(run: () => T): T => new Resource("holdfast").runInAsyncScope(run);
   return {
-    detach: (run) => outside.runInAsyncScope(run),
+    detach: (run) => outside.runInAsyncScope(() => inCopy(run)),
     bind(run) {
       const caller = new Resource("holdfast");
-      return (argument) => caller.runInAsyncScope(() => run(argument));
+      return (argument) => caller.runInAsyncScope(() => inCopy(() => run(argument)));
     },
   };
 }

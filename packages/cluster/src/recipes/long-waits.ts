@@ -27,7 +27,7 @@ const PAUSE_MS = 1000;
 /** Thousands of calls may queue behind one deadlock, so a minute has only a few warnings. */
 const REPEAT_MS = 60_000;
 const WARNINGS_MAX = 10;
-const NAMES_MAX = 3;
+const NAMES_MAX = 10;
 const ORDER = "if a task takes several locks, sort their names or pass waitMs, to avoid a deadlock";
 const REENTRY = "locks aren't reentrant, so a task that awaits this call waits for itself";
 

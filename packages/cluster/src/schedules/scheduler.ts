@@ -142,7 +142,7 @@ export class Scheduler implements ScheduleHost {
     while (!idle.aborted) {
       try {
         const { revision } = await retry(clock, idle, (options) => store.range(anyKey, options));
-        for (const schedule of this.all()) schedule.reread();
+        this.#rereadAll();
         const request = { ...RECORD_KEYS, startRevision: revision + 1 };
         for await (const { events } of store.watch(request, idle)) {
           if (events.length > 0) backoff.reset();
@@ -153,6 +153,11 @@ export class Scheduler implements ScheduleHost {
       }
       await pause(clock, backoff.next(), idle);
     }
+  }
+
+  /** Inside `#follow`, this loop would keep ended schedules in memory for as long as the watch. */
+  #rereadAll(): void {
+    for (const schedule of this.all()) schedule.reread();
   }
 
   #deliver(events: StoreEvents["events"]): Promise<void> {

@@ -9,12 +9,14 @@ export type InputUse = "none" | "optional" | "required";
 
 const COMMENTS_AND_STRINGS = /\/\/.*|\/\*[\s\S]*?\*\/|(["'`])(?:\\.|(?!\1)[^\\])*\1/g;
 const NAME = /^[\p{ID_Continue}$]+$/u;
+/** An arrow function in the body may have a placeholder of the same name. */
+const INNER_PARAMETERS = /(?!^)\([\w$,\s]*\)\s*=>/g;
 /** A name after a single dot is a property. */
 const VARIABLES = /(?<![\p{ID_Continue}$]|[^.]\.)[\p{ID_Continue}$]+/gu;
 
 export function inputUseOf(call: { readonly length: number }): InputUse {
   const source = Function.prototype.toString.call(call);
-  const variables: readonly string[] = source.match(VARIABLES) ?? [];
+  const variables: readonly string[] = source.replace(INNER_PARAMETERS, "").match(VARIABLES) ?? [];
   const [state = "", input = ""] = parametersIn(source);
   const isOpaque =
     state.startsWith("...") || variables.includes("arguments") || source.includes("[native code]");

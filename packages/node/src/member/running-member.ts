@@ -11,7 +11,7 @@ import {
 import type { Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
-import type { AnyLogger } from "../observing/logger.ts";
+import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { checkObject } from "../settings/check-options.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -54,7 +54,7 @@ export interface MemberParts {
   readonly port: MemberPort;
   readonly inspector: Inspector;
   readonly fronts: Fronts;
-  readonly log: AnyLogger;
+  readonly log: Logger;
   readonly tls: TlsOptions | undefined;
 }
 

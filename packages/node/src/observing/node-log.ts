@@ -12,7 +12,7 @@ import { SHUT_DOWN } from "../network/outgoing.ts";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
-import { type AnyLogger, type Level, writeLog } from "./logger.ts";
+import { type Level, type Logger, writeLog } from "./logger.ts";
 import { ProgressLog } from "./progress-log.ts";
 import { count, describe, seconds, sentence } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
@@ -113,7 +113,7 @@ export class NodeLog {
   readonly events: EventLog;
   readonly progress: ProgressLog;
   readonly #id: NodeId;
-  readonly #log: AnyLogger;
+  readonly #log: Logger;
   readonly #now: () => number;
   readonly #hasDiscovery: boolean;
   /** By the peer or part that has the problem. */
@@ -128,7 +128,7 @@ export class NodeLog {
   /** Peers that asked for votes with an older log, since the last leader. */
   readonly #outdated = new Set<NodeId>();
 
-  constructor(id: NodeId, log: AnyLogger, now: () => number, hasDiscovery = false) {
+  constructor(id: NodeId, log: Logger, now: () => number, hasDiscovery = false) {
     this.events = new EventLog(id);
     this.progress = new ProgressLog(
       (text) => this.#write("info", text, { event: "progress" }),

@@ -13,18 +13,18 @@ const OF_PROJECTS = ["build", "dist", "out"];
 
 /** Undefined unless `dir`, which must exist, is in a build's output. A link may lead out of it. */
 export function buildOutputWarning(dir: string): string | undefined {
-  for (let folder = realpathSync(dir); folder !== dirname(folder); folder = dirname(folder)) {
-    if (!isBuildOutput(folder)) continue;
-    const danger = `the next build will delete it with the rest of ${shown(basename(folder))}`;
-    const remedy =
-      "stop the member, move the data out, and give dir (HOLDFAST_DIR) the absolute path";
-    return `keeps its data in ${shown(dir)}, where ${danger}: ${remedy}`;
-  }
-  return undefined;
+  const output = outputAround(realpathSync(dir));
+  if (output === undefined) return undefined;
+  const danger = `the next build will delete it with the rest of ${shown(output)}`;
+  const remedy =
+    "stop the member, move the data out, and give dir (HOLDFAST_DIR) the absolute path";
+  return `keeps its data in ${shown(dir)}, where ${danger}: ${remedy}`;
 }
 
-function isBuildOutput(folder: string): boolean {
-  const name = basename(folder);
-  if (OF_FRAMEWORKS.includes(name)) return true;
-  return OF_PROJECTS.includes(name) && existsSync(join(folder, "..", "package.json"));
+/** It recurses, because Turbopack 16.4 loses an import that a `for` uses after `continue`. */
+function outputAround(folder: string): string | undefined {
+  const [parent, name] = [dirname(folder), basename(folder)];
+  if (OF_FRAMEWORKS.includes(name)) return name;
+  if (OF_PROJECTS.includes(name) && existsSync(join(parent, "package.json"))) return name;
+  return parent === folder ? undefined : outputAround(parent);
 }

@@ -5,7 +5,7 @@ import { DEFAULTS, type NodeId, type RaftConfig, type RaftEvent } from "@holdfas
 import type { ReplicaOptions } from "@holdfast/replica";
 import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
 import type { NetworkReport } from "../network/report.ts";
-import type { AnyLogger } from "../observing/logger.ts";
+import type { Logger } from "../observing/logger.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 
 /** Like `Partial`, but a field may also be undefined under `exactOptionalPropertyTypes`. */
@@ -117,7 +117,7 @@ export interface NodeOptions<M> {
    * A pino logger or any object with the same methods. Elections and snapshots are logged at level
    * `info`. By default, warnings and errors go to standard error.
    */
-  readonly log?: AnyLogger | undefined;
+  readonly log?: Logger | undefined;
   /** Called for each protocol event. Must not throw. */
   readonly observe?: ((event: RaftEvent) => void) | undefined;
   /** Called for each network event. Must not throw. */

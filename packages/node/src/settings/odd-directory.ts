@@ -7,7 +7,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
-import { type AnyLogger, writeLog } from "../observing/logger.ts";
+import { type Logger, writeLog } from "../observing/logger.ts";
 import { lineEndFlaw, shown, trimmed } from "./written.ts";
 
 const ODD = `[\\s\\p{Cf}"'“”‘’]`;
@@ -18,7 +18,7 @@ const ODD_END = new RegExp(`${ODD}+(# .*)?$`, "u");
  * Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new, and either has a line end
  * in its name or a twin that is not new.
  */
-export function checkDirectoryName(dir: string, node: number, log: AnyLogger): void {
+export function checkDirectoryName(dir: string, node: number, log: Logger): void {
   const flaw = lineEndFlaw(dir);
   if (flaw !== undefined) throw new NodeConfigError("dir", flaw);
   const clean = trimmed(dir);
