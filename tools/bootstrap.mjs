@@ -40,6 +40,11 @@ const PUBLISHED = ["packages/cli", "packages/web", "packages/sim", "tools"];
 const COMMANDS = {
   start: { file: "packages/cli/dist/src/main.js", before: ["cluster", "--write-test"] },
   play: { file: "learn/playground/dist/src/main.js", before: [], projects: ["learn/playground"] },
+  "your-raft": {
+    file: "learn/your-raft/dist/src/main.js",
+    before: [],
+    projects: ["learn/your-raft"],
+  },
   docs: {
     file: "tools/dist/src/site.js",
     before: [],
