@@ -22,7 +22,7 @@ export interface Subject {
 export interface Traits {
   /** Whether the lab has `Snapshot(index, bytes)`, as it does since 2021. */
   readonly hasSnapshots: boolean;
-  /** Whether `applyCh` may repeat an index in a run without snapshots. */
+  /** Whether `applyCh` may repeat an index even with snapshots. Without them, it always may. */
   readonly mayRepeat: boolean;
 }
 
@@ -105,6 +105,8 @@ export interface Make {
 export interface Pause {
   readonly place: number;
   readonly longestMs: number;
+  /** If this is given, only these visits can wait. Each life counts a place's visits from 1. */
+  readonly only?: readonly number[] | undefined;
 }
 
 /** What a server does during a step. A run's hash leaves out `Detail`, `Origin` and stacks. */
@@ -137,7 +139,7 @@ export type Action =
    */
   | { kind: "restore"; index: number | null; commands: Json[] | null }
   /** A goroutine is held up for `ms`, until the `resume` with the same `id`. */
-  | { kind: "pause"; id: number; place: number; ms: number }
+  | { kind: "pause"; id: number; place: number; visit: number; ms: number }
   | { kind: "resume"; id: number; place: number }
   /** The program has ended, by a panic, a fatal error or an exit. It is the last output. */
   | { kind: "panic"; message: string; stack: Frame[] };
@@ -153,7 +155,8 @@ export type Detail =
 /** A goroutine that waits. */
 export interface Goroutine {
   readonly id: number;
-  readonly waitsFor: "lock" | "send" | "receive" | "select" | "condition" | "call" | "sleep";
+  /** In a `loop` it runs without ever waiting. If it has `ended`, it has left a lock locked. */
+  readonly waitsFor: "lock" | "send" | "receive" | "select" | "condition" | "call" | "sleep" | "loop" | "ended";
   /** Whether it is the service, which doesn't read `applyCh` while it is in the student's code. */
   readonly isService: boolean;
   /** The lines at which it took the locks that it still holds. Only a detailed life knows them. */
