@@ -24,6 +24,12 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+      # Go's WebAssembly interface changes, so your-raft is tested with the oldest and the newest.
+      - if: matrix.stage == 'slow'
+        uses: actions/setup-go@v6
+        with:
+          go-version: ${{ matrix.node == '20.19' && '1.19' || 'stable' }}
+          cache: false
       # As root, for namespaces and apt-get.
       - run: |
           sudo chown -R root .

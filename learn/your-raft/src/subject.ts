@@ -156,7 +156,16 @@ export type Detail =
 export interface Goroutine {
   readonly id: number;
   /** In a `loop` it runs without ever waiting. If it has `ended`, it has left a lock locked. */
-  readonly waitsFor: "lock" | "send" | "receive" | "select" | "condition" | "call" | "sleep" | "loop" | "ended";
+  readonly waitsFor:
+    | "lock"
+    | "send"
+    | "receive"
+    | "select"
+    | "condition"
+    | "call"
+    | "sleep"
+    | "loop"
+    | "ended";
   /** Whether it is the service, which doesn't read `applyCh` while it is in the student's code. */
   readonly isService: boolean;
   /** The lines at which it took the locks that it still holds. Only a detailed life knows them. */

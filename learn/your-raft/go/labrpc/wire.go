@@ -17,7 +17,8 @@ import (
 
 type stream struct {
 	of      reflect.Type
-	buffer  *bytes.Buffer
+	buffer  bytes.Buffer
+	writes  int
 	encoder *gob.Encoder
 	decoder *gob.Decoder
 }
@@ -28,8 +29,14 @@ const noStream = 255
 var streams []*stream
 
 func newStream(of reflect.Type) *stream {
-	buffer := &bytes.Buffer{}
-	return &stream{of, buffer, gob.NewEncoder(buffer), gob.NewDecoder(buffer)}
+	s := &stream{of: of}
+	s.encoder, s.decoder = gob.NewEncoder(s), gob.NewDecoder(&s.buffer)
+	return s
+}
+
+func (s *stream) Write(data []byte) (int, error) {
+	s.writes++
+	return s.buffer.Write(data)
 }
 
 func openStream(of reflect.Type) {
@@ -54,10 +61,10 @@ func encode(value interface{}) string {
 		if open.of != of {
 			continue
 		}
-		if wire := open.encode(number, value); len(wire) == len(open.encode(number, value)) {
+		if wire := open.encode(number, value); open.writes == 1 {
 			return wire
 		}
-		// The first encoding was longer, so it described a new type inside an interface. The
+		// A further write was the description of a new type inside an interface. The
 		// encoder won't repeat that description for other servers, and can't be used again.
 		open.of = nil
 	}
@@ -65,6 +72,7 @@ func encode(value interface{}) string {
 }
 
 func (s *stream) encode(number int, value interface{}) string {
+	s.writes = 0
 	s.buffer.Reset()
 	s.buffer.WriteByte(byte(number))
 	check(s.encoder.Encode(value))

@@ -47,7 +47,9 @@ func instrument(file *source) {
 			if strings.HasPrefix(name, "Save") {
 				file.insert(function.Body.Lbrace+1, "_sim.Saves();")
 			}
-		} else if !locks.MatchString(name) && !unlocks.MatchString(name) {
+		} else if locks.MatchString(name) || unlocks.MatchString(name) {
+			file.insert(function.Body.Lbrace+1, "defer _sim.SkipChanges();")
+		} else {
 			ast.Inspect(function.Body, editor{file, function}.visit)
 		}
 	}
@@ -124,7 +126,7 @@ func (e editor) surround(statement ast.Stmt) {
 		} else if unlocks.MatchString(name) {
 			e.insert(after, ";_sim.Unlocked(%d)", e.place("unlock", line))
 		} else if writes.MatchString(name) {
-			e.insert(after, ";_sim.Wrote(%q)", line)
+			e.insert(after, ";_sim.Wrote()")
 		}
 	case *ast.DeferStmt:
 		if unlocks.MatchString(calledName(statement.Call)) {
@@ -144,7 +146,7 @@ func (e editor) surround(statement ast.Stmt) {
 		e.insert(before, "_sim.Ranges();")
 	case *ast.AssignStmt, *ast.IncDecStmt:
 		if target := strings.Split(e.textOf(statement), "=")[0]; strings.ContainsAny(target, ".[*") {
-			e.insert(after, ";_sim.Wrote(%q)", line)
+			e.insert(after, ";_sim.Wrote()")
 		}
 	case *ast.ReturnStmt:
 		if e.function.Name.IsExported() && e.function.Type.Params.NumFields() == 2 {

@@ -23,16 +23,23 @@ var (
 // Watch begins to report the fields of the value that Make has returned.
 func Watch(raft interface{}) {
 	watched = reflect.Indirect(reflect.ValueOf(raft))
-	Wrote("")
+	Wrote()
 }
 
 // Wrote runs after each statement that may have changed a field.
-func Wrote(line string) {
+func Wrote() {
 	if !IsDetailed || !watched.IsValid() {
 		return
 	}
 	if changed := changes("", watched, 0); len(changed) > 0 {
-		Emit(at(line, ""), "fields", `"changed":{%s}`, strings.Join(changed, ","))
+		Emit(Here(), "fields", `"changed":{%s}`, strings.Join(changed, ","))
+	}
+}
+
+// SkipChanges hides what a wrapper of a lock notes for debugging, such as the holder's name.
+func SkipChanges() {
+	if IsDetailed && watched.IsValid() {
+		changes("", watched, 0)
 	}
 }
 

@@ -37,8 +37,8 @@ func at(line, within string) Origin {
 	return Origin{id, line, within}
 }
 
-// Here returns the innermost line of the student's code. It prefers the callers of the lab's
-// wrappers, such as sendRequestVote and persist, whose own lines say little.
+// Here returns the innermost line of the student's code. It prefers the callers of setters and of
+// the lab's wrappers, such as sendRequestVote and persist, whose own lines say little.
 func Here() Origin {
 	if !IsDetailed {
 		return Origin{}
@@ -58,11 +58,12 @@ func Here() Origin {
 }
 
 func isWrapper(function string) bool {
-	switch function[strings.LastIndex(function, ".")+1:] {
+	name := function[strings.LastIndex(function, ".")+1:]
+	switch name {
 	case "sendRequestVote", "sendAppendEntries", "sendInstallSnapshot", "persist":
 		return true
 	}
-	return strings.Contains(function, "Persister)")
+	return strings.HasPrefix(strings.ToLower(name), "set") || strings.Contains(function, "Persister)")
 }
 
 // Locked runs after each Lock.

@@ -8,13 +8,15 @@ import "time"
 type PlannedPause struct {
 	Place, LongestMs int
 	Only             []int
-	visits           int
+	// Salt comes from the place's name, because edits elsewhere change the place's number.
+	Salt   uint64
+	visits int
 }
 
 const (
 	spinsMax  = 300
 	spinSleep = 5 * time.Millisecond
-	countsMax = 20_000_000
+	countsMax = 10_000_000
 )
 
 var (
@@ -41,7 +43,7 @@ func (planned *PlannedPause) visit() {
 		isAllowed = isAllowed || visit == planned.visits
 	}
 	// A hash instead of a generator keeps this pause the same when shrinking removes others.
-	hash := (seed<<20 + uint64(planned.Place)<<52 + uint64(planned.visits)) * 0x9e3779b97f4a7c15
+	hash := ((seed^planned.Salt)<<32 + uint64(planned.visits)) * 0x9e3779b97f4a7c15
 	hash = (hash ^ hash>>29) * 0xbf58476d1ce4e5b9 >> 33
 	if !isAllowed || hash&1 == 1 || planned.LongestMs < 1 {
 		return

@@ -12,12 +12,16 @@ import (
 // File gets its remaining methods from a nil os.File, where they return errors.
 type File struct{ *os.File }
 
-var Stdout, Stderr = &File{}, &File{}
+var (
+	Stdout, Stderr = &File{}, &File{}
+	lastPrint      string
+)
 
 func init() { log.SetOutput(Stderr) }
 
 func (*File) WriteString(text string) (int, error) {
 	print(text)
+	lastPrint = text
 	return len(text), nil
 }
 
@@ -41,7 +45,7 @@ func Printf(format string, args ...interface{}) (int, error) {
 
 // Unlike an exit, a panic shows the line.
 
-func Exit(code int)                             { panic(fmt.Sprintf("os.Exit(%d)", code)) }
+func Exit(code int)                             { panic(fmt.Sprintf("os.Exit(%d) after printing %q", code, lastPrint)) }
 func Fatal(args ...interface{})                 { panic(fmt.Sprint(args...)) }
 func Fatalln(args ...interface{})               { panic(fmt.Sprintln(args...)) }
 func Fatalf(format string, args ...interface{}) { panic(fmt.Sprintf(format, args...)) }

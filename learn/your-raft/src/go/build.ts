@@ -3,7 +3,16 @@
  * folder `go`, into which the program `prepare` writes the student's instrumented code.
  */
 
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -24,6 +33,8 @@ export interface Program {
   /** In 2021 and 2022, the service asks `CondInstallSnapshot` before it installs a snapshot. */
   readonly edition: Traits & { readonly asksBeforeInstall: boolean };
   readonly places: readonly Place[];
+  /** Such as `ticker lock 2`. Unlike its number, a place's name survives edits of other functions. */
+  readonly placeNames: readonly string[];
 }
 
 /** What `prepare` prints. */
@@ -52,14 +63,22 @@ export async function build(given: string): Promise<Program> {
     const original = moduleFile === undefined ? "" : readFileSync(moduleFile, "utf8");
     const name = /^module\s+"?([^\s"]+)/m.exec(original)?.[1] ?? "";
     const top = path.dirname(moduleFile ?? folder);
-    const flags = ["-trimpath", "-ldflags=-w"];
-    const prepared: Prepared = JSON.parse(await go(["run", ...flags, "./prepare", folder, name, top]));
+    const flags = ["-trimpath", "-ldflags=-s -w"];
+    const prepared: Prepared = JSON.parse(
+      await go(["run", ...flags, "./prepare", folder, name, top]),
+    );
     writeFileSync(path.join(copy, "go.mod"), moduleText(original, prepared, toolchain));
     const sums = path.join(top, "go.sum");
     if (existsSync(sums)) writeFileSync(path.join(copy, "go.sum"), readFileSync(sums));
-    await go(["build", ...flags, "-mod=mod", "-o", "server.wasm", "./server"], { GOOS: "js", GOARCH: "wasm" });
-    const module = await WebAssembly.compile(exportGlobals(readFileSync(path.join(copy, "server.wasm"))));
-    return { module, glue, goVersion, edition: prepared.edition, places: prepared.places };
+    await go(["build", ...flags, "-mod=mod", "-o", "server.wasm", "./server"], {
+      GOOS: "js",
+      GOARCH: "wasm",
+    });
+    const module = await WebAssembly.compile(
+      exportGlobals(readFileSync(path.join(copy, "server.wasm"))),
+    );
+    const { edition, places } = prepared;
+    return { module, glue, goVersion, edition, places, placeNames: namesOf(places) };
   } finally {
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
   }
@@ -71,7 +90,9 @@ function solutionFolder(given: string): string {
     .map((relative) => path.join(given, relative))
     .find(hasSolution);
   const problem = existsSync(given) ? "is not a folder with the lab's func Make" : "doesn't exist";
-  throw new NoVerdict(`${given} ${problem}. Give the folder of your raft.go, such as ${nearby ?? "6.5840/src/raft1"}`);
+  throw new NoVerdict(
+    `${given} ${problem}. Give the folder of your raft.go, such as ${nearby ?? "6.5840/src/raft1"}`,
+  );
 }
 
 function hasSolution(folder: string): boolean {
@@ -92,10 +113,21 @@ function moduleText(original: string, prepared: Prepared, toolchain: Toolchain):
   const loop = lacks(NEW_LOOPS) ? prepared.capturedAt : undefined;
   if (loop !== undefined || lacks(NEW_TIMERS)) {
     const what = loop === undefined ? "timers" : `the loop variable at ${loop}`;
-    throw new NoVerdict(`Your go.mod asks for Go 1.${wanted}, and Go ${toolchain.version} treats ${what} differently. Install Go 1.${wanted} or newer`);
+    throw new NoVerdict(
+      `Your go.mod asks for Go 1.${wanted}, and Go ${toolchain.version} treats ${what} differently. Install Go 1.${wanted} or newer`,
+    );
   }
   const minor = Math.max(GUEST_MINOR, Math.min(wanted, toolchain.minor));
   // Go would download even the modules that only the tester needs.
   const rest = prepared.needsModules ? original.replace(/^(module|go|toolchain)\s.*/gm, "") : "";
   return `module lab\n\ngo 1.${minor}\n${rest}`;
+}
+
+function namesOf(places: readonly Place[]): string[] {
+  const counts = new Map<string, number>();
+  return places.map(({ kind, within = "" }) => {
+    const name = `${within} ${kind}`.trim();
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    return `${name} ${counts.get(name)}`;
+  });
 }

@@ -1,8 +1,9 @@
 /** A compiled solution as a subject: translates between the lock-step interface and `go/server`. */
 
 import assert from "node:assert/strict";
+import { Random } from "@holdfast/virtual";
 import { NoVerdict } from "../no-verdict.ts";
-import type { Body, Disk, Goroutine, Input, Output, Server, Subject } from "../subject.ts";
+import type { Body, Disk, Goroutine, Input, Make, Output, Server, Subject } from "../subject.ts";
 import type { Program } from "./build.ts";
 import { Instance } from "./instance.ts";
 import { goroutinesOf, type HeldLock, panicOf } from "./stacks.ts";
@@ -18,14 +19,21 @@ const COLLECTED_BYTES_MIN = 128 * 2 ** 20;
 /** The gob of each message. The world only sees its JSON. */
 const wires = new WeakMap<Body, string>();
 
-/** With `isFresh`, every life gets a new instance instead of a restored one, which is slower. */
-export function goSubject(program: Program, { isFresh = false }: { isFresh?: boolean } = {}): Subject {
+/** How a program is hosted. */
+export interface HostOptions {
+  /** Gives every life a new instance instead of a restored one, which is slower. */
+  readonly isFresh?: boolean;
+  readonly onStep?: () => void;
+}
+
+/** Its servers throw {@link NoVerdict} if they exceed a limit. */
+export function goSubject(program: Program, { isFresh, onStep }: HostOptions = {}): Subject {
   const used: Instance[] = [];
   return {
     traits: program.edition,
     places: program.places,
     spawn(id) {
-      const server = new GoServer(program, id, used[id]);
+      const server = new GoServer(program, id, used[id], onStep);
       if (!isFresh) used[id] = server.instance;
       return server;
     },
@@ -34,7 +42,9 @@ export function goSubject(program: Program, { isFresh = false }: { isFresh?: boo
 
 class GoServer implements Server {
   readonly instance: Instance;
-  readonly #settings: object;
+  readonly #program: Program;
+  readonly #id: number;
+  readonly #onStep: (() => void) | undefined;
   #isDetailed = false;
   #outputs: Output[] = [];
   #answer: unknown;
@@ -45,25 +55,32 @@ class GoServer implements Server {
   #printedLength = 0;
   #collectedAtBytes = COLLECTED_BYTES_MIN;
 
-  constructor(program: Program, id: number, used: Instance | undefined) {
-    const onWrite = (text: string): void => text.startsWith(MARKER) ? this.#onOutput(text.slice(MARKER.length)) : this.#onPrint(text);
+  constructor(program: Program, id: number, used?: Instance, onStep?: () => void) {
+    this.#onStep = onStep;
+    const onWrite = (text: string): void =>
+      text.startsWith(MARKER) ? this.#onOutput(text.slice(MARKER.length)) : this.#onPrint(text);
     this.instance = used?.rewind() ? used : new Instance(program, id, onWrite);
     this.instance.onWrite = onWrite;
-    this.#settings = { me: id, ...program.edition };
+    this.#program = program;
+    this.#id = id;
   }
 
   get wakeAtMs(): number {
-    return this.instance.timer?.atMs ?? Infinity;
+    return this.instance.timer?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
   step(nowMs: number, input: Input): Output[] {
+    this.#onStep?.();
     const { instance } = this;
     instance.nowMs = Math.max(instance.nowMs, nowMs);
     try {
       this.#deliver(input);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      throw new NoVerdict("A server overflows its stack. Look for a function that calls itself endlessly");
+      throw new NoVerdict(
+        "A server overflows its stack. Look for a function that calls itself endlessly",
+        { cause: error },
+      );
     }
     if (instance.memoryBytes > this.#collectedAtBytes) {
       this.#send("collect");
@@ -90,9 +107,7 @@ class GoServer implements Server {
   #deliver(input: Input): void {
     switch (input.kind) {
       case "make":
-        this.#isDetailed = input.isDetailed;
-        this.instance.seed(input.seed);
-        this.#send("make", JSON.stringify({ ...input, ...this.#settings }));
+        this.#make(input);
         break;
       case "wake":
         this.instance.timer?.fire();
@@ -109,6 +124,17 @@ class GoServer implements Server {
       case "calm":
         this.#send("calm");
     }
+  }
+
+  #make(input: Make): void {
+    const { edition, placeNames } = this.#program;
+    const pauses = input.pauses.map((pause) => ({
+      salt: new Random(placeNames[pause.place] ?? "").word(),
+      ...pause,
+    }));
+    this.#isDetailed = input.isDetailed;
+    this.instance.seed(input.seed);
+    this.#send("make", JSON.stringify({ ...input, ...edition, me: this.#id, pauses }));
   }
 
   #send(kind: string, text = "", id = 0, body?: Body): void {

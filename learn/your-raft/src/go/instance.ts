@@ -11,6 +11,8 @@ import { NoVerdict } from "../no-verdict.ts";
 import type { Program } from "./build.ts";
 
 const MIB = 2 ** 20;
+const PAGE_BYTES = 2 ** 16;
+const EMPTY_PAGE = Buffer.alloc(PAGE_BYTES);
 const MEMORY_BYTES_MAX = 512 * MIB;
 /** Memory never shrinks, so a larger instance is replaced instead of restored. */
 const REUSED_BYTES_MAX = 96 * MIB;
@@ -117,15 +119,32 @@ export class Instance {
       },
     };
     const scope = {
-      crypto: { getRandomValues: (bytes: Uint8Array) => bytes.set(this.#random.bytes(bytes.length)) },
+      crypto: {
+        getRandomValues: (bytes: Uint8Array) => bytes.set(this.#random.bytes(bytes.length)),
+      },
       performance: { now: () => 0 },
       // The glue keeps the result in `_scheduledTimeouts` until the timer is cleared.
-      setTimeout: (fire: () => void, ms: number): Timer => ({ atMs: this.nowMs + ms + TIMER_LATENESS_MS, fire }),
+      setTimeout: (fire: () => void, ms: number): Timer => ({
+        atMs: this.nowMs + ms + TIMER_LATENESS_MS,
+        fire,
+      }),
       clearTimeout: () => undefined,
     };
-    Object.assign(this.#global, scope, { Object, Array, Uint8Array, TextEncoder, TextDecoder, Date: UtcDate });
-    new Function("globalThis", "fs", ...Object.keys(scope), glue)(this.#global, fs, ...Object.values(scope));
-    if (this.#global.Go === undefined) throw new NoVerdict("Your wasm_exec.js is damaged. Install Go again");
+    Object.assign(this.#global, scope, {
+      Object,
+      Array,
+      Uint8Array,
+      TextEncoder,
+      TextDecoder,
+      Date: UtcDate,
+    });
+    new Function("globalThis", "fs", ...Object.keys(scope), glue)(
+      this.#global,
+      fs,
+      ...Object.values(scope),
+    );
+    if (this.#global.Go === undefined)
+      throw new NoVerdict("Your wasm_exec.js is damaged. Install Go again");
     Object.assign(this.#global.fs ?? {}, fs);
     const go = new this.#global.Go();
     go.env = { GODEBUG: "randseednop=0" };
@@ -153,26 +172,37 @@ export class Instance {
   #onGrowth(memory: WebAssembly.Memory): void {
     this.#go.mem = new DataView(memory.buffer);
     if (this.memoryBytes <= MEMORY_BYTES_MAX) return;
-    throw new NoVerdict(`A server needs more than ${MEMORY_BYTES_MAX / MIB} MiB of memory. Look for a loop that keeps appending or starting goroutines`);
+    throw new NoVerdict(
+      `A server needs more than ${MEMORY_BYTES_MAX / MIB} MiB of memory. Look for a loop that keeps appending or starting goroutines`,
+    );
   }
 
   /** Returns a function that restores the current state. */
   #copyState(instance: WebAssembly.Instance, memory: WebAssembly.Memory): () => void {
-    const image = new Uint8Array(memory.buffer.slice(0));
+    const pages = pagesOf(memory).map((page) =>
+      page.equals(EMPTY_PAGE) ? EMPTY_PAGE : Buffer.from(page),
+    );
     const tables = copyTables(this.#go);
     const globals = Object.values(instance.exports)
       .filter((item) => item instanceof WebAssembly.Global)
       .map((global) => ({ global, value: global.value }));
-    let bytesAtBirth = image.length;
+    let pagesAtBirth = pages.length;
     return () => {
-      const bytes = new Uint8Array(memory.buffer);
-      bytes.set(image);
-      // Since 1.21, Go grows the memory again in each life, but uses the addresses after the image.
-      const unused = "gojs" in this.#go.importObject ? bytesAtBirth - image.length : 0;
-      bytes.fill(0, image.length, bytes.length - unused);
-      bytesAtBirth = bytes.length;
+      const current = pagesOf(memory);
+      // Since 1.21, Go grows the memory again in each life, but uses the same addresses as before.
+      const unused = "gojs" in this.#go.importObject ? pagesAtBirth - pages.length : 0;
+      pagesAtBirth = current.length;
+      for (const [k, page] of current.slice(0, current.length - unused).entries()) {
+        // Most pages are never touched, and reading those is much faster than writing them.
+        const saved = pages[k] ?? EMPTY_PAGE;
+        if (saved !== EMPTY_PAGE || !page.equals(saved)) page.set(saved);
+      }
       for (const { global, value } of globals) global.value = value;
-      Object.assign(this.#go, copyTables(tables), { _inst: instance, _pendingEvent: null, exited: false });
+      Object.assign(this.#go, copyTables(tables), {
+        _inst: instance,
+        _pendingEvent: null,
+        exited: false,
+      });
     };
   }
 }
@@ -192,4 +222,9 @@ function copyTables(from: Tables): Tables {
     _idPool: [...from._idPool],
     _scheduledTimeouts: new Map(from._scheduledTimeouts),
   };
+}
+
+function pagesOf({ buffer }: WebAssembly.Memory): Buffer[] {
+  const length = buffer.byteLength / PAGE_BYTES;
+  return Array.from({ length }, (_, k) => Buffer.from(buffer, k * PAGE_BYTES, PAGE_BYTES));
 }

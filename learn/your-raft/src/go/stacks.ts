@@ -35,7 +35,15 @@ export function goroutinesOf(dump: string, held: readonly HeldLock[]): Goroutine
     .filter(({ stack }) => stack.length > 0);
   const ended = held
     .filter(({ goroutine }) => !waiting.some(({ id }) => id === goroutine))
-    .map(({ goroutine: id, line, within }): Goroutine => ({ id, waitsFor: "ended", isService: false, holds: [line], stack: [{ line, within }] }));
+    .map(
+      ({ goroutine: id, line, within }): Goroutine => ({
+        id,
+        waitsFor: "ended",
+        isService: false,
+        holds: [line],
+        stack: [{ line, within }],
+      }),
+    );
   return [...ended, ...waiting];
 }
 

@@ -27,7 +27,9 @@ export async function findToolchain(folder: string): Promise<Toolchain> {
   const [name = "", root = "", moduleFile = ""] = answer.split(/\r?\n/);
   const [version = "older", minor = "0"] = /1\.(\d+)\S*/.exec(name) ?? [];
   if (Number(minor) < MINOR_MIN) throw new NoVerdict(`${INSTALL}: yours is ${version}`);
-  const glue = ["lib", "misc"].map((top) => path.join(root, top, "wasm", "wasm_exec.js")).find(existsSync);
+  const glue = ["lib", "misc"]
+    .map((top) => path.join(root, top, "wasm", "wasm_exec.js"))
+    .find(existsSync);
   if (glue === undefined) throw new NoVerdict(`The Go in ${root} has no wasm_exec.js. ${INSTALL}`);
   return {
     version,
@@ -47,7 +49,12 @@ interface GoOptions {
 
 /** Returns the command's output. Settings that the student has for other builds don't apply. */
 export function runGo(program: string, args: string[], options: GoOptions): Promise<string> {
-  const neutral = { GO111MODULE: "on", GOWORK: "off", GOFLAGS: "-buildvcs=false", CGO_ENABLED: "0" };
+  const neutral = {
+    GO111MODULE: "on",
+    GOWORK: "off",
+    GOFLAGS: "-buildvcs=false",
+    CGO_ENABLED: "0",
+  };
   const env = { ...process.env, ...neutral, GOOS: "", GOARCH: "", ...options.env };
   return new Promise((resolve, reject) => {
     execFile(program, args, { cwd: options.cwd, env }, (error, stdout, stderr) => {
