@@ -7,9 +7,10 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type Change, planted } from "@holdfast/campaign/bugs/bug";
 import { plantedBug } from "@holdfast/campaign/bugs/catalogue";
-import { build, type Plugin, transform } from "esbuild";
+import { type Plugin, transform } from "esbuild";
 import { RULES } from "../game/lessons.ts";
 import { commonEnds, type Excerpt, type Patch, type Workers } from "../game/workers.ts";
+import { bundle } from "./single-file.ts";
 
 const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 
@@ -103,20 +104,6 @@ async function withAliases(code: string): Promise<string> {
     aliases.set(name, alias);
     return alias;
   });
-}
-
-export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string> {
-  const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(entry)],
-    bundle: true,
-    write: false,
-    format: "iife",
-    charset: "utf8",
-    minifyWhitespace: true,
-    minifySyntax: true,
-    plugins,
-  });
-  return outputFiles.map(({ text }) => text).join("");
 }
 
 function planting(bug: string): Plugin {
