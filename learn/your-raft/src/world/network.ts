@@ -1,0 +1,58 @@
+/** The network loses, delays and reorders messages. Like the lab's, it never duplicates one. */
+
+import { Random, type Scheduler } from "@holdfast/virtual";
+import type { Plan } from "./plan.ts";
+
+/** The time that a message takes without faults. */
+export const LATENCY_MS = 2;
+
+/** A request or a reply in flight. Exactly one of its functions is called. */
+export interface Packet {
+  readonly leg: "request" | "reply";
+  readonly from: number;
+  readonly to: number;
+  arrive(): void;
+  lose(): void;
+}
+
+/** The network of one run. */
+export class Network {
+  /** These servers reach each other, and so do all others. */
+  side: readonly number[] = [];
+  /** Selects packets to hold, although no partition stops them. */
+  holds: ((packet: Packet) => boolean) | undefined;
+  /** A calm network has no random losses or delays. */
+  isCalm = false;
+  readonly #plan: Plan;
+  readonly #scheduler: Scheduler;
+  readonly #held: Packet[] = [];
+  /** Each link has its own random stream, so that removing a move disturbs few other messages. */
+  readonly #streams = new Map<string, Random>();
+
+  constructor(plan: Plan, scheduler: Scheduler) {
+    this.#plan = plan;
+    this.#scheduler = scheduler;
+  }
+
+  carry(packet: Packet): void {
+    const { seed, lossPercent, heldPercent, jitterMs } = this.#plan;
+    const link = `${seed}/${packet.leg}/${packet.from}/${packet.to}`;
+    const random = this.#streams.get(link) ?? new Random(link);
+    this.#streams.set(link, random);
+    const isLost = random.chance(lossPercent, 100) && !this.isCalm;
+    const survivesPartition = random.chance(heldPercent, 100);
+    const delayMs = this.isCalm ? 0 : random.below(random.below(jitterMs));
+    this.#scheduler.after(LATENCY_MS + delayMs, () => {
+      const isCut = this.side.includes(packet.from) !== this.side.includes(packet.to);
+      if (isLost || (isCut && !survivesPartition)) packet.lose();
+      else if (isCut || this.holds?.(packet)) this.#held.push(packet);
+      else packet.arrive();
+    });
+  }
+
+  /** Delivers the held packets, even across a partition. */
+  release(order: "oldest-first" | "newest-first"): void {
+    if (order === "newest-first") this.#held.reverse();
+    for (const packet of this.#held.splice(0)) this.#scheduler.after(0, () => packet.arrive());
+  }
+}
