@@ -20,7 +20,7 @@ export function drawPlan(subject: Subject, seed: number, part: Part): Plan {
   const random = new Random(seed).fork("plan");
   const size = pick(random, [3, 3, 3, 5]);
   const interval = pick(random, [0, 0, 1, 2, 3, 5]);
-  return {
+  const plan: Plan = {
     seed,
     part,
     size,
@@ -30,13 +30,25 @@ export function drawPlan(subject: Subject, seed: number, part: Part): Plan {
     heldPercent: pick(random, [0, 30, 100]),
     jitterMs: pick(random, [0, 0, 25]),
     pauses: drawPauses(subject, random.fork("pauses")),
-    moves: new Script(random, size, part).write(MOVES_PER_PLAN),
+    moves: [],
   };
+  if (plan.snapshotEvery === 0 || random.chance(2, 3)) {
+    return { ...plan, moves: new Script(random, plan).write() };
+  }
+  // Most real bugs are races between snapshots and `applyCh`, so these get plans of their own.
+  const pauses = pausesAt(
+    subject,
+    random.fork("sends"),
+    pick(random, [20, 20, 100]),
+    pick(random, [0, 5]),
+  );
+  const quiet = { ...plan, size: 3, lossPercent: 0, heldPercent: 0, pauses };
+  return { ...quiet, moves: new Script(random, quiet).writeBacklogs() };
 }
 
 /** Adds a few reigns to a plan. Each number gives other ones. */
 export function withEnding(plan: Plan, number: number): Plan {
-  const script = new Script(new Random(plan.seed).fork(number), plan.size, plan.part);
+  const script = new Script(new Random(plan.seed).fork(number), plan);
   return { ...plan, moves: [...plan.moves, ...script.writeEnding()] };
 }
 
@@ -56,11 +68,19 @@ export function nearbyPlan(plan: Plan, number: number): Plan {
   return { ...plan, seed: random.word(), pauses, moves };
 }
 
-/** Long pauses at many locks would prevent all elections. Sends matter most, and are few. */
-function drawPauses({ places }: Subject, random: Random): Pause[] {
+function drawPauses(subject: Subject, random: Random): Pause[] {
   if (random.chance(1, 2)) return [];
   const longestMs = pick(random, [3, 20, 100, 300]);
-  const lockPercent = longestMs > 20 ? 4 : pick(random, [10, 30]);
+  // Long pauses at many locks would prevent all elections.
+  return pausesAt(subject, random, longestMs, longestMs > 20 ? 4 : pick(random, [10, 30]));
+}
+
+function pausesAt(
+  { places }: Subject,
+  random: Random,
+  longestMs: number,
+  lockPercent: number,
+): Pause[] {
   return places.flatMap(({ kind }, place) => {
     const percent = kind === "send" || kind === "service" ? 50 : lockPercent;
     return random.chance(percent, 100) ? [{ place, longestMs }] : [];
@@ -81,7 +101,7 @@ class Script {
   /** Each plan has its own mix of faults, as one kind of fault can hide the effects of another. */
   readonly #percent: Readonly<Record<"restart" | "hold" | "release" | "minority", number>>;
 
-  constructor(random: Random, size: number, part: Part) {
+  constructor(random: Random, { size, part }: Plan) {
     this.#random = random;
     this.#size = size;
     this.#part = part;
@@ -94,12 +114,17 @@ class Script {
     };
   }
 
-  write(count: number): Move[] {
+  write(): Move[] {
     const episodes = [this.#rivals, this.#duel, this.#lateVotes, this.#comeback, this.#straggler];
-    while (this.#moves.length < count) {
+    while (this.#moves.length < MOVES_PER_PLAN) {
       if (this.#random.chance(3, 5)) this.#reign();
       else pick(this.#random, episodes).call(this);
     }
+    return this.#moves;
+  }
+
+  writeBacklogs(): Move[] {
+    while (this.#moves.length < MOVES_PER_PLAN) this.#backlog();
     return this.#moves;
   }
 
@@ -199,6 +224,19 @@ class Script {
     this.#add("partition", [0, 1, 2].slice(0, this.#half + 1));
     this.#add("start", [], HEARTBEAT_MS, "apply");
     this.#release();
+  }
+
+  /** A follower learns of a commit, and gets a newer snapshot while it is still applying. */
+  #backlog(): void {
+    this.#add("elect", [1, ...this.#others(this.#size, 1)], 10);
+    this.#add(pick(this.#random, ["start", "burst"]), [], 2 * HEARTBEAT_MS, "apply");
+    this.#add("hold-requests", [1], HEARTBEAT_MS);
+    this.#add("partition", [1]);
+    this.#add("burst", [], HEARTBEAT_MS);
+    this.#add("partition");
+    this.#add("hold-requests", [1], HEARTBEAT_MS);
+    this.#add(pick(this.#random, ["release", "release", "reverse"]), [], 4);
+    this.#add("start", [], HEARTBEAT_MS);
   }
 
   /** Lets all servers reach the same term and log, so that any of them can win. */

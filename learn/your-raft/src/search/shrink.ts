@@ -5,9 +5,12 @@ import type { Move, Plan } from "../world/plan.ts";
 import { play } from "../world/play.ts";
 import type { Run } from "../world/run.ts";
 
-/** The budget isn't in seconds, so that the result is the same on every machine. */
-const STEPS_MAX = 600_000;
-const ATTEMPTS_MAX = 1500;
+/** The budgets are in steps, and not seconds, so that the result is the same on every machine. */
+const STEPS_MAX = { shorten: 110_000, timeouts: 15_000, pauses: 25_000 };
+/** Starting the servers takes about as long as this many steps. */
+const STEPS_PER_START = 40;
+/** A stall is costly to play, so candidates wait only this long for progress. */
+const HASTY_PROGRESS_MS = 3000;
 
 /** Yields the best run so far after each attempt, so the caller can stop at any time. */
 export function shrink(subject: Subject, run: Run): Generator<Run> {
@@ -17,14 +20,19 @@ export function shrink(subject: Subject, run: Run): Generator<Run> {
 class Shrinker {
   readonly #subject: Subject;
   #best: Run;
+  /** The best run that fails with the full wait for progress. Only such runs are yielded. */
+  #confirmed: Run;
+  #progressMs: number | undefined = HASTY_PROGRESS_MS;
   #steps = 0;
   #attempts = 0;
+  #successes = 0;
   /** A simpler plan shifts all later times. So once nothing else helps, it gets several seeds. */
   #seeds = 1;
 
   constructor(subject: Subject, run: Run) {
     this.#subject = subject;
     this.#best = run;
+    this.#confirmed = run;
   }
 
   get #plan(): Plan {
@@ -32,26 +40,44 @@ class Shrinker {
   }
 
   *attempts(): Generator<Run> {
-    // The last passes make the story clear, so a part of the budget is kept for them.
-    for (const run of this.#shorten()) {
-      yield run;
-      if (this.#hasSpent(0.85)) break;
-    }
-    for (const run of this.#polish()) {
-      yield run;
-      if (this.#hasSpent(1)) break;
-    }
+    yield* this.#within(STEPS_MAX.shorten, this.#shorten());
+    // With their own timeouts, the right servers win only by luck.
+    this.#seeds = 40;
+    yield* this.#within(STEPS_MAX.timeouts, this.#try({ hasEarlyTimeouts: false }));
+    this.#seeds = 1;
+    yield* this.#within(STEPS_MAX.pauses, this.#dropVisits());
   }
 
-  #hasSpent(share: number): boolean {
-    return this.#steps > share * STEPS_MAX || this.#attempts > share * ATTEMPTS_MAX;
+  *#within(budget: number, attempts: Iterable<Run>): Generator<Run> {
+    const end = this.#steps + budget;
+    let confirmedAt = this.#steps;
+    for (const { failure } of attempts) {
+      if (failure?.check !== "No progress") this.#confirmed = this.#best;
+      if (this.#steps > confirmedAt + 4 * this.#confirmed.steps) {
+        this.#confirm();
+        confirmedAt = this.#steps;
+      }
+      if (this.#steps > end) break;
+      yield this.#confirmed;
+    }
+    this.#confirm();
+    yield this.#confirmed;
+  }
+
+  #confirm(): void {
+    if (this.#best === this.#confirmed) return;
+    const run = play(this.#subject, this.#plan);
+    this.#steps += run.steps;
+    if (run.failure?.check === this.#confirmed.failure?.check) this.#confirmed = run;
+    else this.#progressMs = undefined;
+    this.#best = this.#confirmed;
   }
 
   *#shorten(): Generator<Run> {
     while (this.#seeds <= 4) {
-      const before = this.#best;
-      yield* this.#simplifySettings();
+      const before = this.#successes;
       yield* this.#dropBeginning();
+      yield* this.#simplifySettings();
       yield* this.#thin(
         () => this.#plan.pauses,
         (pauses) => ({ pauses }),
@@ -61,15 +87,13 @@ class Shrinker {
         (moves) => ({ moves }),
       );
       yield* this.#dropServers();
-      if (this.#best === before) yield* this.#simplifyMoves();
-      if (this.#best === before) this.#seeds *= 4;
+      if (this.#successes === before) yield* this.#simplifyMoves();
+      if (this.#successes === before) this.#seeds *= 4;
     }
   }
 
-  *#polish(): Generator<Run> {
-    this.#seeds = 3;
-    yield* this.#try({ hasEarlyTimeouts: false });
-    this.#seeds = 1;
+  /** Of all the pauses at a place, a race usually needs one. */
+  *#dropVisits(): Generator<Run> {
     for (const [k, pause] of this.#plan.pauses.entries()) {
       const visits = (): number[] => {
         const pauses = this.#best.events.filter((event) => event.kind === "pause");
@@ -138,12 +162,20 @@ class Shrinker {
     const stepsMax = 1.5 * steps + 500;
     for (let k = 0; k < this.#seeds; k++) {
       const seed = k === 0 ? plan.seed : this.#attempts;
-      const run = play(this.#subject, { ...plan, ...change, seed }, { stepsMax });
-      this.#steps += run.steps;
+      const run = play(
+        this.#subject,
+        { ...plan, ...change, seed },
+        { stepsMax, progressMs: this.#progressMs },
+      );
+      this.#steps += run.steps + STEPS_PER_START;
       this.#attempts++;
-      if (run.failure?.check === failure?.check) this.#best = run;
+      const fails = run.failure?.check === failure?.check;
+      if (fails) {
+        this.#best = run;
+        this.#successes++;
+      }
       yield this.#best;
-      if (this.#best === run) return true;
+      if (fails) return true;
     }
     return false;
   }

@@ -4,10 +4,10 @@
  */
 
 import type { Frame, Goroutine, Place } from "../subject.ts";
-import type { EventOf, Failure, Run, RunEvent } from "../world/run.ts";
+import type { Call, EventOf, Failure, Run, RunEvent } from "../world/run.ts";
 import { type Hint, hintsOf, RULES } from "./hints.ts";
 import { abridged, latenessOf, methodOf, placeText, withLines } from "./phrases.ts";
-import type { Scene } from "./scenes.ts";
+import type { Change, Scene } from "./scenes.ts";
 
 /** What is known about a failure. */
 export interface Clues {
@@ -46,26 +46,65 @@ export function cluesOf(
     raceClues(run, scenes, places, suspect),
     hint === undefined ? NO_CLUES : hintClues(hint, scenes),
     check === "No progress" && blocked < 0 ? stallClues(run, scenes) : NO_CLUES,
-    { ...NO_CLUES, essential: hint === undefined ? scenesWith(scenes, witnesses) : [] },
+    hint === undefined ? witnessClues(witnesses, scenes) : NO_CLUES,
   ];
+  const essential = all.flatMap((clues) => clues.essential);
+  const names = essential.flatMap(({ changes }) => changes.map(({ name }) => name));
+  // A panic or a stall can come from any field. Otherwise only those of the essential scenes matter.
+  const isRelated = ({ changes }: Scene): boolean =>
+    check === "Panic" ||
+    check === "No progress" ||
+    changes.some(({ name }) => names.includes(name));
   const eventful = scenes.filter(({ changes }) => changes.length > 0).reverse();
   const isFault = (event: RunEvent): boolean =>
-    event.kind === "restart" || latenessOf(event) > run.plan.jitterMs;
+    event.kind === "restart" || latenessOf(event) > Math.max(10, run.plan.jitterMs);
   const until = hint?.event.at ?? Number.POSITIVE_INFINITY;
   return {
-    findings: all.flatMap(({ findings }) => findings),
-    essential: all.flatMap(({ essential }) => essential),
+    findings: [...all.flatMap(({ findings }) => findings), ...unwrittenPart(run)],
+    essential,
     helpful: [
       ...all.flatMap(({ helpful }) => helpful),
       ...eventful.filter(({ events }) => events.some(isFault)),
-      ...eventful.filter(({ on, at }) => on === suspect && at <= until).slice(0, hint ? 2 : 5),
+      ...eventful
+        .filter(({ on, at }) => on === suspect && at <= until)
+        .filter(isRelated)
+        .slice(0, hint ? 2 : 5),
     ],
   };
 }
 
+function unwrittenPart({ events }: Run): string[] {
+  if (events.some((event) => event.kind === "started" && event.index < 0)) {
+    return ["Start returns no index. If you haven't written part B yet, use --part A."];
+  }
+  const kinds = new Set(events.map(({ kind }) => kind));
+  const isUnsaved = kinds.has("restart") && kinds.has("reply") && !kinds.has("save");
+  return isUnsaved
+    ? ["Nothing is ever saved. If you haven't written part C yet, use --part B."]
+    : [];
+}
+
 function panicClues({ on, stack }: EventOf<"panic">, scenes: readonly Scene[]): Clues {
   const where = stack.length > 0 ? [`It stops at ${stackText(stack)}.`] : [];
-  return { ...NO_CLUES, findings: [...where, ...fieldsAtEnd(on, scenes)] };
+  const lastWords = scenes.at(-1)?.prints.slice(-1) ?? [];
+  const printed = lastWords.map((line) => `Its last print is: ${line.slice(-200)}`);
+  return { ...NO_CLUES, findings: [...where, ...printed, ...fieldsAtEnd(on, scenes)] };
+}
+
+function witnessClues(witnesses: readonly RunEvent[], scenes: readonly Scene[]): Clues {
+  const hasRestarted = witnesses[0]?.kind === "restart";
+  const findings = hasRestarted
+    ? ["After a crash, the service has only what is in the saved snapshot."]
+    : [];
+  // Two leaders are explained by how each reached the term, and two commands by how each got there.
+  const helpful = witnesses.flatMap((event) => {
+    const isSource = ({ name, after }: Change): boolean =>
+      event.kind === "state"
+        ? /term/i.test(name) && after === String(event.term)
+        : event.kind === "apply" && after.split(/\W/).includes(String(event.command));
+    return scenes.find(({ on, changes }) => on === event.on && changes.some(isSource)) ?? [];
+  });
+  return { findings, essential: scenesWith(scenes, witnesses), helpful };
 }
 
 function hintClues({ text, rule, event, cause }: Hint, scenes: readonly Scene[]): Clues {
@@ -87,7 +126,9 @@ function raceClues(
         event.kind === "restart" || (event.kind === "resume" && event.id === pause.id);
       const later = events.slice(events.indexOf(pause) + 1).filter(({ on }) => on === pause.on);
       const end = later.find(isEnd);
-      const during = end === undefined ? later : later.slice(0, later.indexOf(end) + 1);
+      const during = later
+        .slice(0, end && later.indexOf(end) + 1)
+        .filter(({ goroutine }) => goroutine === undefined || goroutine !== pause.goroutine);
       const overtaking = scenesWith(scenes, during).filter(
         (scene) => deedsOf(scene, during).length > 0,
       );
@@ -167,10 +208,27 @@ function stallClues(run: Run, scenes: readonly Scene[]): Clues {
   );
   const reply = run.events.find((event) => event.kind === "reply" && event.call === exchange?.call);
   return {
-    findings: [...new Set(stuck), ...[...ids].flatMap((on) => fieldsAtEnd(on, scenes))],
+    findings: [
+      ...new Set(stuck),
+      ...repetitionOf(run, exchange?.call),
+      ...[...ids].flatMap((on) => fieldsAtEnd(on, scenes)),
+    ],
     essential: scenesWith(scenes, [reply, exchange]),
     helpful: [],
   };
+}
+
+function repetitionOf({ events }: Run, last: Call | undefined): string[] {
+  const keyOf = ({ to, method, reply }: Call): string => JSON.stringify([to, method, reply]);
+  if (last === undefined) return [];
+  const { length } = events.filter(
+    (event) => event.kind === "return" && keyOf(event.call) === keyOf(last),
+  );
+  return length < 10
+    ? []
+    : [
+        `S${last.to} gives the same reply to ${length} calls of ${methodOf(last)}. The last of them is below.`,
+      ];
 }
 
 /** The server that has applied nothing for the longest time. */

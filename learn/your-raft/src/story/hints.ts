@@ -50,7 +50,9 @@ export function hintsOf({ events, plan }: Run): Hint[] {
     if ("call" in event && rpc !== undefined) models[event.on]?.onMessage(event, rpc);
     else models[event.on]?.onEvent(event);
   }
-  return hints;
+  // A leader that miscounts an entry of its own term rightly commits the earlier ones with it.
+  const miscount = hints.find(({ rule }) => rule === "no quorum")?.event.step;
+  return hints.filter(({ rule, event }) => rule !== "Figure 8" || event.step !== miscount);
 }
 
 type Message = EventOf<"send" | "receive" | "reply" | "return" | "lost">;
@@ -66,7 +68,7 @@ class Model {
   #term = 0;
   #leads: number | undefined;
   #restart: RunEvent | undefined;
-  #lastReply: RunEvent | undefined;
+  #lastReply: Message | undefined;
   /** While goroutines are held up, messages may show a state that the server has left. */
   #paused = 0;
   #resumedStep = -1;
@@ -206,7 +208,12 @@ class Model {
       const text = `leads term ${term}, and commits entry ${index} of term ${this.#log[index]?.term}`;
       this.#say("Figure 8", event, text, this.#lastReply);
     } else {
-      const text = `commits entry ${index}, which no majority has confirmed in term ${term}`;
+      const asked = this.#lastReply && rpcOf(this.#lastReply.call)?.term;
+      const after =
+        asked !== undefined && asked < term
+          ? `, after a reply to its request of term ${asked}`
+          : "";
+      const text = `commits entry ${index}, which no majority has confirmed in term ${term}${after}`;
       this.#say("no quorum", event, text, this.#lastReply);
     }
   }

@@ -14,7 +14,11 @@ export function describe(
   places: readonly Place[],
 ): { text: string; details: string[] } {
   if (scene.on === WORLD) return { text: scene.events.flatMap(outline).join(" "), details: [] };
-  const phrases = scene.events.flatMap((event) => {
+  // The service reports what it has received only after the sender has run into its next pause.
+  const events = scene.events.toSorted(
+    (a, b) => Number(a.kind === "pause") - Number(b.kind === "pause"),
+  );
+  const phrases = events.flatMap((event) => {
     if (event.kind !== "fields") return phraseOf(event, places) ?? [];
     return scene.changes.filter((change) => change.event === event).map(changeText);
   });
@@ -65,7 +69,7 @@ export function abridged(value: string): string {
 
 /** Adds the lines in parentheses, if any is known. */
 export function withLines(text: string, ...lines: readonly (Line | undefined)[]): string {
-  const known = lines.filter((line) => line);
+  const known = lines.filter((line) => line).slice(-3);
   return known.length === 0 ? text : `${text} (${known.join(", ")})`;
 }
 
@@ -73,7 +77,7 @@ function openingOf(event: RunEvent, places: readonly Place[]): string | undefine
   const late = latenessOf(event) > 0 ? `, ${latenessOf(event)} ms late,` : "";
   if (event.kind === "restart") return "crashes and restarts";
   if (event.kind === "started") return `gets Start(${event.command})`;
-  if (event.kind === "resume") return `goes on ${placeText(places[event.place])}`;
+  if (event.kind === "resume") return `resumes the goroutine ${placeText(places[event.place])}`;
   if (!("call" in event)) return undefined;
   const { call } = event;
   if (event.kind === "receive") return `gets${late} S${call.from}'s ${callText(call)}`;
@@ -91,8 +95,8 @@ function phraseOf(event: RunEvent, places: readonly Place[]): string | undefined
   if (event.kind === "state" && event.isLeader) return `leads term ${event.term}`;
   if (event.kind === "started") return `Start returns index ${event.index}`;
   if (event.kind === "snapshot") return `the service calls Snapshot(${event.index})`;
-  if (event.kind === "pause") return `is held up ${placeText(places[event.place])}`;
-  if (event.kind === "save") return "saves";
+  if (event.kind === "pause") return `a goroutine is held up ${placeText(places[event.place])}`;
+  if (event.kind === "save") return withLines("saves", line);
   if (event.kind === "panic") return withLines("stops", event.stack[0]?.line);
   if (event.kind !== "restore") return undefined;
   if (event.index === null)

@@ -120,12 +120,16 @@ function caveatsOf({ events, plan }: Run): string[] {
   const extras = [
     events.some((event) => event.kind === "receive" && latenessOf(event) > COURSE.requestDelayMs) &&
       "delay a request this long",
-    has("early-timeout") && "fire a timer early",
+    has("early-timeout") && "choose whose timer fires first",
     has("snapshot") && plan.snapshotEvery < COURSE.snapshotEvery && "take snapshots this often",
     has("pause") && "hold a goroutine up on purpose",
   ].filter((text) => text !== false);
   const list = new Intl.ListFormat("en", { type: "disjunction" }).format(extras);
-  return extras.length > 0 ? [`The course's tests never ${list}, so they may pass.`] : [];
+  return extras.length > 0
+    ? [
+        `The course's tests may miss this: they never ${list}. Raft must be correct with any timing.`,
+      ]
+    : [];
 }
 
 function timeText(at: number): string {

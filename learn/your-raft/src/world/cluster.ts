@@ -19,6 +19,8 @@ export interface PlayOptions {
   readonly stepsMax?: number;
   /** Whether to record fields, prints and lines. Default false. */
   readonly isWatched?: boolean;
+  /** How long the servers have for an agreement after the last fault. Default 20,000. */
+  readonly progressMs?: number | undefined;
 }
 
 /** A server from `Make` to its crash. */
@@ -51,7 +53,7 @@ export class Cluster {
   failure: Failure | undefined;
   steps = 0;
   readonly #subject: Subject;
-  readonly #options: Required<PlayOptions>;
+  readonly #options: { stepsMax: number; isWatched: boolean };
   readonly #scheduler = new Scheduler({ eventsMax: Number.POSITIVE_INFINITY });
   readonly #counts = new Map<RunEvent["kind"], number>();
   #commands = 0;
@@ -61,7 +63,7 @@ export class Cluster {
     this.#options = { stepsMax, isWatched };
     this.plan = plan;
     this.network = new Network(plan, this.#scheduler);
-    this.judge = new Judge(subject.traits.mayRepeat || plan.snapshotEvery === 0);
+    this.judge = new Judge(subject.traits, plan.snapshotEvery);
     for (let id = 0; id < plan.size; id++) this.#boot(id, undefined);
   }
 

@@ -1,6 +1,6 @@
 /** The verdicts on safety. They use only the lab's interface: `GetState`, `Start` and `applyCh`. */
 
-import type { Json } from "../subject.ts";
+import type { Json, Traits } from "../subject.ts";
 import type { EventOf, Failure, RunEvent } from "./run.ts";
 
 /** Follows the events of one run. */
@@ -8,14 +8,17 @@ export class Judge {
   /** The events in which each term got its leader, in their order. */
   readonly leaders: EventOf<"state">[] = [];
   readonly #mayRepeat: boolean;
+  /** The tests of older editions remember over a crash what a server has applied. */
+  readonly #mayResume: boolean;
   /** The first command that was applied at each index. */
   readonly #chosen = new Map<number, EventOf<"apply">>();
   readonly #started = new Map<Json, EventOf<"started">>();
   /** How far the service of each server is, and the event that brought it there. */
   readonly #services = new Map<number, { index: number; event: RunEvent }>();
 
-  constructor(mayRepeat: boolean) {
-    this.#mayRepeat = mayRepeat;
+  constructor({ mayRepeat }: Traits, snapshotEvery: number) {
+    this.#mayRepeat = mayRepeat || snapshotEvery === 0;
+    this.#mayResume = mayRepeat;
   }
 
   /** Returns what the event breaks, if anything. */
@@ -24,8 +27,13 @@ export class Judge {
     if (event.kind === "apply") return this.#checkOrder(event) ?? this.#checkCommand(event);
     if (event.kind === "restore") return this.#checkSnapshot(event);
     if (event.kind === "panic")
-      return failure("Panic", `S${event.on} stops with ${event.message}`, event);
-    if (event.kind === "restart") this.#services.set(event.on, { index: 0, event });
+      return failure(
+        "Panic",
+        `S${event.on} stops with ${event.message.replace(/^panic: /, "")}`,
+        event,
+      );
+    if (event.kind === "restart" && !this.#mayResume)
+      this.#services.set(event.on, { index: 0, event });
     if (event.kind !== "started") return undefined;
     // A goroutine that is held up in `Start` can return after its command has been applied.
     this.#started.set(event.command, event);

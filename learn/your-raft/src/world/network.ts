@@ -5,6 +5,8 @@ import type { Plan } from "./plan.ts";
 
 /** The time that a message takes without faults. */
 export const LATENCY_MS = 2;
+/** Servers that repeat a call without end would use up a run's steps, so a calm network slows down. */
+const CONGESTION = { afterPackets: 1000, delayMs: 10 };
 
 /** A request or a reply in flight. Exactly one of its functions is called. */
 export interface Packet {
@@ -23,6 +25,7 @@ export class Network {
   holds: ((packet: Packet) => boolean) | undefined;
   /** A calm network has no random losses or delays. */
   isCalm = false;
+  #calmPackets = 0;
   readonly #plan: Plan;
   readonly #scheduler: Scheduler;
   readonly #held: Packet[] = [];
@@ -41,7 +44,9 @@ export class Network {
     this.#streams.set(link, random);
     const isLost = random.chance(lossPercent, 100) && !this.isCalm;
     const survivesPartition = random.chance(heldPercent, 100);
-    const delayMs = this.isCalm ? 0 : random.below(random.below(jitterMs));
+    const calmMs =
+      this.isCalm && ++this.#calmPackets > CONGESTION.afterPackets ? CONGESTION.delayMs : 0;
+    const delayMs = this.isCalm ? calmMs : random.below(random.below(jitterMs));
     this.#scheduler.after(LATENCY_MS + delayMs, () => {
       const isCut = this.side.includes(packet.from) !== this.side.includes(packet.to);
       if (isLost || (isCut && !survivesPartition)) packet.lose();

@@ -22,7 +22,8 @@ export function play(subject: Subject, plan: Plan, options: PlayOptions = {}): R
     makeMove(cluster, move);
   }
   endFaults(cluster);
-  const stall = plan.part === "A" ? awaitLeader(cluster) : awaitAgreement(cluster);
+  const awaitProgress = plan.part === "A" ? awaitLeader : awaitAgreement;
+  const stall = awaitProgress(cluster, options.progressMs ?? PROGRESS_MS);
   const { events, steps, isOver, lives } = cluster;
   const failure = isOver ? cluster.failure : stall;
   const needsStacks = options.isWatched && failure?.check === "No progress";
@@ -98,24 +99,24 @@ function endFaults(cluster: Cluster): void {
   cluster.network.release("oldest-first");
 }
 
-function awaitLeader(cluster: Cluster): Failure | undefined {
+function awaitLeader(cluster: Cluster, limitMs: number): Failure | undefined {
   const { lives } = cluster;
   const hasLeader = (): boolean =>
     lives.some((life) => life.isLeader && lives.every(({ term }) => term === life.term));
   // The released messages have to arrive, even if there is a leader already.
   cluster.wait(100, () => false);
-  if (cluster.wait(PROGRESS_MS, hasLeader)) return undefined;
-  return stallOf("there is no leader whose term all servers share");
+  if (cluster.wait(limitMs, hasLeader)) return undefined;
+  return stallOf(limitMs, "there is no leader whose term all servers share");
 }
 
-function awaitAgreement(cluster: Cluster): Failure | undefined {
+function awaitAgreement(cluster: Cluster, limitMs: number): Failure | undefined {
   const { lives, judge } = cluster;
   const commands: string[] = [];
   const lagging = (): number[] => {
     const indexes = commands.flatMap((command) => judge.applicationOf(command)?.index ?? []);
     return [...lives.keys()].filter((id) => judge.appliedBy(id) < Math.min(...indexes));
   };
-  const end = cluster.now + PROGRESS_MS;
+  const end = cluster.now + limitMs;
   while (cluster.now < end && !cluster.isOver) {
     cluster.wait(RETRY_MS, () => lives.some(({ isLeader }) => isLeader));
     const terms = judge.leaders.length;
@@ -123,12 +124,12 @@ function awaitAgreement(cluster: Cluster): Failure | undefined {
     cluster.wait(RETRY_MS, () => lagging().length === 0 || judge.leaders.length > terms);
     if (lagging().length === 0) return undefined;
   }
-  if (commands.length === 0) return stallOf("no server has become leader");
+  if (commands.length === 0) return stallOf(limitMs, "no server has become leader");
   const names = lagging().map((id) => `S${id}`);
-  return stallOf(`no new command is applied on ${names.join(", ")}`);
+  return stallOf(limitMs, `no new command is applied on ${names.join(", ")}`);
 }
 
-function stallOf(lack: string): Failure {
-  const text = `${PROGRESS_MS / 1000} s after the last fault, ${lack}`;
+function stallOf(limitMs: number, lack: string): Failure {
+  const text = `${limitMs / 1000} s after the last fault, ${lack}`;
   return { check: "No progress", text, witnesses: [] };
 }
