@@ -21,7 +21,8 @@ func (end *ClientEnd) Call(method string, args interface{}, reply interface{}) b
 	wire := encode(args)
 	id, result := len(calls), make(chan string, 1)
 	calls = append(calls, result)
-	sim.Emit(sim.Here(), "call", `"id":%d,"to":%d,"method":%s,"body":%s,"wire":"%s"`,
+	origin := sim.Here(".sendRequestVote(", ".sendAppendEntries(", ".sendInstallSnapshot(")
+	sim.Emit(origin, "call", `"id":%d,"to":%d,"method":%s,"body":%s,"wire":"%s"`,
 		id, end.To, sim.JSON(method), sim.JSON(args), wire)
 	sim.CheckState()
 	answer := <-result

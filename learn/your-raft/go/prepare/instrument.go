@@ -20,6 +20,8 @@ var (
 	locks   = regexp.MustCompile(`^(?i)r?lock$`)
 	unlocks = regexp.MustCompile(`^(?i)r?unlock$`)
 	writes  = regexp.MustCompile(`^(Store|Add|Swap|CompareAndSwap|copy$|delete$)`)
+	// Looking at all fields is slow, and these assignments change none.
+	messageField = regexp.MustCompile(`^(args|reply)\.\w+\s*$`)
 	// An expression of this form can be evaluated twice.
 	plainName = regexp.MustCompile(`^[\w.]+$`)
 )
@@ -145,7 +147,7 @@ func (e editor) surround(statement ast.Stmt) {
 	case *ast.RangeStmt:
 		e.insert(before, "_sim.Ranges();")
 	case *ast.AssignStmt, *ast.IncDecStmt:
-		if target := strings.Split(e.textOf(statement), "=")[0]; strings.ContainsAny(target, ".[*") {
+		if target := strings.Split(e.textOf(statement), "=")[0]; strings.ContainsAny(target, ".[*") && !messageField.MatchString(target) {
 			e.insert(after, ";_sim.Wrote()")
 		}
 	case *ast.ReturnStmt:

@@ -80,7 +80,9 @@ func step(input string) {
 	case "calm":
 		sim.Pauses = nil
 	case "collect":
-		runtime.GC()
+		// Prints change when this is needed, so it must leave no trace. After a plain runtime.GC,
+		// the runtime would release the memory bit by bit, with timers of its own.
+		debug.FreeOSMemory()
 	case "disk":
 		state, snapshot := persister.ReadRaftState(), persister.ReadSnapshot()
 		sim.Emit(sim.Origin{}, "answer", `"state":%s,"snapshot":%s`, sim.JSON(state), sim.JSON(snapshot))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"sort"
+	"strconv"
 	"strings"
 )
 
@@ -16,8 +17,9 @@ const (
 )
 
 var (
-	watched reflect.Value
-	shown   = map[string]string{}
+	watched      reflect.Value
+	shown        = map[string]string{}
+	fieldsByType = map[reflect.Type][]reflect.StructField{}
 )
 
 // Watch begins to report the fields of the value that Make has returned.
@@ -32,7 +34,7 @@ func Wrote() {
 		return
 	}
 	if changed := changes("", watched, 0); len(changed) > 0 {
-		Emit(Here(), "fields", `"changed":{%s}`, strings.Join(changed, ","))
+		Emit(Here(".set", ".Set"), "fields", `"changed":{%s}`, strings.Join(changed, ","))
 	}
 }
 
@@ -45,19 +47,32 @@ func SkipChanges() {
 
 // changes returns members of a JSON object. Nested structs give names such as "log.entries".
 func changes(prefix string, owner reflect.Value, depth int) (changed []string) {
-	for i := 0; i < owner.NumField(); i++ {
-		name, value := prefix+owner.Type().Field(i).Name, reflect.Indirect(owner.Field(i))
-		if !isShown(owner.Field(i).Type()) {
-			continue
-		}
+	for _, field := range shownFields(owner.Type()) {
+		name, value := prefix+field.Name, reflect.Indirect(owner.FieldByIndex(field.Index))
 		if value.Kind() == reflect.Struct && !isAtomic(value.Type()) && depth < 2 {
-			changed = append(changed, changes(name+".", value, depth+1)...)
+			if name += "."; field.Anonymous {
+				name = prefix
+			}
+			changed = append(changed, changes(name, value, depth+1)...)
 		} else if text := describe(value, depth); text != shown[name] {
 			shown[name] = text
 			changed = append(changed, JSON(name)+":"+JSON(text))
 		}
 	}
 	return changed
+}
+
+func shownFields(of reflect.Type) []reflect.StructField {
+	fields, isKnown := fieldsByType[of]
+	if !isKnown {
+		for i := 0; i < of.NumField(); i++ {
+			if isShown(of.Field(i).Type) {
+				fields = append(fields, of.Field(i))
+			}
+		}
+		fieldsByType[of] = fields
+	}
+	return fields
 }
 
 // isShown leaves out locks, timers, channels, peers, and pointers back to Raft.
@@ -88,10 +103,8 @@ func describe(value reflect.Value, depth int) string {
 		if isAtomic(value.Type()) {
 			return describe(value.FieldByName("v"), depth)
 		}
-		for i := 0; i < value.NumField(); i++ {
-			if isShown(value.Field(i).Type()) {
-				parts = append(parts, describe(value.Field(i), depth+1))
-			}
+		for _, field := range shownFields(value.Type()) {
+			parts = append(parts, describe(value.FieldByIndex(field.Index), depth+1))
 		}
 		return "{" + strings.Join(parts, " ") + "}"
 	case reflect.Slice, reflect.Array:
@@ -109,6 +122,10 @@ func describe(value reflect.Value, depth int) string {
 			parts = append(parts, describe(entries.Key(), depth+1)+":"+describe(entries.Value(), depth+1))
 		}
 		sort.Strings(parts)
+		// Shorter keys go first, which puts numbers in order.
+		sort.SliceStable(parts, func(i, j int) bool {
+			return strings.Index(parts[i], ":") < strings.Index(parts[j], ":")
+		})
 	default:
 		return describeScalar(value)
 	}
@@ -118,9 +135,9 @@ func describe(value reflect.Value, depth int) string {
 func describeScalar(value reflect.Value) string {
 	switch {
 	case value.CanInt():
-		return fmt.Sprint(value.Int())
+		return strconv.FormatInt(value.Int(), 10)
 	case value.CanUint():
-		return fmt.Sprint(value.Uint())
+		return strconv.FormatUint(value.Uint(), 10)
 	case value.CanFloat():
 		return fmt.Sprint(value.Float())
 	case value.Kind() == reflect.Bool:

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"reflect"
 	"runtime"
-	"strconv"
 	"strings"
 )
 
@@ -31,15 +30,12 @@ var (
 )
 
 func at(line, within string) Origin {
-	header := make([]byte, 32)
-	runtime.Stack(header, false)
-	id, _ := strconv.Atoi(strings.Fields(string(header))[1])
-	return Origin{id, line, within}
+	return Origin{goroutineID(), line, within}
 }
 
-// Here returns the innermost line of the student's code. It prefers the callers of setters and of
-// the lab's wrappers, such as sendRequestVote and persist, whose own lines say little.
-func Here() Origin {
+// Here returns the innermost line of the student's code. The line of a wrapper says little, so
+// if a function's full name contains one of the given texts, its caller's line is preferred.
+func Here(wrappers ...string) Origin {
 	if !IsDetailed {
 		return Origin{}
 	}
@@ -49,7 +45,7 @@ func Here() Origin {
 	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
 		if strings.HasPrefix(frame.File, studentFolder) {
 			line = fmt.Sprintf("%s:%d", frame.File[len(studentFolder):], frame.Line)
-			if !isWrapper(frame.Function) {
+			if !containsAny(frame.Function+"(", wrappers) {
 				break
 			}
 		}
@@ -57,13 +53,13 @@ func Here() Origin {
 	return at(line, "")
 }
 
-func isWrapper(function string) bool {
-	name := function[strings.LastIndex(function, ".")+1:]
-	switch name {
-	case "sendRequestVote", "sendAppendEntries", "sendInstallSnapshot", "persist":
-		return true
+func containsAny(name string, texts []string) bool {
+	for _, text := range texts {
+		if strings.Contains(name, text) {
+			return true
+		}
 	}
-	return strings.HasPrefix(strings.ToLower(name), "set") || strings.Contains(function, "Persister)")
+	return false
 }
 
 // Locked runs after each Lock.
@@ -145,6 +141,6 @@ func TakeReturn(handler string) Origin {
 // Saves runs whenever the persister is written.
 func Saves() {
 	if IsDetailed {
-		Emit(Here(), "save", "")
+		Emit(Here("Persister)", ".persist("), "save", "")
 	}
 }

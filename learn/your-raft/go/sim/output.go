@@ -15,7 +15,7 @@ const marker = "\x00your-raft\x00"
 var (
 	activity = make(chan bool, 1)
 	// observer is the goroutine that calls GetState. It is never held up.
-	observer uintptr
+	observer int
 )
 
 // Emit sends an output, whose fields are given as JSON without the braces. It uses the built-in
@@ -45,7 +45,7 @@ func JSON(value interface{}) string {
 
 // Observe reports each change in the answer of GetState. It never returns.
 func Observe(getState func() (int, bool)) {
-	observer = currentGoroutine()
+	observer = goroutineID()
 	lastTerm, wasLeader := -1, false
 	for {
 		if term, isLeader := getState(); term != lastTerm || isLeader != wasLeader {

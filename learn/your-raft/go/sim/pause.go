@@ -29,7 +29,7 @@ var (
 // Pause runs before each Lock and send, and after each Unlock.
 func Pause(place int) {
 	for i := range Pauses {
-		if planned := &Pauses[i]; planned.Place == place && currentGoroutine() != observer {
+		if planned := &Pauses[i]; planned.Place == place && goroutineID() != observer {
 			planned.visit()
 			return
 		}

@@ -13,9 +13,6 @@ import (
 	"time"
 )
 
-func currentGoroutine() uintptr
-func currentThread() *[256]uint64
-
 type savedWord struct {
 	address *uint64
 	value   uint64

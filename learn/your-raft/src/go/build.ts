@@ -24,6 +24,8 @@ import { findToolchain, runGo, type Toolchain } from "./toolchain.ts";
 const GUEST = fileURLToPath(new URL("../../../go", import.meta.url));
 /** The minor versions of Go that our own code needs, that changed loops, and that changed timers. */
 const [GUEST_MINOR, NEW_LOOPS, NEW_TIMERS] = [15, 22, 23];
+/** If the student's own build works, Go's cache has every module that the code needs. */
+const OFFLINE = { GOTOOLCHAIN: "local", GOPROXY: "off", GOSUMDB: "off" };
 
 /** A compiled solution. It can be sent to a worker. */
 export interface Program {
@@ -54,7 +56,7 @@ export async function build(given: string): Promise<Program> {
   const go = (args: string[], target = {}): Promise<string> =>
     runGo(path.join(toolchain.root, "bin", "go"), args, {
       cwd: copy,
-      env: { GOROOT: toolchain.root, GOTOOLCHAIN: "local", GOTMPDIR: temporary, ...target },
+      env: { GOROOT: toolchain.root, ...OFFLINE, GOTMPDIR: temporary, ...target },
       failure: `Your code doesn't compile with Go ${toolchain.version}`,
     });
   try {
@@ -120,7 +122,8 @@ function moduleText(original: string, prepared: Prepared, toolchain: Toolchain):
   const minor = Math.max(GUEST_MINOR, Math.min(wanted, toolchain.minor));
   // Go would download even the modules that only the tester needs.
   const rest = prepared.needsModules ? original.replace(/^(module|go|toolchain)\s.*/gm, "") : "";
-  return `module lab\n\ngo 1.${minor}\n${rest}`;
+  const absolute = (to: string): string => JSON.stringify(path.resolve(toolchain.moduleFile ?? "", "..", to));
+  return `module lab\n\ngo 1.${minor}\n${rest.replace(/(?<==>\s*)\.\S*/g, absolute)}`;
 }
 
 function namesOf(places: readonly Place[]): string[] {

@@ -94,7 +94,8 @@ class GoServer implements Server {
   disk(): Disk {
     this.#send("disk");
     const { state, snapshot } = this.#answer as Record<keyof Disk, string | null>;
-    return { state: state ?? "", snapshot: snapshot ?? "" };
+    // Solutions tell nil from an empty slice, so the encoding has to, as well.
+    return { state: JSON.stringify(state), snapshot: JSON.stringify(snapshot) };
   }
 
   waiting(): Goroutine[] {
@@ -132,9 +133,11 @@ class GoServer implements Server {
       salt: new Random(placeNames[pause.place] ?? "").word(),
       ...pause,
     }));
+    const { state = "null", snapshot = "null" } = input.disk ?? {};
+    const disk = { state: JSON.parse(state), snapshot: JSON.parse(snapshot) };
     this.#isDetailed = input.isDetailed;
     this.instance.seed(input.seed);
-    this.#send("make", JSON.stringify({ ...input, ...edition, me: this.#id, pauses }));
+    this.#send("make", JSON.stringify({ ...input, ...edition, me: this.#id, pauses, disk }));
   }
 
   #send(kind: string, text = "", id = 0, body?: Body): void {
@@ -157,7 +160,8 @@ class GoServer implements Server {
   }
 
   #onPrint(text: string): void {
-    this.#lastWords = this.#isPanicking ? this.#lastWords + text : text;
+    const previous = this.#lastWords;
+    this.#lastWords = this.#isPanicking ? previous + text : text;
     this.#isPanicking ||= text === "panic: " || text === "fatal error: ";
     this.#printedLength += text.length;
     if (++this.#prints > PRINTS_MAX || this.#printedLength > PRINTED_LENGTH_MAX) {
@@ -166,7 +170,7 @@ class GoServer implements Server {
     }
     if (!this.#isDetailed || this.#isPanicking) return;
     const last = this.#outputs.at(-1);
-    if (last?.kind === "print" && !last.text.endsWith("\n")) last.text += text;
+    if (last?.kind === "print" && !previous.endsWith("\n")) last.text += text;
     else this.#outputs.push({ kind: "print", text });
   }
 }

@@ -68,7 +68,8 @@ export function runGo(program: string, args: string[], options: GoOptions): Prom
 /** The copy has the student's lines, but other folders and columns. */
 function asForOriginal(message: string): string {
   return message
-    .replace(/^(# |exit status ).*\n/gm, "")
+    .replace(/^(# |exit status |go: (downloading|finding) ).*\n/gm, "")
+    .replace(/module lookup disabled by GOPROXY=off/g, "a module is missing; run go mod download")
     .replace(/(lab\/)?student[/\\]/g, "")
     .replace(/(\.go:\d+):\d+/g, "$1")
     .trimEnd();

@@ -160,6 +160,7 @@ const OBSERVATIONS: Record<string, (subject: Subject) => void> = {
     const disk = server.disk();
     assert.equal(first(start(made(subject, 1), "y"), "started").index, 1);
     assert.equal(first(start(made(subject, 1, { disk }), "y"), "started").index, 2);
+    assert.equal(first(start(made(subject, 1, { disk }), "disk"), "print").text, "true");
   },
   "messages keep their types, and lose private fields and zero values"(subject) {
     const caller = made(subject, 2);
@@ -203,6 +204,11 @@ const OBSERVATIONS: Record<string, (subject: Subject) => void> = {
     start(server, "poll", 10);
     assert.equal(server.waiting()[0]?.waitsFor, "loop");
     assert.equal(first(start(made(subject, 1), "poll"), "started").index, 1);
+  },
+  "garbage is collected, and that sets no timer"(subject) {
+    const server = made(subject, 1);
+    for (let k = 0; k < 14; k++) start(server, "litter", 0);
+    assert.equal(server.wakeAtMs, Infinity);
   },
   "endless output, memory and recursion each have a message"(subject) {
     assert.throws(() => start(made(subject, 1), "print"), /prints endlessly.*"again"/);

@@ -35,6 +35,8 @@ func (rf *Raft) onStart(command string) {
 		reply := Note{Count: 7}
 		rf.peers[1].Call("Raft.Echo", Note{Extra: NoOp{3}, hidden: 1}, &reply)
 		fmt.Println(reply.Extra, reply.Count)
+	case "disk":
+		fmt.Print(rf.disk.ReadSnapshot() == nil)
 	case "panic":
 		fmt.Print(rf.list[5])
 	case "fatal":
@@ -60,6 +62,8 @@ func (rf *Raft) onStart(command string) {
 		for {
 			hoard = append(hoard, make([]byte, 600<<20))
 		}
+	case "litter":
+		hoard = [][]byte{make([]byte, 40<<20)}
 	case "recurse":
 		recurse(0)
 	case "A": // This is the first command of every run.
