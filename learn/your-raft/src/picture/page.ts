@@ -1,5 +1,6 @@
 /** The script of the picture. Whatever comes from the student's program is set as text. */
 
+import { MARGIN_PX } from "@holdfast/playground/sketch";
 import { Lanes } from "./lanes.ts";
 import type { Picture } from "./picture.ts";
 
@@ -25,7 +26,7 @@ const KEYS: Readonly<Record<string, () => number>> = {
 
 showStory();
 moveTo(cursor);
-slider.addEventListener("input", () => moveTo(slider.valueAsNumber));
+slider.addEventListener("input", () => moveTo(lanes.stopAt(slider.valueAsNumber)));
 byId("drawing").addEventListener("click", ({ clientX }) => {
   moveTo(lanes.stopAt(clientX - byId("lanes").getBoundingClientRect().left));
 });
@@ -46,7 +47,6 @@ function drawLanes(): Lanes {
 
 function showStory(): void {
   document.title = story.headline;
-  slider.max = String(stops.length - 1);
   byId("headline").textContent = story.headline;
   byId("findings").replaceChildren(...story.findings.map((text) => element("p", "", text)));
   byId("caveats").textContent = story.caveats.join(" ");
@@ -71,8 +71,9 @@ function moveTo(target: number): void {
   if (x < drawing.scrollLeft || x > drawing.scrollLeft + drawing.clientWidth) {
     drawing.scrollLeft = x - drawing.clientWidth / 2;
   }
-  slider.value = String(cursor);
-  slider.style.setProperty("--done", `${(100 * cursor) / (stops.length - 1)}%`);
+  const [min, max] = [MARGIN_PX, drawing.scrollWidth - MARGIN_PX];
+  Object.assign(slider, { min, max, value: x, ariaValueText: timeText(at) });
+  slider.style.setProperty("--done", `${(100 * (x - min)) / (max - min)}%`);
   byId("time").textContent = `At ${timeText(at)}`;
   byId("event").replaceChildren(text, element("code", "soft", details.join("\n")));
   byId("names").replaceChildren(...ids.map(nameOf));
@@ -93,7 +94,8 @@ function nameOf(id: number): HTMLElement {
 }
 
 function showFields(): void {
-  const past = stops.slice(0, cursor + 1);
+  // The servers start one after the other, but all have their first fields from the beginning.
+  const past = stops.filter(({ scene, on }, k) => k <= cursor || scene === on);
   const names = new Set(stops.flatMap(({ fields }) => Object.keys(fields)));
   const rows = [...names].map((name) => {
     const cells = ids.map((id) => {

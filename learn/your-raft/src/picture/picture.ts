@@ -1,6 +1,6 @@
 /** Reduces a run to what the page shows. The result has lines and names, but no source code. */
 
-import { describe, methodOf } from "../story/phrases.ts";
+import { applyText, describe, methodOf } from "../story/phrases.ts";
 import { type Scene, scenesOf } from "../story/scenes.ts";
 import type { Story } from "../story/story.ts";
 import { type Call, type Run, type RunEvent, WORLD } from "../world/run.ts";
@@ -86,7 +86,7 @@ type Placed = readonly { readonly event: RunEvent; readonly stop: number }[];
 function labelOf(event: RunEvent): string {
   if (event.kind === "restart") return "crash";
   if (event.kind === "started") return `Start(${event.command})`;
-  if (event.kind === "apply") return `applies ${event.index}`;
+  if (event.kind === "apply") return applyText(event);
   if (event.kind === "restore") return `snapshot ${event.index}`;
   if (event.kind === "state" && event.isLeader) return `leads term ${event.term}`;
   return event.kind === "panic" ? "panic" : "";

@@ -42,7 +42,7 @@ export function drawPlan(subject: Subject, seed: number, part: Part): Plan {
     pick(random, [20, 20, 100]),
     pick(random, [0, 5]),
   );
-  const quiet = { ...plan, size: 3, lossPercent: 0, heldPercent: 0, pauses };
+  const quiet = { ...plan, size: 3, lossPercent: 0, heldPercent: 0, jitterMs: 0, pauses };
   return { ...quiet, moves: new Script(random, quiet).writeBacklogs() };
 }
 
@@ -82,7 +82,7 @@ function pausesAt(
   lockPercent: number,
 ): Pause[] {
   return places.flatMap(({ kind }, place) => {
-    const percent = kind === "send" || kind === "service" ? 50 : lockPercent;
+    const percent = kind === "send" || kind === "service" ? 60 : lockPercent;
     return random.chance(percent, 100) ? [{ place, longestMs }] : [];
   });
 }
@@ -228,13 +228,15 @@ class Script {
 
   /** A follower learns of a commit, and gets a newer snapshot while it is still applying. */
   #backlog(): void {
+    // The follower must not time out meanwhile, and how soon the leader sends isn't known.
+    const someMs = (): number => pick(this.#random, [10, 60, 110]);
     this.#add("elect", [1, ...this.#others(this.#size, 1)], 10);
     this.#add(pick(this.#random, ["start", "burst"]), [], 2 * HEARTBEAT_MS, "apply");
-    this.#add("hold-requests", [1], HEARTBEAT_MS);
+    this.#add("hold-requests", [1], someMs());
     this.#add("partition", [1]);
-    this.#add("burst", [], HEARTBEAT_MS);
+    this.#add("burst", [], someMs());
     this.#add("partition");
-    this.#add("hold-requests", [1], HEARTBEAT_MS);
+    this.#add("hold-requests", [1], 110);
     this.#add(pick(this.#random, ["release", "release", "reverse"]), [], 4);
     this.#add("start", [], HEARTBEAT_MS);
   }

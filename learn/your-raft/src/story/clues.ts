@@ -4,7 +4,7 @@
  */
 
 import type { Frame, Goroutine, Place } from "../subject.ts";
-import type { Call, EventOf, Failure, Run, RunEvent } from "../world/run.ts";
+import type { EventOf, Failure, Run, RunEvent } from "../world/run.ts";
 import { type Hint, hintsOf, RULES } from "./hints.ts";
 import { abridged, latenessOf, methodOf, placeText, withLines } from "./phrases.ts";
 import type { Change, Scene } from "./scenes.ts";
@@ -40,12 +40,15 @@ export function cluesOf(
   const hint = blocked < 0 && EXPLAINED_BY_RULES.includes(check) ? hintsOf(run)[0] : undefined;
   const last = witnesses.at(-1);
   const suspect = blocked >= 0 ? blocked : (hint?.event.on ?? last?.on ?? laggardOf(run));
+  const isStall = check === "No progress" && blocked < 0;
+  const race = raceClues(run, scenes, places, suspect);
   const all = [
     last?.kind === "panic" ? panicClues(last, scenes) : NO_CLUES,
     blocked >= 0 ? deadlockClues(blocked, run.waiting[blocked] ?? [], scenes) : NO_CLUES,
-    raceClues(run, scenes, places, suspect),
+    // In a stall without a deadlock, a pause has usually only set the scene.
+    isStall ? { ...race, essential: [], helpful: race.essential } : race,
     hint === undefined ? NO_CLUES : hintClues(hint, scenes),
-    check === "No progress" && blocked < 0 ? stallClues(run, scenes) : NO_CLUES,
+    isStall ? stallClues(run, scenes) : NO_CLUES,
     hint === undefined ? witnessClues(witnesses, scenes) : NO_CLUES,
   ];
   const essential = all.flatMap((clues) => clues.essential);
@@ -194,41 +197,37 @@ function deadlockClues(
   };
 }
 
-/** Without a deadlock, a stall shows in the state that the servers keep, and the call they repeat. */
+/** Without a deadlock, a stall shows in the servers' last state, and in the calls that they repeat. */
 function stallClues(run: Run, scenes: readonly Scene[]): Clues {
   const id = laggardOf(run);
-  const exchange = run.events.findLast(
+  const returns = run.events.filter(
     (event): event is EventOf<"return"> => event.kind === "return" && event.call.to === id,
   );
-  const ids = new Set([id, exchange?.on ?? id]);
-  const stuck = [...ids].flatMap((on) =>
+  const ids = [...new Set([id, returns.at(-1)?.on ?? id])];
+  const stuck = ids.flatMap((on) =>
     (run.waiting[on] ?? [])
       .filter(({ waitsFor }) => waitsFor === "send")
       .map((one) => waitText(on, one)),
   );
-  const reply = run.events.find((event) => event.kind === "reply" && event.call === exchange?.call);
-  return {
-    findings: [
-      ...new Set(stuck),
-      ...repetitionOf(run, exchange?.call),
-      ...[...ids].flatMap((on) => fieldsAtEnd(on, scenes)),
-    ],
-    essential: scenesWith(scenes, [reply, exchange]),
-    helpful: [],
-  };
-}
-
-function repetitionOf({ events }: Run, last: Call | undefined): string[] {
-  const keyOf = ({ to, method, reply }: Call): string => JSON.stringify([to, method, reply]);
-  if (last === undefined) return [];
-  const { length } = events.filter(
-    (event) => event.kind === "return" && keyOf(event.call) === keyOf(last),
+  // Each different reply is told once, if possible where it has an effect.
+  const byEffect = scenesWith(scenes, returns.slice(-20)).sort(
+    (a, b) => a.changes.length - b.changes.length,
   );
-  return length < 10
-    ? []
-    : [
-        `S${last.to} gives the same reply to ${length} calls of ${methodOf(last)}. The last of them is below.`,
-      ];
+  const replyIn = ({ events: [first] }: Scene): string =>
+    JSON.stringify(first?.kind === "return" && first.call.reply);
+  const cycle = [...new Map(byEffect.map((scene) => [replyIn(scene), scene])).values()];
+  const repeats =
+    returns.length >= 20 && cycle.length <= 3
+      ? [`S${id} keeps giving the last ${cycle.length === 1 ? "reply" : "replies"} below.`]
+      : [];
+  const handler = run.events.find(
+    (event) => event.kind === "reply" && event.call === returns.at(-1)?.call,
+  );
+  return {
+    findings: [...new Set(stuck), ...repeats, ...ids.flatMap((on) => fieldsAtEnd(on, scenes))],
+    essential: cycle.slice(-3),
+    helpful: scenesWith(scenes, [handler]),
+  };
 }
 
 /** The server that has applied nothing for the longest time. */

@@ -3,7 +3,7 @@
 import type { Body, Line, Place } from "../subject.ts";
 import { valueText } from "../world/judge.ts";
 import { LATENCY_MS } from "../world/network.ts";
-import { type Call, type RunEvent, WORLD } from "../world/run.ts";
+import { type Call, type EventOf, type RunEvent, WORLD } from "../world/run.ts";
 import type { Change, Scene } from "./scenes.ts";
 
 const VALUE_LENGTH_MAX = 48;
@@ -25,7 +25,10 @@ export function describe(
   // A broadcast or a series of saves is told once.
   const details = phrases.filter((phrase, k) => phrases.lastIndexOf(phrase) === k);
   const opening = scene.events.map((event) => openingOf(event, places)).find((text) => text);
-  return { text: `S${scene.on} ${opening ?? "runs after a timer"}`, details };
+  return {
+    text: `S${scene.on} ${opening ?? (scene.events[0]?.step === scene.on ? "starts" : "runs after a timer")}`,
+    details,
+  };
 }
 
 /** The few events that give a run its shape have a short sentence. */
@@ -37,7 +40,7 @@ export function outline(event: RunEvent): string[] {
   if (event.kind !== "partition") return [];
   const names = event.side.map((id) => `S${id}`);
   if (names.length === 0) return ["The network heals."];
-  return [`${names.join(" and ")} ${names.length === 1 ? "is" : "are"} cut off.`];
+  return [`Only ${names.join(" and ")} ${names.length === 1 ? "is" : "are"} cut off.`];
 }
 
 /** How much longer than usual the message of an event has taken, in whole ms. */
@@ -54,6 +57,11 @@ export function placeText(place: Place | undefined): string {
     place.kind
   ];
   return `${where} at ${place.line} (${place.within})`;
+}
+
+/** Such as "applies B at 2". */
+export function applyText({ command, index }: EventOf<"apply">): string {
+  return `applies ${abridged(valueText(command))} at ${index}`;
 }
 
 /** The name of a call's handler. */
@@ -90,8 +98,7 @@ function phraseOf(event: RunEvent, places: readonly Place[]): string | undefined
   const { line } = event;
   if (event.kind === "send") return withLines(`sends ${callText(event.call)}`, line);
   if (event.kind === "reply") return withLines(`replies ${bodyText(event.call.reply)}`, line);
-  if (event.kind === "apply")
-    return withLines(`applies ${abridged(valueText(event.command))} at ${event.index}`, line);
+  if (event.kind === "apply") return withLines(applyText(event), line);
   if (event.kind === "state" && event.isLeader) return `leads term ${event.term}`;
   if (event.kind === "started") return `Start returns index ${event.index}`;
   if (event.kind === "snapshot") return `the service calls Snapshot(${event.index})`;

@@ -2,10 +2,9 @@
 
 import { assert } from "@holdfast/raft/internal";
 import type { Place, Subject } from "../subject.ts";
-import { valueText } from "../world/judge.ts";
 import type { Run, RunEvent } from "../world/run.ts";
 import { cluesOf } from "./clues.ts";
-import { describe, latenessOf, outline } from "./phrases.ts";
+import { applyText, describe, latenessOf, outline } from "./phrases.ts";
 import { printable } from "./printable.ts";
 import { type Scene, scenesOf } from "./scenes.ts";
 
@@ -93,8 +92,7 @@ function timelineOf(
     (run.events.find(({ kind }) => kind === "calm")?.at ?? Number.POSITIVE_INFINITY) + 2000;
   const sentencesOf = (event: RunEvent): string[] => {
     const isWitness = run.failure?.witnesses.includes(event);
-    if (isWitness && event.kind === "apply")
-      return [`S${event.on} applies ${valueText(event.command)} at ${event.index}.`];
+    if (isWitness && event.kind === "apply") return [`S${event.on} ${applyText(event)}.`];
     return isWitness || event.at < repeatsAt ? outline(event) : [];
   };
   for (const [index, scene] of scenes.entries()) {
@@ -126,9 +124,7 @@ function caveatsOf({ events, plan }: Run): string[] {
   ].filter((text) => text !== false);
   const list = new Intl.ListFormat("en", { type: "disjunction" }).format(extras);
   return extras.length > 0
-    ? [
-        `The course's tests may miss this: they never ${list}. Raft must be correct with any timing.`,
-      ]
+    ? [`The course's tests may miss this: they never ${list}. Raft must work with any timing.`]
     : [];
 }
 
