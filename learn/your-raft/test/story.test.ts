@@ -83,6 +83,17 @@ test("a deadlock says who waits at which line, and who has the lock", () => {
   assert.doesNotMatch(text, /raft.go:99|course's tests/);
 });
 
+test("a stall names a request that is never answered, and where its handler waits", () => {
+  const stack = [{ line: "raft.go:70", within: "Ping" }];
+  const text = tell(
+    scripted(
+      [[], [[{ kind: "call", id: 1, to: 0, method: "Raft.Ping", body: {} }]]],
+      [{ id: 1, waitsFor: "receive", isService: false, holds: [], stack }],
+    ),
+  );
+  assert.match(text, /S0 never replies.*waits to receive at raft.go:70.*S0 gets S1's Ping/s);
+});
+
 test("control characters from the program don't reach the terminal", () => {
   const text = "\x1b[2J\r\x9b\u202e";
   const subject = scripted([

@@ -14,17 +14,20 @@ export function describe(
   places: readonly Place[],
 ): { text: string; details: string[] } {
   if (scene.on === WORLD) return { text: scene.events.flatMap(outline).join(" "), details: [] };
+  const first = scene.events.find((event) => openingOf(event, places) !== undefined);
   // The service reports what it has received only after the sender has run into its next pause.
   const events = scene.events.toSorted(
     (a, b) => Number(a.kind === "pause") - Number(b.kind === "pause"),
   );
   const phrases = events.flatMap((event) => {
+    // A pause can also end in the step of another input.
+    if (event.kind === "resume" && event !== first) return openingOf(event, places) ?? [];
     if (event.kind !== "fields") return phraseOf(event, places) ?? [];
     return scene.changes.filter((change) => change.event === event).map(changeText);
   });
   // A broadcast or a series of saves is told once.
   const details = phrases.filter((phrase, k) => phrases.lastIndexOf(phrase) === k);
-  const opening = scene.events.map((event) => openingOf(event, places)).find((text) => text);
+  const opening = first && openingOf(first, places);
   return {
     text: `S${scene.on} ${opening ?? (scene.events[0]?.step === scene.on ? "starts" : "runs after a timer")}`,
     details,

@@ -24,6 +24,16 @@ export interface Scene {
   readonly fields: Readonly<Record<string, string>>;
 }
 
+/** What is known about a failure. */
+export interface Clues {
+  /** Paragraphs that come before the timeline. */
+  readonly findings: readonly string[];
+  /** The timeline always tells these scenes in full. */
+  readonly essential: readonly Scene[];
+  /** It adds these as far as they fit, in this order. */
+  readonly helpful: readonly Scene[];
+}
+
 /** Fields with such names change all the time, and seldom explain anything. */
 const CLOCK_FIELD = /time|tick|elapse|heart|deadline|interval|expir|last(rec|heard|active)/i;
 
@@ -53,6 +63,15 @@ export function scenesOf({ events }: Run): Scene[] {
     const prints = printed === "" ? [] : printed.trimEnd().split("\n");
     return { at, on, events: group, changes, prints, fields };
   });
+}
+
+/** The scenes that have any of these events. */
+export function scenesWith(
+  scenes: readonly Scene[],
+  events: readonly (RunEvent | undefined)[],
+): Scene[] {
+  const wanted = new Set(events);
+  return scenes.filter((scene) => scene.events.some((event) => wanted.has(event)));
 }
 
 function changesIn(events: readonly RunEvent[], fields: Scene["fields"]): Change[] {
