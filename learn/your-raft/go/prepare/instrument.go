@@ -129,6 +129,8 @@ func (e editor) surround(statement ast.Stmt) {
 			e.insert(after, ";_sim.Unlocked(%d)", e.place("unlock", line))
 		} else if writes.MatchString(name) {
 			e.insert(after, ";_sim.Wrote()")
+		} else if name == "Range" {
+			e.insert(before, "_sim.Ranges();")
 		}
 	case *ast.DeferStmt:
 		if unlocks.MatchString(calledName(statement.Call)) {

@@ -47,6 +47,9 @@ func main() {
 	// A collection reorders goroutines, so the host asks for one while they all wait.
 	debug.SetGCPercent(-1)
 	runtime.MemProfileRate = 0
+	if _, ok := reflect.TypeOf(student.Make).In(3).Elem().FieldByName("CommandValid"); !ok {
+		panic("ApplyMsg has no CommandValid, so this lab is older than 2018")
+	}
 	labrpc.Register(reflect.TypeOf(&student.Raft{}))
 	// Every life starts from a copy of this memory, so the caches of the encoders are filled now.
 	sim.JSON(life)

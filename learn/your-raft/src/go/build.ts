@@ -122,7 +122,8 @@ function moduleText(original: string, prepared: Prepared, toolchain: Toolchain):
   const minor = Math.max(GUEST_MINOR, Math.min(wanted, toolchain.minor));
   // Go would download even the modules that only the tester needs.
   const rest = prepared.needsModules ? original.replace(/^(module|go|toolchain)\s.*/gm, "") : "";
-  const absolute = (to: string): string => JSON.stringify(path.resolve(toolchain.moduleFile ?? "", "..", to));
+  const absolute = (to: string): string =>
+    JSON.stringify(path.resolve(toolchain.moduleFile ?? "", "..", to));
   return `module lab\n\ngo 1.${minor}\n${rest.replace(/(?<==>\s*)\.\S*/g, absolute)}`;
 }
 

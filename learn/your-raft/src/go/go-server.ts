@@ -63,6 +63,12 @@ class GoServer implements Server {
     this.instance.onWrite = onWrite;
     this.#program = program;
     this.#id = id;
+    if (this.instance.isRunning) return;
+    const { message, stack } = panicOf(this.#lastWords);
+    const where = stack[0] === undefined ? "" : ` at ${stack[0].line}`;
+    throw new NoVerdict(
+      `Your program stops${where} before Make is called (${message}). Its init functions can't wait, read files or use the network here`,
+    );
   }
 
   get wakeAtMs(): number {

@@ -21,9 +21,9 @@ const WAITS: readonly [RegExp, Goroutine["waitsFor"]][] = [
 ];
 
 /** Describes the end of a program, from what the runtime wrote. */
-export function panicOf(text: string): Action {
+export function panicOf(text: string): Extract<Action, { kind: "panic" }> {
   const [words = "", dump = ""] = text.split(/^goroutine \d+ .*\n/m);
-  const message = words.split("\n", 1)[0]?.slice(0, MESSAGE_LENGTH_MAX) || "the program exits";
+  const message = words.split("\n", 1)[0]?.slice(0, MESSAGE_LENGTH_MAX) || "no message";
   return { kind: "panic", message, stack: framesOf(dump) };
 }
 

@@ -208,7 +208,7 @@ const OBSERVATIONS: Record<string, (subject: Subject) => void> = {
   "garbage is collected, and that sets no timer"(subject) {
     const server = made(subject, 1);
     for (let k = 0; k < 14; k++) start(server, "litter", 0);
-    assert.equal(server.wakeAtMs, Infinity);
+    assert.equal(server.wakeAtMs, Number.POSITIVE_INFINITY);
   },
   "endless output, memory and recursion each have a message"(subject) {
     assert.throws(() => start(made(subject, 1), "print"), /prints endlessly.*"again"/);
