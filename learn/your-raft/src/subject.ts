@@ -122,7 +122,7 @@ export interface Origin {
 
 /** An output that every life reports. */
 export type Action =
-  /** The `method` is as the student wrote it, such as `Raft.RequestVote`. `to` can be the caller. */
+  /** The `method` is the student's text, such as `Raft.RequestVote`. `to` can be the caller. */
   | { kind: "call"; id: number; to: number; method: string; body: Body }
   | { kind: "reply"; id: number; body: Body }
   /** The answer of `GetState` has changed. */

@@ -22,7 +22,7 @@ import { exportGlobals } from "./export-globals.ts";
 import { findToolchain, runGo, type Toolchain } from "./toolchain.ts";
 
 const GUEST = fileURLToPath(new URL("../../../go", import.meta.url));
-/** The minor versions of Go that our own code needs, that changed loops, and that changed timers. */
+/** The versions of Go that our own code needs, that changed loops, and that changed timers. */
 const [GUEST_MINOR, NEW_LOOPS, NEW_TIMERS] = [15, 22, 23];
 /** If the student's own build works, Go's cache has every module that the code needs. */
 const OFFLINE = { GOTOOLCHAIN: "local", GOPROXY: "off", GOSUMDB: "off" };
@@ -35,7 +35,7 @@ export interface Program {
   /** In 2021 and 2022, the service asks `CondInstallSnapshot` before it installs a snapshot. */
   readonly edition: Traits & { readonly asksBeforeInstall: boolean };
   readonly places: readonly Place[];
-  /** Such as `ticker lock 2`. Unlike its number, a place's name survives edits of other functions. */
+  /** Such as `ticker lock 2`. Unlike a number, this name survives edits of other functions. */
   readonly placeNames: readonly string[];
 }
 

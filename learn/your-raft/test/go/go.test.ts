@@ -1,4 +1,4 @@
-/** Go programs behind the lock-step interface. `SEEDS=1000` makes the check of hashes a campaign. */
+/** Go programs behind the lock-step interface. `SEEDS=1000` compares many more hashes. */
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
