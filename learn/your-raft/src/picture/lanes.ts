@@ -28,7 +28,7 @@ export class Lanes {
     });
     this.#picture = picture;
     this.#sketch = new Sketch(width);
-    this.#cursor = shape("path", { class: "cursor", d: `M0 ${AXIS_PX - 6}V${height}` });
+    this.#cursor = shape("path", { class: "cursor", d: `m0 ${AXIS_PX - 6}V${height}` });
     this.#draw();
     svg.setAttribute("viewBox", `${-MARGIN_PX} 0 ${width + 2 * MARGIN_PX} ${height}`);
     svg.setAttribute("height", String(height));
@@ -77,6 +77,7 @@ export class Lanes {
       kind === "held" ? "held alarm" : kind,
       isRole ? String((term + 3) % 4) : undefined,
     );
+    if (isRole) this.#sketch.reserve(from, to);
     if (kind === "apart") this.#sketch.label("cut off", "soft", { x: from.x + 4, y: from.y + 31 });
     if (kind === "held") this.#sketch.label("held up", "alarm bold", { x: from.x, y: from.y + 16 });
   }
@@ -117,7 +118,7 @@ export class Lanes {
     const tip = this.#at(end, to, (isTold ? -11 : -6) * direction);
     const faint = stops[end]?.isIdle ? "faint idle" : "faint";
     this.#sketch.arrow(tail, tip, isTold ? "" : faint);
-    const spots = [0.5, 0.75].map((part) => ({
+    const spots = [0.5, 0.8, 0.25].map((part) => ({
       x: tail.x + (tip.x - tail.x) * part,
       y: tail.y + (tip.y - tail.y) * part + 4,
       side: "middle" as const,

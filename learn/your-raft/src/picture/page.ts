@@ -12,7 +12,7 @@ const ids = [...new Array(picture.size).keys()];
 /** The stop of each passage of the story. */
 const marks = story.timeline.map(({ scene }) => stops.findIndex((stop) => stop.scene === scene));
 const slider = byId("slider") as HTMLInputElement;
-let cursor = stops.length - 1;
+let cursor = marks.at(-1) ?? 0;
 let lanes = drawLanes();
 
 const KEYS: Readonly<Record<string, () => number>> = {

@@ -246,7 +246,7 @@ class Script {
     if (this.#moves.length > 0) this.#add("partition", [], 2 * HEARTBEAT_MS);
   }
 
-  /** Elects server 1 or 2 without the other. Both arguments count from the episode's first leader. */
+  /** Elects server 1 or 2 without the other. The ids count from the episode's first leader. */
   #elect(candidate: number, leader = 0): void {
     this.#add("elect", [candidate - leader, ...this.#votersOf(candidate, leader)]);
   }

@@ -43,14 +43,14 @@ export function cluesOf(
   const all = [
     last?.kind === "panic" ? panicClues(last, scenes) : NO_CLUES,
     blocked >= 0 ? deadlockClues(blocked, run.waiting[blocked] ?? [], scenes) : NO_CLUES,
+    isStall ? stallClues(run, scenes) : NO_CLUES,
     // In a stall without a deadlock, or on another server, a pause has usually only shifted times.
     isStall || race.essential[0]?.on !== suspect ? { ...NO_CLUES, findings: race.findings } : race,
     hint === undefined ? witnessClues(witnesses, scenes) : hintClues(hint, scenes),
-    isStall ? stallClues(run, scenes) : NO_CLUES,
   ];
   const essential = all.flatMap((clues) => clues.essential);
   const names = essential.flatMap(({ changes }) => changes.map(({ name }) => name));
-  // A panic or a stall can come from any field. Otherwise only those of the essential scenes matter.
+  // A panic or a stall can come from any field. Otherwise only these fields matter.
   const isRelated = ({ changes }: Scene): boolean =>
     check === "Panic" ||
     check === "No progress" ||
@@ -103,7 +103,7 @@ function witnessClues(witnesses: readonly RunEvent[], scenes: readonly Scene[]):
   };
 }
 
-/** Two leaders are explained by how each reached the term, and a command by how it reached a log. */
+/** The scenes in which a leader reached its term, or a command reached a log. */
 function sourcesOf(witnesses: readonly RunEvent[], scenes: readonly Scene[]): Scene[] {
   return witnesses.flatMap((event) => {
     const isSource = ({ name, after }: Change): boolean =>

@@ -31,12 +31,14 @@ export function deadlockClues(
   };
 }
 
-/** Without a deadlock, a stall shows in the servers' last state, and in the calls that they repeat. */
+/** Without a deadlock, a stall shows in the servers' fields, and in the calls that they repeat. */
 export function stallClues(run: Run, scenes: readonly Scene[]): Clues {
-  const id = laggardOf(run);
-  const returns = run.events.filter(
-    (event): event is EventOf<"return"> => event.kind === "return" && event.call.to === id,
-  );
+  const laggard = laggardOf(run);
+  const all = run.events.filter((event): event is EventOf<"return"> => event.kind === "return");
+  // If the laggard is the one that calls, the replies of its peer show why it gets nowhere.
+  const last = all.at(-1)?.call;
+  const id = last?.from === laggard ? last.to : laggard;
+  const returns = all.filter(({ call }) => call.to === id);
   const ids = [...new Set([id, returns.at(-1)?.on ?? id])];
   const restartedAt =
     run.events.findLast(({ kind, on }) => kind === "restart" && on === id)?.step ?? 0;

@@ -72,7 +72,7 @@ class Model {
   /** While goroutines are held up, messages may show a state that the server has left. */
   #paused = 0;
   #resumedStep = -1;
-  /** These three are by term: its vote, the votes for it, and the index that each peer confirmed. */
+  /** These are by term: its vote, the votes for it, and the index that each peer confirmed. */
   readonly #votes = new Map<number, Message>();
   readonly #voters = new Map<number, Set<number>>();
   readonly #matches = new Map<number, Map<number, number>>();

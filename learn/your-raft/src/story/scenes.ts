@@ -1,4 +1,4 @@
-/** Divides a run into scenes. A scene is one input of a server, with all that the server does then. */
+/** Divides a run into scenes. A scene is one input of a server, with all its effects. */
 
 import type { Line } from "../subject.ts";
 import type { Run, RunEvent } from "../world/run.ts";

@@ -1,4 +1,4 @@
-/** Tells a failing run on one screen: what is broken, the lines involved, and how it came to that. */
+/** Tells a failing run on one screen: what is broken, the lines involved, and how it happens. */
 
 import { assert } from "@holdfast/raft/internal";
 import type { Place, Subject } from "../subject.ts";

@@ -5,7 +5,7 @@ import type { Plan } from "./plan.ts";
 
 /** The time that a message takes without faults. */
 export const LATENCY_MS = 2;
-/** Servers that repeat a call without end would use up a run's steps, so a calm network slows down. */
+/** Calls that repeat without end would use up a run's steps, so a calm network slows down. */
 const CONGESTION = { afterPackets: 1000, delayMs: 10 };
 
 /** A request or a reply in flight. Exactly one of its functions is called. */

@@ -72,7 +72,7 @@ const METHODS: Partial<Record<Message["kind"], string>> = {
   "snapshot-request": "Raft.InstallSnapshot",
 };
 
-/** The world passes bodies and disks on as they are, so the core's values can travel beside them. */
+/** The world doesn't copy bodies or disks, so the core's values can travel beside them. */
 const messages = new WeakMap<Body, Message>();
 const disks = new WeakMap<Disk, Restored>();
 
