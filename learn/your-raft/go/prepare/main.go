@@ -1,8 +1,8 @@
-// Prepare copies a solution into the folder "student" of the current module, together with the
+// Prepare copies a solution into the folder "student" of a copy of this module, with the
 // packages of the student's tree that it imports, and prints what it has learned as JSON.
 //
-// Its arguments are the folder of the solution, and the name and folder of the student's module,
-// which are empty if there is no go.mod.
+// Its arguments are the folder of the solution, the name and folder of the student's module, and
+// the folder of the copy. The name is empty if there is no go.mod.
 package main
 
 import (
@@ -36,6 +36,7 @@ var (
 
 func main() {
 	moduleName, moduleFolder = os.Args[2], os.Args[3]
+	check(os.Chdir(os.Args[4]))
 	report.Places = []place{{Kind: "service"}}
 	own, tester := readPackage(os.Args[1])
 	report.Edition = editionOf(own, tester)

@@ -14,9 +14,10 @@ type PlannedPause struct {
 }
 
 const (
-	spinsMax  = 300
-	spinSleep = 5 * time.Millisecond
-	countsMax = 10_000_000
+	spinsMax     = 300
+	spinSleep    = 5 * time.Millisecond
+	spinSleepMax = 200 * time.Millisecond
+	countsMax    = 10_000_000
 )
 
 var (
@@ -24,6 +25,7 @@ var (
 	Pauses        []PlannedPause
 	pausesBegun   int
 	spins, counts int
+	spinners      int
 )
 
 // Pause runs before each Lock and send, and after each Unlock.
@@ -61,7 +63,14 @@ func (planned *PlannedPause) visit() {
 // threads, but here it would stop the clock and all other goroutines.
 func Spins() {
 	if spins++; spins%spinsMax == 0 && spinClock.hasStood() {
-		time.Sleep(spinSleep)
+		// Like real threads, many spinning goroutines slow each other down. That limits the steps.
+		spinners++
+		sleep := time.Duration(spinners) * spinSleep
+		if sleep > spinSleepMax {
+			sleep = spinSleepMax
+		}
+		time.Sleep(sleep)
+		spinners--
 		spinClock.hasStood()
 	}
 }

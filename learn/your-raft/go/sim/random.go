@@ -98,4 +98,4 @@ func reserveStack(index int) byte {
 func Seed(int64) {}
 
 // NewSource replaces rand.NewSource for the same reason.
-func NewSource(given int64) rand.Source { return rand.NewSource(given ^ int64(seed)) }
+func NewSource(given int64) rand.Source { return rand.NewSource(given + int64(seed)) }

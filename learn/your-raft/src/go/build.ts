@@ -53,9 +53,9 @@ export async function build(given: string): Promise<Program> {
   const toolchain = await findToolchain(folder);
   const temporary = mkdtempSync(path.join(tmpdir(), "your-raft-"));
   const copy = path.join(temporary, "lab");
-  const go = (args: string[], target = {}): Promise<string> =>
+  const go = (cwd: string, args: string[], target = {}): Promise<string> =>
     runGo(path.join(toolchain.root, "bin", "go"), args, {
-      cwd: copy,
+      cwd,
       env: { GOROOT: toolchain.root, ...OFFLINE, GOTMPDIR: temporary, ...target },
       failure: `Your code doesn't compile with Go ${toolchain.version}`,
     });
@@ -65,14 +65,14 @@ export async function build(given: string): Promise<Program> {
     const original = moduleFile === undefined ? "" : readFileSync(moduleFile, "utf8");
     const name = /^module\s+"?([^\s"]+)/m.exec(original)?.[1] ?? "";
     const top = path.dirname(moduleFile ?? folder);
-    const flags = ["-trimpath", "-ldflags=-s -w"];
     const prepared: Prepared = JSON.parse(
-      await go(["run", ...flags, "./prepare", folder, name, top]),
+      await go(GUEST, ["run", "./prepare", folder, name, top, copy]),
     );
     writeFileSync(path.join(copy, "go.mod"), moduleText(original, prepared, toolchain));
     const sums = path.join(top, "go.sum");
     if (existsSync(sums)) writeFileSync(path.join(copy, "go.sum"), readFileSync(sums));
-    await go(["build", ...flags, "-mod=mod", "-o", "server.wasm", "./server"], {
+    const flags = ["-trimpath", "-ldflags=-s -w", "-mod=mod"];
+    await go(copy, ["build", ...flags, "-o", "server.wasm", "./server"], {
       GOOS: "js",
       GOARCH: "wasm",
     });

@@ -76,6 +76,8 @@ describe("a Go program", { skip: missing("go") }, () => {
         assert.equal(hashOf(play(subject, plan)), hashOf(watched), `seed ${seed}`);
       }
     }
+    const [one, other] = [1, 2].map((id) => first(start(made(reused, id), "x"), "print").text);
+    assert.notEqual(one, other, "two servers would always time out together");
     const draws = Array.from({ length: 12 }, (_, seed) => firstExtra(reused, seed).split(" "));
     for (const [k, source] of ["select", "map", "crypto/rand", "math/rand", "time"].entries()) {
       assert(new Set(draws.map((words) => words[k])).size > 1, `${source} ignores the seed`);

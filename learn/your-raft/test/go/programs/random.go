@@ -17,7 +17,10 @@ var (
 	file, _ = os.Create("raft.log")
 )
 
-func (rf *Raft) onStart(string) { chatter() }
+func (rf *Raft) onStart(string) {
+	chatter()
+	fmt.Print(own.Int())
+}
 
 func chatter() {
 	if prints {
