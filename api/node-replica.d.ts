@@ -632,7 +632,7 @@ interface TermRun {
 }
 
 interface TextLogger {
-    readonly debug?: object;
+    readonly debug?: object | undefined;
     readonly info?: undefined;
     readonly log: object;
     readonly warn: object;

@@ -440,7 +440,7 @@ interface NodeOptions<M> {
 }
 
 interface TextLogger {
-    readonly debug?: object;
+    readonly debug?: object | undefined;
     readonly info?: undefined;
     readonly log: object;
     readonly warn: object;

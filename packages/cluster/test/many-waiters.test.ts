@@ -102,7 +102,7 @@ test("locks-9 a process renews all its leases with one short entry, and sends fe
     await scene.sleep(5 * PERIOD_MS);
     assert.deepEqual([seen.entries - entries, member.port.ranges - ranges], [5, 0]);
     assert.ok(seen.bytes - bytes < 5 * 20, `${seen.bytes - bytes} bytes`);
-    assert.equal(member.clock.timers, 2, "one for the leases, and one in the port for the watch");
+    assert.equal(member.clock.timers, 3, "for the leases, the long waits and the watch");
     await holder.release();
     await Promise.all(calls);
     assert.ok(tokens.every((token, nth) => token > (tokens[nth - 1] ?? 0)));

@@ -27,7 +27,7 @@ export function replayText(plan: Plan, goVersion: string, names: readonly string
 export function readReplay(file: string): Replay {
   let problem = "is not a replay file";
   try {
-    const { goVersion, plan, pausedAt } = JSON.parse(readFileSync(file, "utf8"));
+    const { goVersion, plan, pausedAt } = JSON.parse(readFileSync(file, "utf8").trim());
     if (typeof goVersion === "string" && isPlan(plan) && Array.isArray(pausedAt)) {
       return { goVersion, plan, pausedAt };
     }

@@ -22,7 +22,7 @@ export interface Logger {
  * signatures are left open, so that TypeScript still infers the parameters of an inline `Logger`.
  */
 interface TextLogger {
-  readonly debug?: object;
+  readonly debug?: object | undefined;
   readonly info?: undefined;
   readonly log: object;
   readonly warn: object;
