@@ -244,7 +244,7 @@ export interface NodeOptions<M> {
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
-    readonly log?: AnyLogger | undefined;
+    readonly log?: Logger | undefined;
     readonly observe?: ((event: RaftEvent) => void) | undefined;
     readonly report?: ((report: NetworkReport) => void) | undefined;
     readonly onFailure?: ((error: Error) => void) | undefined;
@@ -631,14 +631,6 @@ interface TermRun {
     readonly leader: number;
 }
 
-interface TextLogger {
-    readonly debug?: object | undefined;
-    readonly info?: undefined;
-    readonly log: object;
-    readonly warn: object;
-    readonly error: object;
-}
-
 interface TimerPage {
     readonly key: string;
     readonly leftMs: number;
@@ -653,8 +645,6 @@ interface WatcherPage {
     readonly events: number;
     readonly behind: number;
 }
-
-type AnyLogger = Logger | TextLogger;
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 

@@ -91,12 +91,12 @@ export interface Condition {
 
 export { ConfigError }; // from another package
 
-export interface ConnectOptions<S, C, Q> {
+export interface ConnectOptions<S, C, Q, Log = Logger> {
     readonly members: readonly string[];
     readonly discover?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
     readonly tls?: TlsOptions | undefined;
-    readonly log?: AnyLogger | undefined;
+    readonly log?: Log | undefined;
 }
 
 export class DirectoryInUseError extends Error {
@@ -210,13 +210,14 @@ export interface NodeStatus extends ReplicaStatus {
     readonly trace?: TraceStats;
 }
 
-export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace">, MemberSettings {
+export interface OpenOptions<S, C, Q, Log = Logger> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace">, MemberSettings {
     readonly id?: number | undefined;
     readonly members?: Readonly<Record<number, string>> | undefined;
     readonly discover?: string | undefined;
     readonly listen?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
     readonly backup?: BackupOptions | undefined;
+    readonly log?: Log | undefined;
 }
 
 export type Peeks<F> = {
@@ -268,11 +269,11 @@ export interface UnreachablePeer {
     readonly why: string;
 }
 
-export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Optional<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
+export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Optional<ConnectOptions<S, C, Q, AnyLogger>>): Promise<Client<C, Q>>;
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
-export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>>;
+export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<Member<C, Q>>;
 
 // Deprecated:
 
@@ -431,7 +432,7 @@ interface NodeOptions<M> {
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
-    readonly log?: AnyLogger | undefined;
+    readonly log?: Logger | undefined;
     readonly observe?: ((event: RaftEvent) => void) | undefined;
     readonly report?: ((report: NetworkReport) => void) | undefined;
     readonly onFailure?: ((error: Error) => void) | undefined;
