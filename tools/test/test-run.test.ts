@@ -82,8 +82,8 @@ describe("findTestFiles", () => {
 test("the tests of the core need few projects, and tests that start programs need the product", () => {
   const repository = fileURLToPath(REPOSITORY);
   const filesOf = (word: string) => selectTestFiles(findTestFiles(repository), [word]);
-  assert.equal(startsPrograms(filesOf("raft")), false);
-  assert.deepEqual(projectsFor(repository, filesOf("raft")).toSorted(), [
+  assert.equal(startsPrograms(filesOf("packages/raft")), false);
+  assert.deepEqual(projectsFor(repository, filesOf("packages/raft")).toSorted(), [
     ...["explorer", "kv", "raft", "raft/test", "replica"].map((name) => `packages/${name}`),
     "tests/testkit",
   ]);

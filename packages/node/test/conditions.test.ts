@@ -28,6 +28,8 @@ test("the status, explain, the page, metrics and the leader see each condition",
   // With this timeout, a busy machine doesn't count as paused, or its disk as slow.
   const timing = { electionTimeoutMs: 60_000, electionTimeoutMaxMs: 120_000 };
   await using member = await open({ dir: tmpDir(context), log: SILENT, timing });
+  // A member that has yet to apply its first entry could fall behind during the test.
+  await member.kv.put("started", "");
   await eventually("it is healthy", () => member.status().conditions === undefined);
   const { node, inspector } = RunningMember.partsOf(member) ?? assert.fail("no member");
   const { health, preferred } = node.administration;
