@@ -8,7 +8,7 @@ import { basename, dirname, join } from "node:path";
 import { shown } from "./written.ts";
 
 const OF_FRAMEWORKS = [".next", ".nuxt", ".output", ".svelte-kit"];
-/** These names have other uses too, so they count only beside a `package.json`. */
+/** Other folders have such names too, so a folder counts only beside a `package.json`. */
 const OF_PROJECTS = ["build", "dist", "out"];
 
 /** Undefined unless `dir`, which must exist, is in a build's output. A link may lead out of it. */
@@ -21,7 +21,7 @@ export function buildOutputWarning(dir: string): string | undefined {
   return `keeps its data in ${shown(dir)}, where ${danger}: ${remedy}`;
 }
 
-/** It recurses, because Turbopack 16.4 loses an import that a `for` uses after `continue`. */
+/** A loop would break in Turbopack 16.4, which loses an import in the update clause of `for`. */
 function outputAround(folder: string): string | undefined {
   const [parent, name] = [dirname(folder), basename(folder)];
   if (OF_FRAMEWORKS.includes(name)) return name;
