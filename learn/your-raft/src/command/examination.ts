@@ -12,7 +12,7 @@ import { printsText, storyText } from "../story/story.ts";
 import type { Plan } from "../world/plan.ts";
 import type { Watched } from "./jobs.ts";
 import type { Options } from "./options.ts";
-import { planFor, type Replay, replayText } from "./replay-file.ts";
+import { planFor, type Replay, replayText, unusedName } from "./replay-file.ts";
 import { Runner } from "./runner.ts";
 import { type Search, search, type Tally } from "./search.ts";
 import { counted, progress, quoted, say } from "./terminal.ts";
@@ -99,10 +99,12 @@ export class Examination {
     return isStopped ? EXIT.none : EXIT.passed;
   }
 
-  async #report(failing: Plan, name: string): Promise<number> {
+  async #report(failing: Plan, stem: string): Promise<number> {
     const plan = await this.#shorten(failing);
+    const text = replayText(plan, this.#program.goVersion, this.#program.placeNames);
+    const name = unusedName(stem, text);
     await tell(await this.#watch(plan), name);
-    save(`${name}.json`, replayText(plan, this.#program.goVersion, this.#program.placeNames));
+    save(`${name}.json`, text);
     const args = [this.#options.folder, "--replay", `${name}.json`].map(quoted).join(" ");
     say(`Again, with your own prints: npm run your-raft -- ${args}`);
     return EXIT.failed;

@@ -5,7 +5,7 @@
  * file also names each place by its function, and a replay finds it again by that name.
  */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { NoVerdict } from "../no-verdict.ts";
 import { isPlan, type Plan } from "../world/plan.ts";
 
@@ -21,6 +21,14 @@ export interface Replay {
 export function replayText(plan: Plan, goVersion: string, names: readonly string[]): string {
   const pausedAt = plan.pauses.map(({ place }) => names[place] ?? "");
   return `${JSON.stringify({ goVersion, plan, pausedAt } satisfies Replay)}\n`;
+}
+
+/** Returns a name, without its extension, under which the text replaces no other saved run. */
+export function unusedName(stem: string, text: string): string {
+  for (let number = 1; ; number++) {
+    const name = number === 1 ? stem : `${stem}_${number}`;
+    if (!existsSync(`${name}.json`) || readFileSync(`${name}.json`, "utf8") === text) return name;
+  }
 }
 
 /** Throws {@link NoVerdict} unless the file is a replay. */

@@ -1,13 +1,17 @@
 /** The parts of the command that need no Go. */
 
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
 import { it } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { tmpDir } from "@holdfast/testkit";
 import type { Outcome } from "../../src/command/jobs.ts";
 import { parseOptions } from "../../src/command/options.ts";
-import { planFor, replayText } from "../../src/command/replay-file.ts";
+import { planFor, readReplay, replayText, unusedName } from "../../src/command/replay-file.ts";
 import { search, type Tally } from "../../src/command/search.ts";
 import type { Plan } from "../../src/world/plan.ts";
+import { planOf } from "../control/scripted.ts";
 
 /** Each job has two runs, and later jobs tend to finish sooner. */
 function searchWith(
@@ -42,6 +46,18 @@ it("a replay finds its pauses again after locks are added and removed", () => {
   const saved = JSON.parse(replayText(plan as Plan, "1.22", ["a lock 1", "b send 1"]));
   const { pauses } = planFor(saved, ["c lock 1", "c unlock 1", "b send 1"]);
   assert.deepEqual(pauses, [{ place: 2, longestMs: 5 }]);
+});
+
+it("a saved run is replaced only by the same run", (t) => {
+  const stem = path.join(tmpDir(t), "your-raft-3");
+  writeFileSync(`${unusedName(stem, "first")}.json`, "first");
+  assert.deepEqual([unusedName(stem, "first"), unusedName(stem, "second")], [stem, `${stem}_2`]);
+});
+
+it("a replay file may have a byte order mark", (t) => {
+  const file = path.join(tmpDir(t), "run.json");
+  writeFileSync(file, `\ufeff${replayText(planOf(), "1.22", [])}`);
+  assert.deepEqual(readReplay(file).plan, planOf());
 });
 
 it("a wrong option is named", () => {
