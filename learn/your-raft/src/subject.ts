@@ -150,6 +150,8 @@ export type Detail =
   | { kind: "fields"; changed: Record<string, string> }
   /** The program has saved to the persister. */
   | { kind: "save" }
+  /** The service calls `CondInstallSnapshot`. If that returns true, `restore` follows. */
+  | { kind: "offer"; index: number }
   | { kind: "print"; text: string };
 
 /** A goroutine that waits. */

@@ -28,6 +28,8 @@ test("each planted bug is found and gets its hint, and the median run is short",
       const text = storyText(storyOf(subject, short));
       assert.equal(short.failure?.check, run.failure.check);
       assert.equal(hintsOf(short)[0]?.rule, bug.rule, text);
+      if (name === "old reply counted")
+        assert.match(text.replaceAll("\n", " "), /its request of term/);
       moves.push(short.plan.moves.length);
       lines.push(text.split("\n").length);
     });

@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { hintsOf } from "../src/story/hints.ts";
+import { rpcOf } from "../src/story/rpc.ts";
 import { printsText, storyOf, storyText } from "../src/story/story.ts";
-import type { Subject } from "../src/subject.ts";
+import type { Output, Subject } from "../src/subject.ts";
 import { play } from "../src/world/play.ts";
 import { BUGS } from "./control/bugs.ts";
 import { control } from "./control/control.ts";
@@ -125,6 +126,40 @@ test("with unknown names of fields, there are no hints", () => {
     if (event.kind === "reply") event.call.reply = { Term: 1, Fine: true };
   }
   assert.deepEqual(hintsOf(run), []);
+});
+
+test("a leader may send the placeholder at index 0, but its log must not count from 0", () => {
+  const read = (...terms: number[]) => {
+    const Entries = terms.map((Term) => ({ Term }));
+    const args = { Term: 2, PrevLogIndex: -1, PrevLogTerm: -1, Entries, LeaderCommit: 0 };
+    return rpcOf({ id: 1, from: 0, to: 1, method: "Raft.AppendEntries", args, sentAt: 0 });
+  };
+  assert.deepEqual([read(0, 2)?.index, read(0, 2)?.entries.length], [0, 1]);
+  assert.equal(read(1, 2), undefined);
+});
+
+test("a long story without a hint keeps the late reply that has set a field", () => {
+  const set = (changed: Record<string, string>, line = ""): Output => ({
+    kind: "fields",
+    changed,
+    line,
+  });
+  const many = (value: string) =>
+    Object.fromEntries(Array.from({ length: 200 }, (_, k) => [`field${k}`, value]));
+  const subject = scripted([
+    [
+      [set({ match: "0", ...many("0") })],
+      [set({ match: "1" }, "raft.go:63")],
+      [set({ match: "2", ...many("1") }), { kind: "apply", index: 2, command: "B" }],
+    ],
+  ]);
+  const run = play(subject, planOf(), { isWatched: true });
+  const call = { id: 1, from: 0, to: 1, method: "Raft.Ping", args: {}, sentAt: -200 };
+  const events = run.events.flatMap((event) =>
+    event.line === "raft.go:63" ? [{ ...event, kind: "return" as const, call }, event] : [event],
+  );
+  assert.doesNotMatch(storyText(storyOf(subject, run)), /raft.go:63/);
+  assert.match(storyText(storyOf(subject, { ...run, events })), /200 ms late.*raft.go:63/s);
 });
 
 test("a Start that isn't written yet leads to --part", () => {

@@ -44,9 +44,15 @@ func apply(sender sim.Origin, index int, command interface{}) {
 
 func install(sender sim.Origin, term, index int, snapshot []byte) {
 	asked, ok := raft.(interface{ CondInstallSnapshot(int, int, []byte) bool })
-	if !ok || !life.AsksBeforeInstall || asked.CondInstallSnapshot(term, index, snapshot) {
-		restore(sender, &index, snapshot)
+	if ok && life.AsksBeforeInstall {
+		if sim.IsDetailed {
+			sim.Emit(sim.Here(), "offer", `"index":%d`, index)
+		}
+		if !asked.CondInstallSnapshot(term, index, snapshot) {
+			return
+		}
 	}
+	restore(sender, &index, snapshot)
 }
 
 func restore(sender sim.Origin, index *int, snapshot []byte) {

@@ -43,7 +43,7 @@ export interface Program {
 interface Prepared extends Pick<Program, "edition" | "places"> {
   /** Whether the code imports a package that is neither Go's nor in the student's tree. */
   readonly needsModules: boolean;
-  /** A line at which a goroutine uses the variable of a loop around it. */
+  /** A line at which a goroutine captures a loop variable, if there is one. */
   readonly capturedAt?: string;
 }
 
@@ -51,18 +51,21 @@ interface Prepared extends Pick<Program, "edition" | "places"> {
 export async function build(given: string): Promise<Program> {
   const folder = solutionFolder(given);
   const toolchain = await findToolchain(folder);
+  const { moduleFile, glue, version: goVersion } = toolchain;
+  const original = moduleFile === undefined ? "" : readFileSync(moduleFile, "utf8");
+  const wanted = wantedMinor(original, toolchain);
+  const advice =
+    wanted > toolchain.minor ? `. Its go.mod asks for Go 1.${wanted}, so install that first` : "";
   const temporary = mkdtempSync(path.join(tmpdir(), "your-raft-"));
   const copy = path.join(temporary, "lab");
   const go = (cwd: string, args: string[], target = {}): Promise<string> =>
     runGo(path.join(toolchain.root, "bin", "go"), args, {
       cwd,
       env: { GOROOT: toolchain.root, ...OFFLINE, GOTMPDIR: temporary, ...target },
-      failure: `Your code doesn't compile with Go ${toolchain.version}`,
+      failure: `Your code doesn't compile with Go ${goVersion}${advice}`,
     });
   try {
     cpSync(GUEST, copy, { recursive: true });
-    const { moduleFile, glue, version: goVersion } = toolchain;
-    const original = moduleFile === undefined ? "" : readFileSync(moduleFile, "utf8");
     const name = /^module\s+"?([^\s"]+)/m.exec(original)?.[1] ?? "";
     const top = path.dirname(moduleFile ?? folder);
     const prepared: Prepared = JSON.parse(
@@ -107,10 +110,14 @@ function hasSolution(folder: string): boolean {
   }
 }
 
+/** Without a go.mod, the newest language is assumed, because its loops and timers forgive more. */
+function wantedMinor(original: string, toolchain: Toolchain): number {
+  return Number(/^go\s+1\.(\d+)/m.exec(original)?.[1] ?? toolchain.minor);
+}
+
 /** Keeps the version of the language, because the meaning of loops and timers depends on it. */
 function moduleText(original: string, prepared: Prepared, toolchain: Toolchain): string {
-  // Without a go.mod the version is unknown. The newer meanings forgive more.
-  const wanted = Number(/^go\s+1\.(\d+)/m.exec(original)?.[1] ?? toolchain.minor);
+  const wanted = wantedMinor(original, toolchain);
   const lacks = (minor: number): boolean => toolchain.minor < minor && minor <= wanted;
   const loop = lacks(NEW_LOOPS) ? prepared.capturedAt : undefined;
   if (loop !== undefined || lacks(NEW_TIMERS)) {

@@ -6,7 +6,7 @@ import type { Arrow, Picture, Span } from "./picture.ts";
 /** The style sheet has these two as `--axis` and `--row`. */
 const AXIS_PX = 28;
 const ROW_PX = 72;
-/** A stop is at least this far from the one before it. If the lanes get too wide, they scroll. */
+/** The smallest distance between two events. Lanes that get wider than the window scroll. */
 const GAP_PX = { idle: 2, eventful: 14 };
 
 /** The drawing for one width of the window. */

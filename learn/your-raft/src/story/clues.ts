@@ -41,6 +41,7 @@ export function cluesOf(
   const isStall = check === "No progress" && blocked < 0;
   const race = raceClues(run, scenes, places, suspect);
   const all = [
+    senderClues(failure),
     last?.kind === "panic" ? panicClues(last, scenes) : NO_CLUES,
     blocked >= 0 ? deadlockClues(blocked, run.waiting[blocked] ?? [], scenes) : NO_CLUES,
     isStall ? stallClues(run, scenes) : NO_CLUES,
@@ -58,19 +59,38 @@ export function cluesOf(
   const eventful = scenes.filter(({ changes }) => changes.length > 0).reverse();
   const isFault = (event: RunEvent): boolean =>
     event.kind === "restart" || latenessOf(event) > Math.max(10, run.plan.jitterMs);
+  const faults = eventful.filter(({ events }) => events.some(isFault));
   const until = hint?.event.at ?? Number.POSITIVE_INFINITY;
   return {
     findings: [...all.flatMap(({ findings }) => findings), ...unwrittenPart(run)],
-    essential,
+    essential: [...essential, ...(hint ? [] : faultsBehind(essential, faults))],
     helpful: [
       ...all.flatMap(({ helpful }) => helpful),
-      ...eventful.filter(({ events }) => events.some(isFault)),
+      ...faults.filter(({ at }) => at <= until),
       ...eventful
         .filter(({ on, at }) => on === suspect && at <= until)
         .filter(isRelated)
         .slice(0, hint ? 2 : 5),
     ],
   };
+}
+
+/** The faults that have left a field at the value from which one of the given scenes starts. */
+function faultsBehind(scenes: readonly Scene[], faults: readonly Scene[]): Scene[] {
+  return scenes.flatMap(({ on, at, changes }) => {
+    const isSource = ({ name, after }: Change): boolean =>
+      changes.some((later) => later.name === name && later.before === after);
+    return faults.find((one) => one.on === on && one.at < at && one.changes.some(isSource)) ?? [];
+  });
+}
+
+/** Names the lines that have sent two messages on `applyCh` in the wrong order. */
+function senderClues({ check, witnesses: [first, second] }: Failure): Clues {
+  if (check !== "Order on applyCh" || !first?.line || !second?.line) return NO_CLUES;
+  const sender = first.goroutine === second.goroutine ? "the same" : "another";
+  const message = first.kind === "restore" ? "snapshot" : "entry";
+  const text = `That entry is sent at ${second.line}. The ${message} before it came from ${sender} goroutine, at ${first.line}.`;
+  return { ...NO_CLUES, findings: [text] };
 }
 
 function unwrittenPart({ events }: Run): string[] {

@@ -61,7 +61,7 @@ type Message = EventOf<"send" | "receive" | "reply" | "return" | "lost">;
 class Model {
   readonly #half: number;
   readonly #hints: Hint[];
-  /** Entries in a snapshot are holes. `stored` is the event in which the server confirmed one. */
+  /** Compacted entries are undefined. `stored` is the event in which an entry was confirmed. */
   #log: ((Entry & { stored?: RunEvent }) | undefined)[] = [{ term: 0 }];
   #snapshotIndex = 0;
   #commit = 0;
@@ -72,10 +72,14 @@ class Model {
   /** While goroutines are held up, messages may show a state that the server has left. */
   #paused = 0;
   #resumedStep = -1;
-  /** These are by term: its vote, the votes for it, and the index that each peer confirmed. */
+  /** The server's vote in each term. */
   readonly #votes = new Map<number, Message>();
+  /** The peers that have voted for the server in each term. */
   readonly #voters = new Map<number, Set<number>>();
+  /** The last index that each peer has confirmed in each term. */
   readonly #matches = new Map<number, Map<number, number>>();
+  /** For each term that the server leads, the confirmations that answer requests of older terms. */
+  readonly #staleReplies = new Map<number, { event: Message; term: number; end: number }[]>();
   /** The commands in each of the server's fields, and where a command has left such a field. */
   readonly #commands = new Map<string, readonly string[]>();
   readonly #dropped = new Map<string | undefined, RunEvent>();
@@ -180,11 +184,13 @@ class Model {
       this.#voters.set(term, (this.#voters.get(term) ?? new Set<number>()).add(peer));
       return;
     }
+    const end = index + entries.length;
+    if (this.#leads !== undefined && term < this.#leads) {
+      const earlier = this.#staleReplies.get(this.#leads) ?? [];
+      this.#staleReplies.set(this.#leads, [...earlier, { event, term, end }]);
+    }
     const matches = this.#matches.get(term) ?? new Map<number, number>();
-    this.#matches.set(
-      term,
-      matches.set(peer, Math.max(matches.get(peer) ?? 0, index + entries.length)),
-    );
+    this.#matches.set(term, matches.set(peer, Math.max(matches.get(peer) ?? 0, end)));
     const counted = this.#countedIn(term);
     if ((this.#log[counted]?.term ?? term) === term) this.#commit = Math.max(this.#commit, counted);
   }
@@ -208,13 +214,10 @@ class Model {
       const text = `leads term ${term}, and commits entry ${index} of term ${this.#log[index]?.term}`;
       this.#say("Figure 8", event, text, this.#lastReply);
     } else {
-      const asked = this.#lastReply && rpcOf(this.#lastReply.call)?.term;
-      const after =
-        asked !== undefined && asked < term
-          ? `, after a reply to its request of term ${asked}`
-          : "";
+      const stale = this.#staleReplies.get(term)?.findLast(({ end }) => end >= index);
+      const after = stale ? `, after a reply to its request of term ${stale.term}` : "";
       const text = `commits entry ${index}, which no majority has confirmed in term ${term}${after}`;
-      this.#say("no quorum", event, text, this.#lastReply);
+      this.#say("no quorum", event, text, stale?.event ?? this.#lastReply);
     }
   }
 
@@ -229,7 +232,7 @@ class Model {
     }
   }
 
-  /** Messages show a lost entry late or never, while the fields show the line that deleted it. */
+  /** Looks for lost entries in the server's fields, because messages may never reveal the loss. */
   #checkFields(event: RunEvent): void {
     if (this.#dropped.size === 0 || !this.#isSettled(event)) return;
     for (let index = this.#snapshotIndex + 1; index < this.#log.length; index++) {

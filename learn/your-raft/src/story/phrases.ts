@@ -19,7 +19,8 @@ export function describe(
   const events = scene.events.toSorted(
     (a, b) => Number(a.kind === "pause") - Number(b.kind === "pause"),
   );
-  const phrases = events.flatMap((event) => {
+  const phrases = events.flatMap((event, k) => {
+    if (isNextApply(events[k - 1], event) && isNextApply(event, events[k + 1])) return "…";
     // A pause can also end in the step of another input.
     if (event.kind === "resume" && event !== first) return openingOf(event, places) ?? [];
     if (event.kind !== "fields") return phraseOf(event, places) ?? [];
@@ -84,8 +85,14 @@ export function withLines(text: string, ...lines: readonly (Line | undefined)[])
   return known.length === 0 ? text : `${text} (${known.join(", ")})`;
 }
 
+/** Whether a goroutine applies two consecutive entries. A story tells only the ends of a series. */
+function isNextApply(event: RunEvent | undefined, next: RunEvent | undefined): boolean {
+  if (event?.kind !== "apply" || next?.kind !== "apply") return false;
+  return next.index === event.index + 1 && next.goroutine === event.goroutine;
+}
+
 function openingOf(event: RunEvent, places: readonly Place[]): string | undefined {
-  const late = latenessOf(event) > 0 ? `, ${latenessOf(event)} ms late,` : "";
+  const late = latenessOf(event) > LATENCY_MS ? `, ${latenessOf(event)} ms late,` : "";
   if (event.kind === "restart") return "crashes and restarts";
   if (event.kind === "started") return `gets Start(${event.command})`;
   if (event.kind === "resume") return `resumes the goroutine ${placeText(places[event.place])}`;
@@ -106,6 +113,7 @@ function phraseOf(event: RunEvent, places: readonly Place[]): string | undefined
   if (event.kind === "started") return `Start returns index ${event.index}`;
   if (event.kind === "snapshot") return `the service calls Snapshot(${event.index})`;
   if (event.kind === "pause") return `a goroutine is held up ${placeText(places[event.place])}`;
+  if (event.kind === "offer") return `the service calls CondInstallSnapshot(${event.index})`;
   if (event.kind === "save") return withLines("saves", line);
   if (event.kind === "panic") return withLines("stops", event.stack[0]?.line);
   if (event.kind !== "restore") return undefined;

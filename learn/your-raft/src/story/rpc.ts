@@ -50,9 +50,12 @@ export function rpcOf({ args, reply, method }: Call): Rpc | undefined {
   const numbers = [term, index, logTerm, commit, replyTerm, ...entries.map((entry) => entry.term)];
   if (list === undefined || typeof isAccepted !== "boolean" || numbers.some(Number.isNaN))
     return undefined;
+  const rpc = { kind, term, index, logTerm, entries, commit, isAccepted, replyTerm };
+  // Some leaders also send the placeholder at index 0, or the empty snapshot before it.
+  if (index === -1 && (kind === "snapshot" || entries[0]?.term === 0))
+    return { ...rpc, index: 0, logTerm: 0, entries: entries.slice(1) };
   // A log that counts from 0 has other indexes in its messages than on `applyCh`.
-  if (index < 0 || index > INDEX_MAX) return undefined;
-  return { kind, term, index, logTerm, entries, commit, isAccepted, replyTerm };
+  return index < 0 || index > INDEX_MAX ? undefined : rpc;
 }
 
 /** No run has this many commands. */

@@ -13,7 +13,7 @@ export interface Plan {
   readonly size: number;
   /** The service takes a snapshot at each multiple of this index, or never if it is 0. */
   readonly snapshotEvery: number;
-  /** Whether a candidate's clock runs ahead to its timeout. Otherwise the run waits for it. */
+  /** Whether a move advances a server's clock to the next timeout, instead of waiting that long. */
   readonly hasEarlyTimeouts: boolean;
   readonly lossPercent: number;
   /** How many of the messages that meet a partition are held, instead of lost. */

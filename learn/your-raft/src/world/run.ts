@@ -73,7 +73,7 @@ export type EventOf<Kind extends RunEvent["kind"]> = RunEvent & { readonly kind:
 /** Takes the place of a server in an event that concerns all of them. */
 export const WORLD = -1;
 
-const UNHASHED_KINDS = new Set(["fields", "save", "print"]);
+const UNHASHED_KINDS = new Set(["fields", "save", "offer", "print"]);
 const UNHASHED_FIELDS = new Set(["line", "goroutine", "stack", "message"]);
 
 /** Hashes what has happened. Neither watching a run nor adding prints changes the hash. */

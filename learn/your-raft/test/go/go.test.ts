@@ -122,6 +122,8 @@ describe("a Go program", { skip: missing("go") }, () => {
     });
     if ((await findToolchain(folder)).minor < 22) {
       await assert.rejects(build(folder), /loop variable at loop.go:6 .* Install Go 1.22/);
+      const newer = layOut(tmpDir(t), 2026, { "new.go": 'package raft\nimport _ "go/version"' });
+      await assert.rejects(build(newer), /doesn't compile.* asks for Go 1.22/);
       return;
     }
     const subject = goSubject(await build(folder));
@@ -176,7 +178,9 @@ const OBSERVATIONS: Record<string, (subject: Subject) => void> = {
   },
   "the service installs only the snapshots that CondInstallSnapshot accepts"(subject) {
     const server = made(subject, 1, { snapshotEvery: 1 });
-    const { index, commands } = first([...start(server, "x"), ...start(server, "y")], "restore");
+    const outputs = [...start(server, "x"), ...start(server, "y")];
+    assert.equal(first(outputs, "offer").index, 1);
+    const { index, commands } = first(outputs, "restore");
     assert.deepEqual([index, commands], [2, ["x", "y"]]);
   },
   "a panic, log.Fatal and an endless count name their line"(subject) {
