@@ -1,9 +1,10 @@
 /** The order of a rolling upgrade of three members, the same for applications and servers. */
 
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { printLine } from "@holdfast/cli/internal";
 import type { ProgramGroup } from "@holdfast/testkit";
+import { RELEASES } from "../checkout.ts";
 import type { Release } from "./program/records.ts";
 
 export const IDS: readonly number[] = [1, 2, 3];
@@ -28,9 +29,12 @@ export interface Subject {
 }
 
 /** Whether the old release is older than `version`, such as `0.4`. */
-export function isBefore(version: string, { checkouts }: Site): boolean {
-  const manifest = JSON.parse(readFileSync(join(checkouts.old, "package.json"), "utf8"));
-  return version.localeCompare(manifest.version, "en", { numeric: true }) > 0;
+export function isBefore(version: string, { checkouts }: Pick<Site, "checkouts">): boolean {
+  // The manifests of 0.2 and 0.3 still say 0.1.0, so a release is recognized by its commit.
+  const [release] = [...RELEASES].find(([, commit]) => commit === basename(checkouts.old)) ?? [];
+  const old: string =
+    release ?? JSON.parse(readFileSync(join(checkouts.old, "package.json"), "utf8")).version;
+  return version.localeCompare(old, "en", { numeric: true }) > 0;
 }
 
 /** Each release leads members of the other, and brings one up to date that was down. */
