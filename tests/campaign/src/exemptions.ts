@@ -151,6 +151,14 @@ export const EXEMPTIONS = {
     page: "reference/comparing.md",
     sentence: "A removed member has no vote, so it takes the state of the others when it returns.",
   },
+  "removed-unchecked-state": {
+    check: "members: a replaced state is kept",
+    condition:
+      "the member was removed while a wrong state spread, and another has the true state in a file",
+    page: "reference/comparing.md",
+    sentence:
+      "It deletes its own state once a majority confirms their snapshot, even if they have all copied that from one member.",
+  },
   "unsaved-state": {
     check: "members: no false alarm",
     condition: "a fault has left the disk no capacity at all",

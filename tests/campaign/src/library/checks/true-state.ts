@@ -155,13 +155,23 @@ export class TrueState {
           file === undefined || (!file.isNeeded && ![...this.#firstFiles.values()].includes(file));
         this.#judge.expect(
           "members: a replaced state is kept",
-          mayGo || this.isChosen,
+          mayGo || this.isChosen || this.#excusesRemoval(program, name),
           program,
           () => `removes ${name}`,
         );
         files.delete(name);
       },
     };
+  }
+
+  /** The exemption never covers the last file that has the true state. */
+  #excusesRemoval({ node }: Program, name: string): boolean {
+    const isKeptElsewhere = [...this.#files]
+      .flatMap(([owner, files]) => (owner === node ? [] : [...files]))
+      .some(([other, { isNeeded }]) => isNeeded && other.startsWith("state"));
+    const wasBypassed = this.removed.has(node) && this.isOverrun;
+    const applies = /^state-.*-unchecked$/.test(name) && wasBypassed && isKeptElsewhere;
+    return this.#judge.excuses("removed-unchecked-state", applies);
   }
 
   #filesOf({ node }: Program): Map<string, KeptFile> {
