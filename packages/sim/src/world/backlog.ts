@@ -34,7 +34,7 @@ function transferMs(world: World, from: Server, to: Server): number {
   // If packets may be reordered, only the first message of a window is certain to be accepted. The
   // others may be refused and sent again (seed 365).
   const messagesMax = world.plan.carrying === "connections" ? raft.config.windowMessages : 1;
-  return (chunks + windowsFrom(raft, from.durable, first, messagesMax)) * roundTripMs(world, raft);
+  return (chunks + windowsFrom(raft, from, first, messagesMax)) * roundTripMs(world, raft);
 }
 
 /** Last index up to which both logs are equal. Snapshots only hold committed entries. */
@@ -54,10 +54,9 @@ function chunksOf(from: Server, to: Server, index: Index | undefined): number {
 }
 
 /** Number of full windows that this leader needs for all entries from `first` on. */
-function windowsFrom(raft: Raft, durable: DurableLog, first: Index, messagesMax: number): number {
+function windowsFrom(raft: Raft, server: Server, first: Index, messagesMax: number): number {
   const { log, config } = raft;
-  const bytesAt = (index: Index): number =>
-    entryBytes((index <= log.unloadedTo && durable.entryAt(index)) || log.at(index));
+  const bytesAt = (index: Index): number => entryBytesOn(server, log, index);
   let windows = 0;
   let messages = messagesMax;
   let bytes = 0;
@@ -86,4 +85,13 @@ function roundTripMs(world: World, { config }: Raft): number {
   const batches = Math.min(2, config.windowMessages);
   const batchMs = 2 * (syncMs + syncJitterMs) + 5 * otherMs;
   return 2 * (delayMs + jitterMs) + config.coalesceMs + batches * batchMs;
+}
+
+/** The size of an entry of the log, whether it is in memory or only on the server's disk. */
+export function entryBytesOn({ durable, disk }: Server, log: Raft["log"], index: Index): number {
+  if (index > log.unloadedTo) return entryBytes(log.at(index));
+  const stored = durable.entryAt(index);
+  // A full disk gives up entries that a snapshot covers, and the core learns that later (space-7).
+  if (stored === undefined && disk.failures > 0 && index <= durable.snapshotIndex) return 0;
+  return entryBytes(stored ?? log.at(index));
 }

@@ -4,10 +4,11 @@
  */
 
 import type { Index, NodeId, Raft } from "@holdfast/raft";
-import { entryBytes, isSendingSnapshot } from "@holdfast/raft/internal";
+import { isSendingSnapshot } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { snapshotIndexOf } from "@holdfast/replica/internal";
 import { snapshotsNamedIn, unlistedPacksOn } from "../checks/durable-packs.ts";
+import { entryBytesOn } from "./backlog.ts";
 import type { Server } from "./server.ts";
 import type { Watch } from "./watch.ts";
 
@@ -157,11 +158,11 @@ export function lacksLogOfOlder(server: Server, watch: Watch): boolean {
 }
 
 /** Where the log may start by `trailingEntries` and `trailingBytes`. */
-function startOfTail({ durable }: Server, { log, config }: Raft, index: Index): Index {
+function startOfTail(server: Server, { log, config }: Raft, index: Index): Index {
   let start = index;
   let bytes = 0;
   while (start > log.startIndex && index - start < config.trailingEntries) {
-    bytes += entryBytes((start <= log.unloadedTo && durable.entryAt(start)) || log.at(start));
+    bytes += entryBytesOn(server, log, start);
     if (bytes > config.trailingBytes) break;
     start--;
   }
