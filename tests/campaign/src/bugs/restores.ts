@@ -140,16 +140,20 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
     find: "(one.newest?.index ?? 0) > (known.newest?.index ?? 0)",
     put: "known.newest === undefined",
   }),
-  bug(
-    ["two-founders-restore", "restore-6", "A founder restores although another has begun to"],
-    [ONE],
-    { file: RESTORER, find: "if (busy !== undefined)", put: "if (false)" },
-    {
-      file: RESTORER,
-      find: "return isSame && entrance.mayRestore(finder.find());",
-      put: "return true;",
-    },
-  ),
+  {
+    ...bug(
+      ["two-founders-restore", "restore-6", "A founder restores although another has begun to"],
+      // One of the two can stop with `RestoredTwiceError` before the check has seen both clusters.
+      [ONE, "library: unexpected error"],
+      { file: RESTORER, find: "if (busy !== undefined)", put: "if (false)" },
+      {
+        file: RESTORER,
+        find: "return isSame && entrance.mayRestore(finder.find());",
+        put: "return true;",
+      },
+    ),
+    seedsMax: 1000,
+  },
   bug(["living-cluster-is-copied", "restore-7", "No member of the backup is asked"], [ASKS], {
     file: "member/backups/backup-owner.js",
     find: "if (living !== undefined)",
