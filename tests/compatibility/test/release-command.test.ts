@@ -161,7 +161,7 @@ test("the steps have every planted bug once, and all the seeds", () => {
 test("each kept seed is a step of its own, and the step of a seed runs it", async (t) => {
   const { dir, run, table } = setUp(t);
   const [kept = assert.fail()] = selectRows(releaseRows({ from: 1, count: 1, dir }), ["kept"]);
-  assert.equal(new Set(kept.steps.map(({ name }) => name)).size, 158);
+  assert.equal(new Set(kept.steps.map(({ name }) => name)).size, 159);
   const row = { ...kept, steps: kept.steps.slice(-1) };
   await run(row);
   assert.match(table(row), /\| seeds\/kept \| 1 seeds \| 0 .* passed \|$/);
