@@ -157,7 +157,7 @@ export const EXEMPTIONS = {
       "the member was removed while a wrong state spread, and another has the true state in a file",
     page: "reference/comparing.md",
     sentence:
-      "It deletes its own state once a majority confirms their snapshot, even if they have all copied that from one member.",
+      "The returning member deletes its old state once a majority confirms the new one, even if that majority has copied its state from a single member.",
   },
   "unsaved-state": {
     check: "members: no false alarm",

@@ -43,7 +43,7 @@ export interface Program {
 interface Prepared extends Pick<Program, "edition" | "places"> {
   /** Whether the code imports a package that is neither Go's nor in the student's tree. */
   readonly needsModules: boolean;
-  /** A line at which a goroutine captures a loop variable, if there is one. */
+  /** Where a goroutine captures a loop variable. Undefined if the code has no such line. */
   readonly capturedAt?: string;
 }
 

@@ -51,7 +51,7 @@ export function rpcOf({ args, reply, method }: Call): Rpc | undefined {
   if (list === undefined || typeof isAccepted !== "boolean" || numbers.some(Number.isNaN))
     return undefined;
   const rpc = { kind, term, index, logTerm, entries, commit, isAccepted, replyTerm };
-  // Some leaders also send the placeholder at index 0, or the empty snapshot before it.
+  // Some leaders use index -1 to send an empty snapshot, or the placeholder entry at index 0.
   if (index === -1 && (kind === "snapshot" || entries[0]?.term === 0))
     return { ...rpc, index: 0, logTerm: 0, entries: entries.slice(1) };
   // A log that counts from 0 has other indexes in its messages than on `applyCh`.
