@@ -1,6 +1,6 @@
 /**
- * The time without a write after `kill -9` of the leader: three `holdfast serve` and three etcd
- * with default settings, in turns. The same client of gRPC writes through both other servers.
+ * The time without a write after the leader is killed or frozen: three `holdfast serve` and three
+ * etcd with default settings, in turns. The same client of gRPC writes through both other servers.
  */
 
 import { join } from "node:path";
@@ -15,22 +15,26 @@ import { median } from "../harness/statistics.ts";
 const ROUNDS = Number(process.env["ROUNDS"] ?? 20);
 /** The deadline of each put. etcd drops one that it has forwarded to a dead leader. */
 const TRY_MS = 50;
-/** Between a restart and the next round, and from the first put of a round to the kill. */
+/** Between a restart and the next round, and from the first put of a round to the fault. */
 const SETTLE_MS = 1000;
 const LEAD_IN_MS = 300;
 const VALUE = new Uint8Array(256);
+/** A frozen process keeps its connections open, like a host that has lost power or its network. */
+const FAULTS = ["killed", "frozen"] as const;
+
+type Fault = (typeof FAULTS)[number];
 
 interface Side {
   readonly from: string;
   readonly servers: EtcdServers;
-  readonly gapsMs: number[];
+  readonly gapsMs: Readonly<Record<Fault, number[]>>;
   /** Resolves when all three servers have been healthy for a while. */
   settled: Promise<void>;
 }
 
 async function start(dir: string, from: string, command?: readonly string[]): Promise<Side> {
   const servers = await startServers(join(dir, from), command);
-  return { from, servers, gapsMs: [], settled: sleep(SETTLE_MS) };
+  return { from, servers, gapsMs: { killed: [], frozen: [] }, settled: sleep(SETTLE_MS) };
 }
 
 /** False if it fails, or isn't acknowledged in time. */
@@ -48,21 +52,27 @@ async function tryPut(client: GrpcClient, key: Uint8Array): Promise<boolean> {
   }
 }
 
+async function freeze(pid: number): Promise<void> {
+  process.kill(pid, "SIGSTOP");
+  // The signal arrives asynchronously, and Node has no event for a child that has stopped.
+  await sleep(TRY_MS);
+}
+
 /**
- * Kills the leader, and returns the longest time between two acknowledged puts, from the last one
- * before the kill until each client has one that it began after the leader's end.
+ * Returns the longest time between two acknowledged puts, from the last one before the fault until
+ * each client has one that it began afterwards.
  */
-async function measureGap(servers: EtcdServers, leader: number): Promise<number> {
-  let [isKilled, isDead] = [false, false];
+async function measureGap(servers: EtcdServers, leader: number, fault: Fault): Promise<number> {
+  let [isSignalled, isDown] = [false, false];
   let lastAt = performance.now();
   let gapMs = 0;
   const write = async (address: string): Promise<void> => {
     const client = new GrpcClient(`http://${address}`);
     for (let isDone = false; !isDone; ) {
-      const isAfter = isDead;
+      const isAfter = isDown;
       if (!(await tryPut(client, Buffer.from(address)))) continue;
       const now = performance.now();
-      if (isKilled) gapMs = Math.max(gapMs, now - lastAt);
+      if (isSignalled) gapMs = Math.max(gapMs, now - lastAt);
       lastAt = now;
       isDone = isAfter;
     }
@@ -70,9 +80,9 @@ async function measureGap(servers: EtcdServers, leader: number): Promise<number>
   };
   const writers = Promise.all(servers.addresses.filter((_, at) => at !== leader).map(write));
   await sleep(LEAD_IN_MS);
-  isKilled = true;
-  await servers.kill(leader);
-  isDead = true;
+  isSignalled = true;
+  await (fault === "killed" ? servers.kill(leader) : freeze(Number(servers.pids()[leader])));
+  isDown = true;
   await writers;
   return gapMs;
 }
@@ -83,12 +93,13 @@ async function run(dir: string): Promise<readonly Side[]> {
     start(dir, "holdfast", [process.execPath, CLI, "serve"]),
   ]);
   try {
-    for (let round = 0; round < ROUNDS; round++) {
+    for (const fault of FAULTS.flatMap((one) => new Array<Fault>(ROUNDS).fill(one))) {
       for (const side of sides) {
         const { servers } = side;
         await side.settled;
         const leader = await leaderOf(servers.addresses);
-        side.gapsMs.push(await measureGap(servers, leader));
+        side.gapsMs[fault].push(await measureGap(servers, leader, fault));
+        if (fault === "frozen") await servers.kill(leader);
         await servers.restart(leader);
         side.settled = sleep(SETTLE_MS);
       }
@@ -101,21 +112,25 @@ async function run(dir: string): Promise<readonly Side[]> {
 
 if (!Number.isInteger(ROUNDS) || ROUNDS < 1) throw new Error("ROUNDS must be 1 or more");
 const version = await etcdVersion();
-const rows = (await inScratchDirectory(run)).map(({ from, gapsMs }) => ({
-  from,
-  bestMs: Math.min(...gapsMs),
-  medianMs: median(gapsMs),
-  worstMs: Math.max(...gapsMs),
-}));
-console.log(
-  `failover: time without a write after ${ROUNDS} kills of the leader, beside ${version}`,
+const sides = await inScratchDirectory(run);
+const rows = FAULTS.flatMap((fault) =>
+  sides.map(({ from, gapsMs }) => ({
+    fault,
+    from,
+    bestMs: Math.min(...gapsMs[fault]),
+    medianMs: median(gapsMs[fault]),
+    worstMs: Math.max(...gapsMs[fault]),
+    ratio: median(gapsMs[fault]) / median(sides[0]?.gapsMs[fault] ?? []),
+  })),
 );
+console.log(`failover: time without a write in ${ROUNDS} rounds of each fault, beside ${version}`);
 printTable(
-  ["servers", "best, ms", "median", "worst", "median of etcd's"],
-  rows.map(({ from, bestMs, medianMs, worstMs }) => [
+  ["leader", "servers", "best, ms", "median", "worst", "median of etcd's"],
+  rows.map(({ fault, from, bestMs, medianMs, worstMs, ratio }) => [
+    fault,
     from,
     ...[bestMs, medianMs, worstMs].map(grouped),
-    (medianMs / (rows[0]?.medianMs ?? Number.NaN)).toFixed(2),
+    ratio.toFixed(2),
   ]),
 );
 handOver(rows);
