@@ -405,7 +405,7 @@ export const UNSIMULATED_LIMITS = {
   "inherited-upgrade-of-large-state": {
     condition: "a machine inherits `upgrade`, and the state is too large to try that on a copy",
     page: "reference/api.md",
-    sentence: "In these two cases, a function with two parameters is trusted to go by `version`.",
+    sentence: "They can then miss the mistake if `upgrade` has two parameters.",
   },
   "rolled-back-schedule": {
     condition: "only a release that was rolled back had the schedule, which looks like an outage",
