@@ -67,6 +67,8 @@ const put = (): Promise<unknown> => client.call(PUT, { kind: "put", key, value }
 const range = (): Promise<unknown> => client.call(RANGE, { kind: "range", key });
 await put();
 endStart();
+// Almost no virtual time passes between these calls, so the follower that the quorum doesn't need
+// gets lone puts in larger batches than on real hosts.
 const costs: Record<string, Cost> = {
   "gRPC put, 1 caller": await costOf(put, 1),
   "gRPC put, 64 callers": await costOf(put, 64),

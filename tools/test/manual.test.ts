@@ -76,3 +76,9 @@ test("only the pages on upgrades and formats name a release", () => {
     [],
   );
 });
+
+test("the README and the benchmarks have the figures of one release", () => {
+  const text = read("README.md") + read("docs/benchmarks.md");
+  const releases = new Set(text.match(RELEASE)?.map((words) => words.split(/\s+/).at(-1)));
+  assert.equal(releases.size, 1, `They name the releases ${[...releases].join(", ")}`);
+});
