@@ -15,6 +15,17 @@ const TIMEOUT_MS = 2000;
 const SOON_MS = 100;
 const PAUSE_MS = 700;
 
+/** A link that loses large packets carries at most this size. */
+export const MTU_BYTES = 1450;
+
+/**
+ * What becomes of a packet that is too large for its link.
+ * - `break`: it holds up its connection, until that times out and is made again.
+ * - `stall`: it holds up its connection forever.
+ * - `vanish`: it is lost, and later packets arrive.
+ */
+export type LargePacketFate = "break" | "stall" | "vanish";
+
 /** A process on the network. */
 export interface Endpoint {
   readonly process: Process;
@@ -33,6 +44,8 @@ interface Link {
   acknowledgedAt: number;
   /** When each lane has carried all that it was given. */
   readonly freeAt: Partial<Record<Lane, number>>;
+  /** The lanes of the open connection that a large packet holds up. */
+  stalled?: readonly Lane[];
   lastChunk?: { readonly packet: Uint8Array; readonly sentAt: number };
 }
 
@@ -44,6 +57,10 @@ export class PodNetwork implements Network {
   chunkMs = 0;
   /** The bandwidth of each connection from and to this process. */
   bytesPerSecond: number = Number.POSITIVE_INFINITY;
+  /** For all connections from and to this process. Default: they carry packets of any size. */
+  largePackets: LargePacketFate | undefined;
+  /** Nothing passes between this process and that one. */
+  cutFrom: Process | undefined;
   readonly sent: { packets: number; bytes: number } = { packets: 0, bytes: 0 };
   /** When a connection to each peer was last alive, or else first wanted. */
   readonly reachedAt: Map<NodeId, number> = new Map();
@@ -83,6 +100,12 @@ export class PodNetwork implements Network {
     this.sent.packets++;
     this.sent.bytes += packet.length;
     const { target, from } = link.open;
+    if (link.stalled?.includes(lane)) return true;
+    const fate = this.largePackets ?? target.largePackets;
+    if (fate !== undefined && packet.length > MTU_BYTES) {
+      this.#lose(to, link, lane, fate);
+      return true;
+    }
     const { now } = this.#scheduler;
     let takesMs = (1000 * packet.length) / Math.min(this.bytesPerSecond, target.bytesPerSecond);
     if (lane === "snapshot") {
@@ -128,7 +151,15 @@ export class PodNetwork implements Network {
     });
   }
 
+  #lose(id: NodeId, link: Link, lane: Lane, fate: LargePacketFate): void {
+    if (fate !== "vanish") link.stalled = [...(link.stalled ?? []), lane];
+    if (fate !== "break") return;
+    const { open } = link;
+    this.#own.clock.setTimer(TIMEOUT_MS, () => link.open === open && this.#fail(id, link, 0));
+  }
+
   #reaches(target: PodNetwork): boolean {
+    if (this.cutFrom === target.#own.process || target.cutFrom === this.#own.process) return false;
     return this.cut === "none" && target.cut !== "both";
   }
 
@@ -168,6 +199,7 @@ export class PodNetwork implements Network {
   #fail(id: NodeId, link: Link, pauseMs: number, ip?: string): void {
     if (this.#links.get(id) !== link) return;
     link.open = undefined;
+    link.stalled = [];
     this.#own.clock.setTimer(ip === undefined ? pauseMs : 0, () => this.#dial(id, link, ip));
     this.#receiver?.unreachable(id);
   }

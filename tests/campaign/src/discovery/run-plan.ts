@@ -3,7 +3,7 @@
 import type { Profile } from "@holdfast/sim/internal";
 import { drawsDefaults, type PodsPlan } from "../deployments/hardware.ts";
 import { drawRealism } from "../members/realism.ts";
-import { membersFor } from "../minority/plan.ts";
+import { type Case, caseOf, membersFor } from "../minority/plan.ts";
 import type { Episode } from "./plan.ts";
 import { type Disaster, drawRestorePlan, type RestorePlan } from "./restore-plan.ts";
 import {
@@ -18,6 +18,8 @@ export interface RunPlan extends RestorePlan, PodsPlan {
   readonly service?: ServicePlan;
   /** One replica falls ill and stays ill. The run has no episodes. */
   readonly isMinority?: true;
+  /** A saved plan keeps its illness, even if its seed comes to stand for another. */
+  readonly case?: Case;
 }
 
 export type Step = Episode | Disaster | ServiceEpisode;
@@ -43,5 +45,5 @@ export function stepsOf({ disasters, episodes, service }: RunPlan): readonly Ste
 
 function drawMinorityPlan(seed: number): RunPlan {
   const { service: _, ...plan } = drawRunPlan(seed, { recipe: "scale", faults: "none" });
-  return { ...plan, size: membersFor(seed), episodes: [], isMinority: true };
+  return { ...plan, size: membersFor(seed), episodes: [], isMinority: true, case: caseOf(seed) };
 }

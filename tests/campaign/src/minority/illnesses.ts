@@ -2,6 +2,7 @@
 
 import { assert } from "@holdfast/raft/internal";
 import type { SimDisk } from "@holdfast/virtual";
+import type { LargePacketFate } from "../deployments/pod-network.ts";
 import type { Case } from "./plan.ts";
 import type { Machine, Testbed } from "./testbed.ts";
 
@@ -12,20 +13,30 @@ interface Illness {
   readonly isFatal?: true;
   /** The callers also put a value of this size. */
   readonly largeBytes?: number;
+  /**
+   * A leader with this illness chooses its successor: either only if that harms no other member, or
+   * in any case. With the other illnesses it stays, or an election replaces it.
+   */
+  readonly handsOver?: "if harmless" | "always";
 }
 
 /** The lowest bandwidth that the manual allows, 8 Mbit/s. */
 const THIN_BYTES_PER_SECOND = 1e6;
 
 export const ILLNESSES: Readonly<Record<Case["illness"], Illness>> = {
-  "busy event loop": { begin: keepBusy },
-  "crowded disk": { begin: (machine, testbed) => keepFilling(machine, testbed, 300e3) },
+  "busy event loop": { begin: keepBusy, handsOver: "if harmless" },
+  "frequent pauses": { begin: keepPausing, handsOver: "if harmless" },
+  "crowded disk": {
+    begin: (machine, testbed) => keepFilling(machine, testbed, 300e3),
+    handsOver: "always",
+  },
   // The other program also takes the reserve once it is free, and a start needs a new file.
   "full disk": { begin: (machine, testbed) => keepFilling(machine, testbed, 0), isFatal: true },
   "slow disk": {
     begin: (machine, { dice }) => diskOf(machine).faults.slow(dice.between(100, 900)),
+    handsOver: "always",
   },
-  "hanging disk": { begin: (machine) => diskOf(machine).faults.hang() },
+  "hanging disk": { begin: (machine) => diskOf(machine).faults.hang(), handsOver: "always" },
   "failing disk": { begin: (machine) => diskOf(machine).faults.die(), isFatal: true },
   "thin link": {
     begin: (machine) => machine.throttle(THIN_BYTES_PER_SECOND),
@@ -34,7 +45,24 @@ export const ILLNESSES: Readonly<Record<Case["illness"], Illness>> = {
   },
   "one-way link": { begin: (machine) => machine.cutOneWay() },
   "crash loop": { begin: keepCrashing },
+  "wrong MTU": losingLargePackets("break"),
+  "stalling proxy": losingLargePackets("stall"),
+  "size filter": losingLargePackets("vanish"),
 };
+
+/** The member also puts a value that doesn't pass. Only the larger ones make a link congested. */
+function losingLargePackets(fate: LargePacketFate): Illness {
+  return {
+    begin(machine, { dice }) {
+      machine.loseLargePackets(fate);
+      const value = new Uint8Array(dice.pick([3000, 100_000, 100_000]));
+      machine
+        .caller()
+        ?.cluster.kv.put("lost", value)
+        .catch(() => {});
+    },
+  };
+}
 
 function diskOf(machine: Machine): SimDisk {
   const disk = machine.disk();
@@ -67,6 +95,14 @@ async function keepBusy(machine: Machine, { dice, checker }: Testbed): Promise<v
     };
     busy = program;
     program.after(0, step);
+  }
+}
+
+/** Each pause is too short to cause an election. */
+async function keepPausing(machine: Machine, { dice, checker }: Testbed): Promise<void> {
+  for (; ; await checker.clock.sleep(dice.between(1600, 2400))) {
+    const program = machine.program();
+    program?.after(0, () => program.process.spend(dice.between(600, 800)));
   }
 }
 

@@ -4,9 +4,10 @@ import { machine } from "@holdfast/cluster";
 import type { PodNetwork } from "../deployments/pod-network.ts";
 import type { Fleet } from "../discovery/fleet.ts";
 import type { Operator } from "../discovery/operator.ts";
-import type { DiscoveryPlan } from "../discovery/plan.ts";
+import type { RunPlan } from "../discovery/run-plan.ts";
 import { Checker } from "../library/checks/checker.ts";
 import type { Handle } from "../library/world/program.ts";
+import { caseOf } from "./plan.ts";
 import { MinorityRun } from "./run.ts";
 import { backupsFor, budgetOn, type Machine } from "./testbed.ts";
 
@@ -18,7 +19,7 @@ const COUNTER = machine({
 });
 
 /** Begins with a deployment that doesn't run yet. */
-export async function playMinority(operator: Operator, plan: DiscoveryPlan): Promise<void> {
+export async function playMinority(operator: Operator, plan: RunPlan): Promise<void> {
   const { fleet } = operator;
   const { clock, dice, scheduler, judge } = fleet.site;
   fleet.backupsOf = (_, { program }) => backupsFor(program, clock);
@@ -38,13 +39,17 @@ export async function playMinority(operator: Operator, plan: DiscoveryPlan): Pro
     return machineOf(fleet, plan.size);
   };
   const checker = new Checker({ plan: {}, scheduler, judge });
-  await new MinorityRun({ checker, dice, machines, scaleUp }, plan.seed).play();
+  await new MinorityRun(
+    { checker, dice, machines, scaleUp },
+    plan.case ?? caseOf(plan.seed),
+  ).play();
 }
 
 function machineOf(fleet: Fleet, index: number): Machine {
   const podOf = () => fleet.running.get(index)?.pod;
   // Each process has a network of its own, which must inherit the faults of the machine.
-  const faults: Partial<Pick<PodNetwork, "cut" | "bytesPerSecond">> = {};
+  const faults: Partial<Pick<PodNetwork, "cut" | "bytesPerSecond" | "largePackets" | "cutFrom">> =
+    {};
   const addFaults = (more: typeof faults): void =>
     void Object.assign(podOf()?.network ?? {}, Object.assign(faults, more));
   return {
@@ -63,5 +68,10 @@ function machineOf(fleet: Fleet, index: number): Machine {
     },
     throttle: (bytesPerSecond) => addFaults({ bytesPerSecond }),
     cutOneWay: () => addFaults({ cut: "out" }),
+    loseLargePackets: (largePackets) => addFaults({ largePackets }),
+    cutFrom(other) {
+      addFaults({ cutFrom: other.program()?.process });
+      return () => addFaults({ cutFrom: undefined });
+    },
   };
 }

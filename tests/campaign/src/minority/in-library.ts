@@ -1,11 +1,20 @@
 /** The recipe `minority` for members that have a list of their peers, and a client. */
 
+import { ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
 import type { Link, SimDisk } from "@holdfast/virtual";
+import { type LargePacketFate, MTU_BYTES } from "../deployments/pod-network.ts";
+import { applicationOf } from "../library/application.ts";
 import type { Setting } from "../library/checks/checker.ts";
+import { addressesOf } from "../library/world/member.ts";
+import type { Handle } from "../library/world/program.ts";
 import { ScriptedCluster } from "../library/world/scripted-cluster.ts";
-import type { Host } from "../library/world/world.ts";
+import type { Host, World } from "../library/world/world.ts";
+import { caseOf } from "./plan.ts";
 import { MinorityRun } from "./run.ts";
 import { backupsFor, budgetOn, type Machine } from "./testbed.ts";
+
+/** A real connection breaks after this time without an acknowledgment. */
+const PEER_TIMEOUT_MS = 2000;
 
 export async function playMinority(setting: Setting): Promise<void> {
   const cluster: ScriptedCluster = new ScriptedCluster(setting, {
@@ -15,7 +24,7 @@ export async function playMinority(setting: Setting): Promise<void> {
   const { world, dice } = cluster;
   await keepThreeVoters(cluster);
   const machines = world.hosts.map((host) => machineOf(cluster, host));
-  await new MinorityRun({ checker: cluster, dice, machines }, setting.plan.seed).play();
+  await new MinorityRun({ checker: cluster, dice, machines }, caseOf(setting.plan.seed)).play();
   world.end();
 }
 
@@ -52,5 +61,51 @@ function machineOf(cluster: ScriptedCluster, host: Host): Machine {
     },
     throttle: (bytesPerSecond) => world.network.slow([...outgoing, ...incoming], bytesPerSecond),
     cutOneWay: () => world.network.cut(dice.pick([outgoing, incoming])),
+    loseLargePackets: (fate) => loseLargePackets(world, host, fate),
+    cutFrom(other) {
+      const [from, to] = [host.node, other.program()?.node ?? 0];
+      return world.network.cut([
+        { from, to },
+        { from: to, to: from },
+      ]).lift;
+    },
+    connect: (name) => clientAt(world, host, name),
   };
+}
+
+function loseLargePackets(
+  { network, scheduler }: World,
+  { node }: Host,
+  fate: LargePacketFate,
+): void {
+  const stalled = new Set<string>();
+  network.filter = (from, to, lane, { length }) => {
+    if (length <= MTU_BYTES || (from !== node && to !== node)) return true;
+    const connection = `${from} ${to} ${lane}`;
+    if (fate === "vanish" || stalled.has(connection)) return false;
+    stalled.add(connection);
+    const clog = network.clog([{ from, to }], [lane]);
+    if (fate === "stall") return false;
+    scheduler.after(PEER_TIMEOUT_MS, () => {
+      network.breakConnections([{ from, to }], [lane]);
+      clog.lift();
+      stalled.delete(connection);
+    });
+    return false;
+  };
+}
+
+/** The client learns the other addresses from its first member. */
+function clientAt(world: World, { node, version }: Host, name: string): Handle {
+  const { program, dialer } = world.newCaller("root", name);
+  const { clock, dice, platform } = program;
+  const members = addressesOf(world.plan.members).slice(node - 1, node);
+  const port = new ClientPort({
+    members,
+    clock,
+    dialer,
+    random: () => dice.between(0, 999_999) / 1e6,
+  });
+  const machine = applicationOf(version, world.plan);
+  return new ClusterHandle({ port, platform, machine, close: () => port.close() });
 }

@@ -12,22 +12,36 @@ const ILLNESSES = [
   "thin link",
   "one-way link",
   "crash loop",
+  "frequent pauses",
+  "wrong MTU",
+  "stalling proxy",
+  "size filter",
 ] as const;
-const ROLES = ["follower", "leader", "learner", "leader"] as const;
+const SITUATIONS: readonly Omit<Case, "illness">[] = [
+  { role: "follower" },
+  { role: "leader" },
+  { role: "learner" },
+  { role: "leader", cut: "voters" },
+  { role: "follower", cut: "voters" },
+  { role: "leader", cut: "learner" },
+];
 
 export interface Case {
   readonly illness: (typeof ILLNESSES)[number];
-  readonly role: (typeof ROLES)[number];
+  readonly role: "follower" | "leader" | "learner";
+  /** A second fault: one voter that follows can't reach the other one, or a learner. */
+  readonly cut?: "voters" | "learner";
 }
 
-/** Consecutive seeds go through all illnesses of one role, and then of the next. */
+/** Consecutive seeds go through all illnesses in one situation, and then in the next. */
 export function caseOf(seed: number | string): Case {
   const illness = ILLNESSES[Number(seed) % ILLNESSES.length];
-  const role = ROLES[Math.floor(Number(seed) / ILLNESSES.length) % ROLES.length];
-  assert(illness !== undefined && role !== undefined, "minority: the seed is not a whole number");
-  return { illness, role };
+  const rest = SITUATIONS[Math.floor(Number(seed) / ILLNESSES.length) % SITUATIONS.length];
+  assert(illness !== undefined && rest !== undefined, "minority: the seed is not a whole number");
+  return { illness, ...rest };
 }
 
 export function membersFor(seed: number): number {
-  return caseOf(seed).role === "learner" ? 4 : 3;
+  const { role, cut } = caseOf(seed);
+  return role === "learner" || cut === "learner" ? 4 : 3;
 }

@@ -7,8 +7,9 @@ import type { Lease } from "@holdfast/cluster";
 import { troubleIn } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import { type Checker, PATIENT } from "../library/checks/checker.ts";
+import { connectClients } from "./ill-members-clients.ts";
 import { ILLNESSES } from "./illnesses.ts";
-import { type Case, caseOf } from "./plan.ts";
+import type { Case } from "./plan.ts";
 import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from "./testbed.ts";
 
 /** From this long after a change on, the checks apply. */
@@ -33,11 +34,11 @@ export class MinorityRun {
   #calls = 0;
   #ranAt = 0;
 
-  constructor(testbed: Testbed, seed: string) {
+  constructor(testbed: Testbed, chosen: Case) {
     const { machines, dice, checker } = testbed;
     this.#testbed = testbed;
     this.#checker = checker;
-    this.#case = caseOf(seed);
+    this.#case = chosen;
     const part = this.#case.role === "learner" ? "learners" : "voters";
     this.#ill = dice.pick(machines.filter((one) => isAmong(part, one)));
     this.#well = machines.filter((one) => one !== this.#ill);
@@ -51,17 +52,29 @@ export class MinorityRun {
     await this.#timeWithoutIll(first);
     await this.#lead(this.#case.role === "leader" ? ill : first);
     await this.#beginLastingCalls();
+    const heal = await this.#cutFollowers(first, second);
+    const checkClients =
+      ill.connect && (await connectClients(ill.connect, clock, this.#expect.bind(this)));
 
     judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();
     illness.begin(ill, this.#testbed);
+    await (checkClients?.(SETTLING_MS) ?? clock.sleep(SETTLING_MS));
+    if (heal !== undefined && this.#case.role === "leader" && this.#case.cut === "voters") {
+      // Either successor would leave the other voter without a leader, so calls stay slow for now.
+      await this.#checkPuts();
+      heal();
+      await clock.sleep(SETTLING_MS);
+    }
     await this.#checkService();
+    heal?.();
     if (illness.largeBytes !== undefined) await this.#checkLargePut(first, illness.largeBytes);
 
     ill.kill();
     await clock.sleep(500);
     ill.start();
     await this.#lead(second);
+    await clock.sleep(SETTLING_MS);
     await this.#checkService();
     const quotaBytes = callerOf(first).member?.machine.quota.bytes;
     this.#expect("minority: the quota stays", quotaBytes === VOLUME_BYTES / 10, quotaBytes);
@@ -104,15 +117,48 @@ export class MinorityRun {
     }
   }
 
+  /**
+   * Adds the second fault of the case, and resolves with the function that heals it. If the illness
+   * forces a leader on the cluster that may not reach all members, the cut isn't harmless, and the
+   * run goes without it.
+   */
+  async #cutFollowers(first: Machine, second: Machine): Promise<(() => void) | undefined> {
+    const { role, cut, illness } = this.#case;
+    const { handsOver } = ILLNESSES[illness];
+    const hasChoice = cut === "learner" ? handsOver !== undefined : handsOver === "if harmless";
+    if (cut === undefined || (role === "leader" && !hasChoice)) return undefined;
+    const learner = this.#well.find((one) => isAmong("learners", one));
+    const heal =
+      learner?.cutFrom(this.#testbed.dice.pick([first, second])) ??
+      (role === "leader" ? first : this.#ill).cutFrom(second);
+    await this.#checker.clock.sleep(2 * NOTICE_MS);
+    return heal;
+  }
+
+  async #checkPuts(): Promise<void> {
+    for (const machine of this.#well)
+      await this.#succeeds(
+        "minority: each call succeeds",
+        callerOf(machine).cluster.kv.put("cut", ""),
+      );
+  }
+
   async #checkService(): Promise<void> {
     const { clock } = this.#checker;
-    await clock.sleep(SETTLING_MS);
     const tookMs = await this.#timeOfCalls();
     const times = `${Math.round(tookMs)} ms instead of ${Math.round(this.#usualMs)}`;
     this.#expect(
       "minority: calls are as fast as without it",
       tookMs <= SLOWDOWN_MAX * this.#usualMs,
       times,
+    );
+    // The calls above take so little time that they may all fall between two pauses.
+    const leads = this.#ill.caller()?.member?.replica.coreStatus().role === "leader";
+    const { handsOver } = ILLNESSES[this.#case.illness];
+    this.#expect(
+      "minority: a slow leader hands over",
+      !leads || handsOver !== "if harmless",
+      "it leads",
     );
     for (const { signal } of this.#locks)
       this.#expect("minority: locks stay", !signal.aborted, signal.reason);
@@ -191,7 +237,8 @@ export class MinorityRun {
   }
 
   get #title(): string {
-    return `${this.#case.illness} of a ${this.#case.role}`;
+    const { illness, role, cut } = this.#case;
+    return `${illness} of a ${role}${cut === undefined ? "" : `, with the cut "${cut}"`}`;
   }
 }
 

@@ -3,6 +3,7 @@
 import { type Budget, budgetFor, type HostedBackups, type Member } from "@holdfast/member/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { SimDisk, type VirtualClock } from "@holdfast/virtual";
+import type { LargePacketFate } from "../deployments/pod-network.ts";
 import type { Checker } from "../library/checks/checker.ts";
 import type { Handle, Program } from "../library/world/program.ts";
 
@@ -31,6 +32,12 @@ export interface Machine {
   throttle(bytesPerSecond: number): void;
   /** Cuts its links to the other members in one direction. */
   cutOneWay(): void;
+  /** From now on, its links to the other members carry only small packets. */
+  loseLargePackets(fate: LargePacketFate): void;
+  /** Cuts both links between two running members, and returns the function that heals them. */
+  cutFrom(other: Machine): () => void;
+  /** Starts a client that first connects to this machine, in a world that has clients. */
+  readonly connect?: (name: string) => Handle;
 }
 
 export interface Testbed {

@@ -225,8 +225,8 @@ export class World {
     };
   }
 
-  newCaller(user: string | undefined): Caller {
-    const host = hostOf(user ?? "anyone", 0);
+  newCaller(user: string | undefined, name: string = user ?? "anyone"): Caller {
+    const host = hostOf(name, 0);
     const { program } = this.#newProgram(host);
     return { user, program, dialer: this.#dialer(host, program, remoteOf(user)) };
   }
