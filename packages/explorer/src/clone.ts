@@ -103,6 +103,7 @@ function cloneRole(role: Role): Role {
         time: role.time,
         transfer: role.transfer && { ...role.transfer },
         failedTransferAt: role.failedTransferAt,
+        successors: role.successors,
       };
   }
 }

@@ -69,11 +69,13 @@ const FIELDS: Readonly<Record<string, string>> = {
   follower: "kind leader heardAt electionAt incoming",
   "pre-candidate": "kind granted refused votes resends electionAt incoming",
   candidate: "kind granted refused asked resends electionAt forced",
-  leader: "kind peers seq firstIndex quorumCheckAt uncommittedBytes time transfer failedTransferAt",
+  // No scope names `successors`. The times of losses matter only for check-quorum.
+  leader:
+    "kind peers seq firstIndex quorumCheckAt uncommittedBytes time transfer failedTransferAt successors",
   // No scope has forwarded commands or reads, so `awaited`, `watchedUntil`, `answered` and `asked`
   // don't matter.
   peer: `id match next flow outgoing receivedBytes floorSeq matchSeq silent sentAt commitIndexDueAt heardAt commitSent awaited
-    watchedUntil answered asked overdueSeq windowMovedAt hasVote roundEnd roundAt roundMs
+    watchedUntil answered asked overdueSeq windowMovedAt hasVote roundEnd roundAt roundMs lostAt losingSince
     windowSeq windowFirst windowLast windowBytes windowSentAt bytesInWindow`,
   // `since` matters only for check-quorum, which has its own move. There are no snapshots in any
   // scope.

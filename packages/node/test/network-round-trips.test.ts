@@ -67,6 +67,17 @@ test("a node that is cut off and its peers see each other as gone until it joins
     await until(() => (one.network.acknowledgedMsAgo?.(2) ?? 1e9) < 1000, "an acknowledgment");
   }));
 
+test("links-1 a lane counts as delivering only while its own bytes are acknowledged", () =>
+  inWorld(async ({ network }) => {
+    const sendAndAsk = (lane: "append" | "vote") => {
+      network.send(2, lane, Uint8Array.of(1));
+      return network.isDelivering?.(2, lane) === true;
+    };
+    await until(() => sendAndAsk("append"), "an acknowledgment");
+    await until(() => sendAndAsk("vote") && !network.isDelivering?.(2, "append"), "a silent lane");
+    assert.equal(network.isDelivering?.(3, "append"), false);
+  }));
+
 test("a packet that may wait leaves with the next one, with enough bytes, or at its time", () =>
   inWorld(async ({ network }, two) => {
     const sent = () => network.stats()[0]?.sending.append.sentPackets;

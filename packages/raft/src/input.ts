@@ -9,8 +9,11 @@ import type { Message } from "./message.ts";
 export type Input =
   /** A message arrived from a peer. */
   | { readonly kind: "received"; readonly message: Message }
-  /** The time of `deadlineOf` has come. Early ticks do no harm. */
-  | { readonly kind: "tick" }
+  /**
+   * The time of `deadlineOf` has come. Early ticks do no harm. With `successors`, a leader prefers
+   * these voters, the best first, whenever it chooses its successor in the rest of its term.
+   */
+  | { readonly kind: "tick"; readonly successors?: readonly NodeId[] }
   /**
    * Append these commands to the log. `forwardedBy` is the peer that forwarded them, if any; it
    * learns at once when they are committed. Without commands, it learns of every commit at once for

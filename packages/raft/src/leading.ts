@@ -1,16 +1,16 @@
 /** How a leader handles answers and timers (paper §5.3; thesis §6.2, §10.2.1). */
 
+import { blocksMajority, hearsMajority, noteLoss } from "./check-quorum.ts";
 import { advanceCommit } from "./commit.ts";
 import { NO_NODE, type NodeId } from "./entry.ts";
 import type { AppendResponse } from "./message.ts";
 import { note } from "./outbox.ts";
 import { dropRemovedPeers, noteRound } from "./peers.ts";
 import type { Progress } from "./progress.ts";
-import { isMajority } from "./quorum.ts";
 import { askForReceipt, isCongested, markHeard, sendHeartbeat } from "./replicate.ts";
 import { becomeFollower } from "./role.ts";
 import { sometimes } from "./sometimes.ts";
-import { type Leader, peerOf, type Raft } from "./state.ts";
+import { type Follower, type Leader, peerOf, type Raft } from "./state.ts";
 
 /** An append-response of the current term. Returns why it is impossible, or "". */
 export function onAppendResponse(raft: Raft, leader: Leader, response: AppendResponse): string {
@@ -65,13 +65,18 @@ function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendR
   }
   const agree = raft.log.lastIndexUpTo(response.index, response.hintTerm);
   if (agree + 2 < peer.next) sometimes("leading: one refusal skips several entries");
+  // The peer lacks even the oldest entry in flight, and no earlier one waits for its disk.
+  const hasStoredAll = peer.match === 0 || peer.match === agree;
+  if (hasStoredAll && agree + 1 === peer.windowFirst[0]) noteLoss(raft, peer);
   peer.refused(Math.max(agree, peer.match) + 1, leader.seq + 1);
 }
 
 /** The transport reports that messages to this peer are lost. */
 export function onPeerUnreachable(raft: Raft, leader: Leader, id: NodeId): void {
   const peer = peerOf(leader, id);
-  if (peer === undefined || peer.silent) return;
+  if (peer === undefined) return;
+  noteLoss(raft, peer);
+  if (peer.silent) return;
   if (peer.messagesInWindow > 1)
     sometimes("leading: a connection breaks with several appends in flight");
   // As after a send: lost entries wait `coalesceMs` for others before they are sent again.
@@ -104,6 +109,12 @@ export function onLeaderTick(raft: Raft, leader: Leader): void {
       becomeFollower(raft, raft.term, NO_NODE, "lost-quorum");
       return;
     }
+    if (blocksMajority(raft, leader)) {
+      becomeFollower(raft, raft.term, NO_NODE, "lost-quorum");
+      // This node has the longest log, so it would win again if it asked before the others.
+      (raft.role as Follower).electionAt += raft.config.electionTimeoutMaxMs;
+      return;
+    }
     if (isDiskStuck(raft, leader)) {
       sometimes("leading: steps down because its disk doesn't respond");
       becomeFollower(raft, raft.term, NO_NODE, "slow-disk");
@@ -116,16 +127,6 @@ export function onLeaderTick(raft: Raft, leader: Leader): void {
     expireRequests(raft, leader, peer);
     if (raft.now >= peer.sentAt + raft.config.heartbeatMs) sendHeartbeat(raft, leader, peer);
   }
-}
-
-/**
- * Thesis §6.2: a leader that can't reach a majority steps down, so that clients don't wait for it.
- */
-function hearsMajority(raft: Raft, leader: Leader): boolean {
-  const since = raft.now - raft.config.electionTimeoutMaxMs;
-  return isMajority(raft.log.members, (id) => {
-    return id === raft.config.id || (peerOf(leader, id)?.heardAt ?? since) > since;
-  });
 }
 
 /** Large entries may take any time to reach a peer that answers heartbeats meanwhile (links-3). */

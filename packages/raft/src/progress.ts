@@ -71,6 +71,10 @@ export class Progress {
   commitIndexDueAt: number = Number.POSITIVE_INFINITY;
   /** When the last message from the peer arrived, in ms. For check-quorum. */
   heardAt: number;
+  /** When entries for the peer were last lost, in ms. -Infinity if it has made progress since. */
+  lostAt: number = Number.NEGATIVE_INFINITY;
+  /** When the series of losses began that `lostAt` belongs to, in ms (links-9). */
+  losingSince = 0;
   /** Whether the peer votes in the newest configuration. Others get only committed entries. */
   hasVote = true;
   /** The current round of a new member ends here (thesis §4.2.1). */
@@ -154,6 +158,7 @@ export class Progress {
     if (isNew) {
       this.match = index;
       this.matchSeq = lastSeq;
+      this.lostAt = Number.NEGATIVE_INFINITY;
     }
     if (this.next <= this.match) this.next = this.match + 1;
     if (last > this.match) this.refused(this.match + 1, lastSeq + 1);

@@ -145,6 +145,7 @@ export function becomeLeader(raft: Raft): void {
     time: log.lastTime,
     transfer: undefined,
     failedTransferAt: Number.NEGATIVE_INFINITY,
+    successors: undefined,
   };
   updatePeers(raft, leader);
   for (const peer of leader.peers) {

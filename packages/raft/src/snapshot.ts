@@ -220,6 +220,7 @@ function onChunkWanted(raft: Raft, leader: Leader, peer: Progress, offset: numbe
   if (outgoing === undefined) return;
   const { snapshotBytesPerSecond: limit } = raft.config;
   const chunkBytes = Math.max(0, offset - outgoing.offset);
+  if (chunkBytes > 0) peer.lostAt = Number.NEGATIVE_INFINITY;
   if (limit > 0) outgoing.dueAt = raft.now + (chunkBytes * 1000) / limit;
   outgoing.offset = offset;
   outgoing.sentAt = Number.POSITIVE_INFINITY;

@@ -139,6 +139,8 @@ export interface Leader {
   transfer: Transfer | undefined;
   /** When the last transfer failed, in ms. -Infinity if none has. */
   failedTransferAt: number;
+  /** The voters to hand over to, the best first. Undefined until a tick names some. */
+  successors?: readonly NodeId[] | undefined;
 }
 
 export type Role = Follower | PreCandidate | Candidate | Leader;

@@ -84,7 +84,7 @@ function dispatch(raft: Raft, input: Input): StepResult {
     case "received":
       return onReceived(raft, input.message);
     case "tick":
-      return onTick(raft);
+      return onTick(raft, input.successors);
     case "propose":
       return propose(raft, input);
     case "read":
@@ -182,8 +182,9 @@ function otherLeader(raft: Raft, from: NodeId): string {
   return isOther ? "append: from a second leader of this term" : "";
 }
 
-function onTick(raft: Raft): StepResult {
+function onTick(raft: Raft, successors: readonly NodeId[] | undefined): StepResult {
   const { role, suspicion } = raft;
+  if (role.kind === "leader" && successors !== undefined) role.successors = successors;
   if (role.kind === "leader") onLeaderTick(raft, role);
   else if (raft.now >= role.electionAt) onElectionTimeout(raft);
   else if (suspicion !== undefined && raft.now >= suspicion.turnAt) {

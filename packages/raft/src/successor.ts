@@ -5,8 +5,9 @@ import type { Progress } from "./progress.ts";
 import type { Leader, Raft } from "./state.ts";
 
 /**
- * The voter with the most complete log of those that have answered within two heartbeats. A voter
- * that is about to lose its vote would have to hand over again (transfer-1).
+ * Of the voters that have answered within two heartbeats, the first in `leader.successors`, or else
+ * the one with the most complete log. A voter that is about to lose its vote would have to hand
+ * over again (transfer-1).
  */
 export function successorOf(
   { log, now, config }: Raft,
@@ -17,10 +18,10 @@ export function successorOf(
   const isStaying = (id: NodeId): boolean =>
     voters.includes(id) && (goal.length === 0 || outgoing.length > 0 || goal.includes(id));
   const since = now - 2 * config.heartbeatMs;
-  let best: Progress | undefined;
-  for (const peer of leader.peers) {
-    if (!isStaying(peer.id) || !isWanted(peer.id) || peer.heardAt < since) continue;
-    if (best === undefined || peer.match > best.match) best = peer;
-  }
-  return best;
+  const { peers, successors = [] } = leader;
+  const rankOf = ({ id }: Progress): number =>
+    successors.includes(id) ? successors.indexOf(id) : successors.length;
+  return peers
+    .filter(({ id, heardAt }) => isStaying(id) && isWanted(id) && heardAt >= since)
+    .sort((a, b) => rankOf(a) - rankOf(b) || b.match - a.match)[0];
 }

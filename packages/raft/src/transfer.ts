@@ -12,7 +12,7 @@ import { isElectable, type Leader, type Raft } from "./state.ts";
 import { successorOf } from "./successor.ts";
 
 /**
- * Hands leadership over to `to`, or to the voter with the most complete log. Until that is done or
+ * Hands leadership over to `to`, or to the voter that `successorOf` picks. Until that is done or
  * an election timeout has passed, the leader takes no commands (transfer-2, transfer-4).
  */
 export function transferLeadership(raft: Raft, to: NodeId | undefined): StepResult {

@@ -32,6 +32,8 @@ const SILENCE_MS = 300;
 export class CatchUp {
   /** When this node last led or heard from a leader. Undefined if it never has. */
   ledAt: number | undefined;
+  /** The commit index in the last request of a leader. The local log may end before it. */
+  leaderCommit: Index = 0;
   /** The index to apply up to; undefined until a leader has reported its commit index. */
   #goal: Index | undefined;
   #term: Term = 0;

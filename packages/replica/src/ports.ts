@@ -138,6 +138,11 @@ export interface Network {
    */
   acknowledgedMsAgo?(peer: NodeId): number;
   /**
+   * @internal Whether bytes on this lane have just reached the peer, even if they complete no
+   * packet. The answer means something only while the lane has data to carry.
+   */
+  isDelivering?(to: NodeId, lane: Lane): boolean;
+  /**
    * Connects to this node at one of these addresses, the most likely first; they may be wrong or
    * invalid. Without addresses it forgets the node. Networks that know where every node is leave it
    * out.

@@ -4,6 +4,7 @@
  */
 
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
+import { NO_NODE } from "@holdfast/raft";
 import { collectStatus } from "./collect-status.ts";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import type { Origin } from "./identity/founding.ts";
@@ -348,6 +349,26 @@ export class Replica<R> {
     ticks.beforeLeaving();
     const chosen = to === undefined ? undefined : driver.step({ ...input, to });
     return chosen?.ok === true ? chosen : driver.step(input);
+  }
+
+  /** @internal Passes `successors` to the core, for the hand-overs that the core starts itself. */
+  rankSuccessors(): void {
+    const { driver } = this.#parts;
+    const [{ role }, successors] = [driver.raft, this.successors()];
+    if (role.kind === "leader" && `${role.successors ?? []}` !== `${successors}`)
+      driver.step({ kind: "tick", successors });
+  }
+
+  /**
+   * @internal The commit index that a leader has last reported to this node. Undefined if the node
+   * follows a leader that has long been silent, as a learner does, which never starts an election.
+   */
+  get leaderCommit(): Index | undefined {
+    const { driver } = this.#parts;
+    const { role, config } = driver.raft;
+    const isLed = role.kind === "follower" && role.leader !== NO_NODE;
+    const isSilent = isLed && driver.now() - role.heardAt > config.electionTimeoutMaxMs;
+    return isSilent ? undefined : driver.catchUp.leaderCommit;
   }
 
   /**

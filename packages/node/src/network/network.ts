@@ -189,6 +189,12 @@ class RealNetwork implements TcpNetwork {
     return this.peers.get(peer)?.acknowledgedMsAgo ?? Number.POSITIVE_INFINITY;
   }
 
+  /** @internal The limit is five times the interval at which a receiver acknowledges bytes. */
+  isDelivering(to: NodeId, lane: Lane): boolean {
+    const outgoing = this.peers.get(to)?.lanes.get(lane);
+    return outgoing !== undefined && outgoing.acknowledgedMsAgo <= this.limits.peerTimeoutMs / 4;
+  }
+
   stats(): readonly PeerStats[] {
     return Array.from(this.peers.values(), (peer) => peer.stats());
   }

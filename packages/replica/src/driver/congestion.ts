@@ -5,10 +5,14 @@
  * followers would elect another leader meanwhile, or the leader would step down. So while the
  * append lane is congested, these small packets use the vote lane. To the protocol, that is only a
  * network that repeats and reorders packets. Every release takes any packet on any lane.
+ *
+ * Heartbeats pass only while bytes of the entries are arriving. Otherwise they would keep a leader
+ * in place whose entries never get through.
  */
 
 import type { AppendRequest, Raft } from "@holdfast/raft";
 import { isCongested, LARGE_BYTES } from "@holdfast/raft/internal";
+import type { Network } from "../ports.ts";
 import type { Packet } from "../wire/packet.ts";
 
 /** An eighth of the thinnest link, 8 Mbit/s, because several peers and lanes may share it. */
@@ -30,8 +34,10 @@ export class Congestion {
   /** When the leader last showed that much data is on its way to this follower. */
   #receivingAt = Number.NEGATIVE_INFINITY;
   readonly #raft: Raft;
+  readonly #network: Pick<Network, "isDelivering">;
 
-  constructor(raft: Raft) {
+  constructor(raft: Raft, network: Pick<Network, "isDelivering">) {
+    this.#network = network;
     this.#raft = raft;
   }
 
@@ -57,11 +63,14 @@ export class Congestion {
 
   /** Whether this request without entries must pass the entries before it. */
   mustBypass({ to, prevIndex }: AppendRequest): boolean {
-    const { role } = this.#raft;
+    const { role, now } = this.#raft;
     if (role.kind !== "leader") return false;
     for (const peer of role.peers) {
       // The peer would refuse a request that refers to the entries that it has passed.
-      if (peer.id === to) return prevIndex <= peer.match && isCongested(this.#raft, peer);
+      if (peer.id !== to || prevIndex > peer.match || !isCongested(this.#raft, peer)) continue;
+      // If the network can't tell, the entries get the time that they need on the thinnest link.
+      const dueAt = peer.oldestSentAt() + transitMsMax(peer.bytesInWindow);
+      return this.#network.isDelivering?.(to, "append") ?? now < dueAt;
     }
     return false;
   }

@@ -143,7 +143,7 @@ export class Driver implements Core, DiskQueueEvents {
     const { raft, clock } = options;
     this.raft = raft;
     this.pacing = new AppendPacing(raft);
-    this.congestion = new Congestion(raft);
+    this.congestion = new Congestion(raft, options.network);
     this.#options = options;
     this.#now = raft.now;
     this.#timer = new DeadlineTimer(clock, raft.config.heartbeatMs / 2, (now) => {

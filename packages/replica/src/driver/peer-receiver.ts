@@ -147,6 +147,7 @@ export class PeerReceiver implements Receiver {
     if (message.kind === "append-request" && message.term === raft.term) {
       // This message comes from the leader of the current term.
       catchUp.note(message.commit, message.term, raft.applied, raft.now);
+      catchUp.leaderCommit = message.commit;
     }
     return true;
   }

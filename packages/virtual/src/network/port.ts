@@ -10,6 +10,8 @@ export interface PortOwner {
   started(port: Port): void;
   /** Sends to the node `id` at the place `to`. */
   send(port: Port, to: NodeId, lane: Lane, packet: Uint8Array, id: NodeId): boolean;
+  /** Whether no fault holds up this lane to the place `to`. */
+  isPassable(port: Port, to: NodeId, lane: Lane): boolean;
 }
 
 /** The ids that two nodes have proved to each other in a handshake. */
@@ -88,6 +90,10 @@ export class Port implements Network {
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
     const place = this.#places.get(to) ?? to;
     return this.canSend && this.#owner.send(this, place, lane, packet, to);
+  }
+
+  isDelivering(to: NodeId, lane: Lane): boolean {
+    return this.#owner.isPassable(this, this.#places.get(to) ?? to, lane);
   }
 
   async close(): Promise<void> {

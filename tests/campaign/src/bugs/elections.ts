@@ -186,7 +186,7 @@ export const ELECTION_BUGS: readonly PlantedBug[] = [
     cites: ["B7", "thesis §6.2"],
     changes: [
       {
-        file: "raft/leading.js",
+        file: "raft/check-quorum.js",
         find: "return id === raft.config.id ||",
         put: "return id !== raft.config.id &&",
       },

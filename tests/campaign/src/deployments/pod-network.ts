@@ -128,6 +128,11 @@ export class PodNetwork implements Network {
     return link?.open ? this.#scheduler.now - link.acknowledgedAt : Number.POSITIVE_INFINITY;
   }
 
+  isDelivering(to: NodeId, lane: Lane): boolean {
+    const link = this.#links.get(to);
+    return link?.open !== undefined && !link.stalled?.includes(lane);
+  }
+
   isHeard(peer: NodeId): boolean {
     const heardAt = this.#heardAt.get(peer);
     return heardAt !== undefined && this.#scheduler.now - heardAt <= TIMEOUT_MS;
