@@ -229,3 +229,89 @@ test("commands keep their order while the first ones at a member wait for its ve
     await client.store.execute({ kind: "put", key: KEY }, { timeoutMs: 60_000 });
     assert.deepEqual(await stream(stage, 60, 0.3, () => add(client)), upTo(60));
   }));
+
+test("a client leaves a leader whose disk hangs, and its open calls apply once, in order", () =>
+  withClients(9, async (stage) => {
+    const { leads, leader, client } = await atFollower(stage);
+    await stream(stage, 30, 1, () => add(client));
+
+    const hang = stage.disks.get(leads() + 1)?.faults.hang();
+    stage.clock.setTimer(20_000, () => hang?.lift());
+
+    assert.deepEqual(await stream(stage, 40, 250, () => add(client)), upTo(70, 31));
+    assert.equal(client.member, leader());
+  }));
+
+/** From now on this member gets heartbeats, but no entries. */
+async function strand(
+  stage: ClientScene,
+  { members, leads, follower }: Awaited<ReturnType<typeof atFollower>>,
+) {
+  const id = ADDRESSES.indexOf(follower) + 1;
+  stage.network.filter = (_from, to, _lane, { length }) => to !== id || length < 1000;
+  const { kv } = members[leads()]?.cluster ?? assert.fail();
+  await kv.put("large", "x".repeat(2000));
+  return kv;
+}
+
+test("an idle client stays with a member that is behind, and leaves at its first call", () =>
+  withClients(10, async (stage) => {
+    const scene = await atFollower(stage);
+    await strand(stage, scene);
+    await stage.clock.sleep(10_000);
+    assert.equal(stage.dialed.length, 1);
+
+    assert.equal(await add(scene.client, { timeoutMs: 100 }), 1);
+  }));
+
+test("a client that can't reach the leader leaves a member that is behind for another follower", () =>
+  withClients(11, async (stage) => {
+    const scene = await atFollower(stage);
+    stage.route = (address) => (address === scene.leader() ? undefined : address);
+    await strand(stage, scene);
+
+    assert.equal(await add(scene.client, { timeoutMs: 8000 }), 1);
+  }));
+
+test("a watch whose history is gone elsewhere doesn't tie its client to a stuck member", () =>
+  withClients(12, async (stage) => {
+    const scene = await atFollower(stage);
+    const items = scene.client.store.watch({ key: KEY }, new AbortController().signal);
+    const ended = (async () => {
+      for await (const { events } of items) assert.deepEqual(events, []);
+    })();
+    await stage.clock.sleep(100);
+    const kv = await strand(stage, scene);
+    await kv.put("large", "");
+    await kv.compact();
+
+    await stage.clock.sleep(5000);
+    assert.equal(scene.client.member, scene.follower);
+    await stage.clock.sleep(15_000);
+
+    assert.notEqual(scene.client.member, scene.follower);
+    await ended;
+  }));
+
+test("a client keeps its connection, and backs off, if all members in reach are behind", () =>
+  withClients(13, async (stage) => {
+    const { members, leader, client, connection } = await atFollower(stage);
+    stage.route = (address) => (address === leader() ? "nowhere" : address);
+    for (const { replica } of members)
+      Object.defineProperty(replica, "leaderCommit", { value: 1e9 });
+
+    assert.deepEqual(await stream(stage, 240, 250, () => add(client)), upTo(240));
+
+    assert.equal(connection.isBroken, false);
+    assert.ok(stage.dialed.length > 4 && stage.dialed.length < 30, `${stage.dialed.length}`);
+  }));
+
+test("a client whose calls time out at every member goes to the leader, and stays there", () =>
+  withClients(14, async (stage) => {
+    const { members, leader, client } = await atFollower(stage);
+    for (const { port } of members) port.store.range = () => new Promise(() => {});
+
+    await stream(stage, 30, 1000, () => assert.rejects(client.store.range({ key: KEY })));
+
+    assert.deepEqual([client.member, stage.dialed.length], [leader(), 2]);
+  }));

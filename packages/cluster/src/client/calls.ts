@@ -13,7 +13,7 @@ import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
 import { Hedges } from "./hedges.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
-import { Move } from "./move.ts";
+import { Move, type Urgency } from "./move.ts";
 import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
 
 export type Call = readonly [word: string, ...args: unknown[]];
@@ -85,6 +85,8 @@ const RETRY_MS = 50;
 const RETRY_MS_MAX = 800;
 /** An answer that took longer has waited at the member, for example for an election. */
 const ROUND_TRIP_MS_MAX = 250;
+/** A call that runs out of time sooner says more about its deadline than about the member. */
+const OVERDUE_MS = 1000;
 /** Minimum time between two looks at the deadlines. */
 const LOOK_MS = 10;
 
@@ -113,8 +115,9 @@ export class Calls {
       connected: () => this.#sendAll(),
       received: (packet) => this.#onPacket(packet),
       isWaiting: () => this.#single > 0,
-      offered: () => this.#beginMove(),
-      receivedFromLeader: (packet) => this.#move?.heard(packet),
+      isInUse: () => this.#waiting.size > 0,
+      offered: (urgency) => this.#beginMove(urgency),
+      receivedFromOffer: (packet) => this.#move?.heard(packet),
       withdrawn: () => this.#move?.giveUp(),
     });
     this.#hedges = new Hedges(options, this.link, {
@@ -284,7 +287,12 @@ export class Calls {
     this.#onPacket(packet);
   }
 
-  #beginMove(): void {
+  #beginMove(urgency: Urgency): void {
+    if (urgency === "forced") {
+      this.link.move();
+      this.#sendAll();
+      return;
+    }
     // A call that was put off may wait for an upgrade that the leader lacks, and be refused there.
     if ([...this.#waiting.values()].some(({ delays }) => delays > 0)) {
       this.link.stay();
@@ -292,13 +300,13 @@ export class Calls {
     }
     const awaited = new Set<number>();
     for (const [id, { isSent, item, request, tries }] of this.#waiting) {
-      if (!isSent) continue;
+      if (!isSent || (urgency === "urgent" && item === undefined)) continue;
       awaited.add(id);
       const watch = item && request(tries);
-      if (watch !== undefined) this.link.sendToLeader(encodePacket(id, ...watch));
+      if (watch !== undefined) this.link.sendToOffer(encodePacket(id, ...watch));
     }
     const usualMs = Math.min(this.#answersMs.last, this.#answersMs.before);
-    if (awaited.size === 0) this.link.move();
+    if (awaited.size === 0) this.#endMove(true, []);
     else this.#move = new Move(this.clock, awaited, usualMs, (...end) => this.#endMove(...end));
   }
 
@@ -306,6 +314,8 @@ export class Calls {
     this.#move = undefined;
     if (hasMoved) this.link.move();
     else this.link.stay();
+    // An urgent move leaves calls behind that the old member hasn't answered.
+    if (hasMoved) for (const one of this.#waiting.values()) one.isSent &&= one.item !== undefined;
     for (const packet of items) this.#onPacket(packet);
     this.sendNew();
   }
@@ -372,7 +382,7 @@ export class Calls {
       this.#move.giveUp();
       return;
     }
-    this.link.sendToLeader(cancel);
+    this.link.sendToOffer(cancel);
     this.#move.answered(id);
   }
 
@@ -383,13 +393,18 @@ export class Calls {
     waiting.failed(new CallEnded(reason, message, waiting.tries));
   }
 
+  #expire(id: number, { isSent, sentAt, deadline }: Waiting): void {
+    this.#giveUp(id, "no-answer", this.whyLate);
+    if (isSent && deadline - sentAt >= OVERDUE_MS) this.link.noteTimeout();
+  }
+
   /** Looks for deadlines that have passed, and for calls to send again. */
   #look(): void {
     const now = this.clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadline <= now) {
-        this.#giveUp(id, "no-answer", this.whyLate);
+        this.#expire(id, waiting);
         continue;
       }
       if (waiting.retryAt > 0 && waiting.retryAt <= now) {

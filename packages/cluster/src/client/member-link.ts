@@ -1,17 +1,20 @@
 /**
  * Keeps a client connected to one member, whichever works. Members pass commands on to the leader,
  * so following it only saves time: a second connection goes there, and may replace the first.
+ * A client whose member doesn't get its calls done looks for a better one in the same way.
  */
 
 import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { Dialer, Line } from "./line.ts";
+import { type Attempt, attemptAt, isBetter } from "./attempt.ts";
+import { EscapeSchedule } from "./escape-schedule.ts";
+import type { Dialer } from "./line.ts";
+import type { Urgency } from "./move.ts";
 import { MoveSchedule } from "./move-schedule.ts";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
   encodePacket,
-  type Leader,
   type Packet,
   SIGN_OF_LIFE,
 } from "./packets.ts";
@@ -45,21 +48,13 @@ export interface LinkEvents {
   received(packet: Packet): void;
   /** Whether an answer is due. Then silence is noticed earlier. */
   isWaiting(): boolean;
-  /** The leader is ready for calls as well. `move` or `stay` must follow. */
-  offered(): void;
-  receivedFromLeader(packet: Packet): void;
+  /** Whether any call or watch is open. */
+  isInUse(): boolean;
+  /** A better member is ready for calls as well. `move` or `stay` must follow. */
+  offered(urgency: Urgency): void;
+  receivedFromOffer(packet: Packet): void;
   /** One of the two connections has ended, so there is no move. */
   withdrawn(): void;
-}
-
-/** An attempt to connect, and then the connection. */
-interface Attempt {
-  readonly address: string;
-  line: Line | undefined;
-  /** What this member has said last. */
-  leader: Leader;
-  /** Ends the attempt if it takes too long. */
-  patience: Timer | undefined;
 }
 
 /** After this time without an answer, the next member is tried as well. */
@@ -81,6 +76,8 @@ const FOREIGN =
  */
 const LOST_CHECKS = 2;
 const SILENT = "it doesn't answer any more";
+/** Once its member has been behind for this long, a client leaves even if that ends a watch. */
+const BEHIND_MS_MAX = 5000;
 
 export class MemberLink {
   readonly #options: MemberLinkOptions;
@@ -92,9 +89,12 @@ export class MemberLink {
   #next: string[] = [];
   readonly #attempts = new Set<Attempt>();
   #current: Attempt | undefined;
-  /** To the leader, while the current connection is to a follower. */
+  /** To a member that may be better, while the current connection is to a follower. */
   #offer: Attempt | undefined;
+  /** Of the move to `#offer`. */
+  #urgency: Urgency = "planned";
   readonly #moves: MoveSchedule;
+  readonly #escapes: EscapeSchedule;
   /** Why each member can't be used: for people, and as a reason if there is one. */
   readonly #problems = new Map<string, readonly [why: string, reason: string | undefined]>();
   /** 0 until a member has said it. Then it never changes. */
@@ -117,6 +117,7 @@ export class MemberLink {
     this.#events = events;
     this.#members = options.members;
     this.#moves = new MoveSchedule(options.clock, options.random);
+    this.#escapes = new EscapeSchedule(options.clock);
     this.#beginRound();
     this.#dialIn(0);
   }
@@ -163,24 +164,34 @@ export class MemberLink {
   /** A call is made. After several at a follower, the leader is dialed. */
   noteCall(): void {
     const leader = this.#current?.leader;
-    if (this.#offer !== undefined || this.#isInDoubt || !this.#moves.isDue(leader)) return;
-    this.#dialing?.cancel();
-    this.#dialing = this.#options.clock.setTimer(0, () => {
-      this.#offer = this.#dial(String(leader));
-    });
+    if (this.#current?.behindSince !== undefined) this.#escapeIfBehind();
+    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), "planned");
+  }
+
+  /**
+   * A call has run out of time. The whole cluster may be slow, so the client tries only the leader,
+   * which no follower can beat. That keeps it from going round.
+   */
+  noteTimeout(): void {
+    const leader = this.#current?.leader;
+    if (this.#maySeek && typeof leader === "string")
+      this.#seek(
+        this.#escapes.next(() => [leader]),
+        "urgent",
+      );
   }
 
   /** Between `offered` and `move`. */
-  sendToLeader(packet: Uint8Array): void {
+  sendToOffer(packet: Uint8Array): void {
     this.#offer?.line?.send(packet);
   }
 
-  /** Takes the leader's connection, and closes the other. */
+  /** Takes the offered connection, and closes the other. */
   move(): void {
     if (this.#offer !== undefined) this.#adopt(this.#offer);
   }
 
-  /** Closes the leader's connection. */
+  /** Closes the offered connection. */
   stay(): void {
     if (this.#offer !== undefined) this.#drop(this.#offer);
   }
@@ -205,12 +216,35 @@ export class MemberLink {
     this.#current = undefined;
   }
 
+  get #maySeek(): boolean {
+    return this.#offer === undefined && !this.#isInDoubt;
+  }
+
+  #escapeIfBehind(): void {
+    if (this.#current?.behindSince === undefined || !this.#maySeek) return;
+    const { leader, address, behindSince } = this.#current;
+    const first = typeof leader === "string" ? [leader] : [];
+    // The current address comes last, as it may be that of a load balancer.
+    const next = this.#escapes.next(() => [...first, ...this.others, address]);
+    this.#seek(next, this.#options.clock.now() - behindSince < BEHIND_MS_MAX ? "urgent" : "forced");
+  }
+
+  /** The dial waits for a timer, so that it doesn't delay the call that has caused it. */
+  #seek(address: string | undefined, urgency: Urgency): void {
+    if (address === undefined) return;
+    const offer = attemptAt(address);
+    this.#offer = offer;
+    this.#urgency = urgency;
+    this.#attempts.add(offer);
+    offer.patience = this.#options.clock.setTimer(0, () => this.#dial(offer));
+  }
+
   #dialNext(): void {
     this.#dialing?.cancel();
     if (this.#isClosed || (this.#current !== undefined && !this.#isInDoubt)) return;
     const address = this.#next.shift();
     if (address !== undefined) {
-      this.#dial(address);
+      this.#dial(attemptAt(address));
       this.#dialIn(NEXT_MS);
       return;
     }
@@ -247,11 +281,10 @@ export class MemberLink {
     this.#dialing = this.#options.clock.setTimer(delayMs, () => this.#dialNext());
   }
 
-  #dial(address: string): Attempt {
-    const attempt: Attempt = { address, line: undefined, leader: undefined, patience: undefined };
+  #dial(attempt: Attempt): void {
     this.#attempts.add(attempt);
     this.#awaitAnswer(attempt);
-    attempt.line = this.#options.dialer.dial(address, {
+    attempt.line = this.#options.dialer.dial(attempt.address, {
       opened: () => {
         this.#awaitAnswer(attempt);
         const { machineVersion } = this.#options;
@@ -264,7 +297,6 @@ export class MemberLink {
       received: (bytes) => this.#onBytes(attempt, bytes),
       closed: (why) => this.#end(attempt, why),
     });
-    return attempt;
   }
 
   /** Each step of connecting has its time limit, so that a slow member gets through them all. */
@@ -289,7 +321,7 @@ export class MemberLink {
     } else if (packet[0] === 0) {
       this.#onNotice(attempt, packet);
     } else if (attempt === this.#offer) {
-      this.#events.receivedFromLeader(packet);
+      this.#events.receivedFromOffer(packet);
     } else {
       if (packet[1] !== "later") this.#failures = 0;
       this.#events.received(packet);
@@ -299,11 +331,11 @@ export class MemberLink {
   /** A packet that isn't an answer to a call. */
   #onNotice(attempt: Attempt, [, word, ...content]: Packet): void {
     if (word === "welcome") this.#onWelcome(attempt, content);
-    else if (word === "members") this.#learn(attempt, content[0], content[1]);
+    else if (word === "members") this.#learn(attempt, content);
     else if (word === "refused") this.#end(attempt, String(content[0]));
   }
 
-  #onWelcome(attempt: Attempt, [, clusterId, members, leader]: readonly unknown[]): void {
+  #onWelcome(attempt: Attempt, [, clusterId, ...view]: readonly unknown[]): void {
     if (clusterId === 0) {
       this.#end(attempt, "it hasn't joined its cluster yet");
       return;
@@ -313,13 +345,13 @@ export class MemberLink {
       return;
     }
     this.#clusterId = Number(clusterId);
-    this.#learn(attempt, members, leader);
+    this.#learn(attempt, view);
     if (this.#isInDoubt) this.leave(SILENT);
     if (this.#current === undefined) {
       this.#adopt(attempt);
       this.#events.connected();
-    } else if (attempt === this.#offer && attempt.leader === true) {
-      this.#events.offered();
+    } else if (attempt === this.#offer && isBetter(attempt, this.#current)) {
+      this.#events.offered(this.#urgency);
     } else {
       // A load balancer may have chosen another member, or the news was old.
       this.#end(attempt, "it doesn't lead");
@@ -329,6 +361,7 @@ export class MemberLink {
   #adopt(attempt: Attempt): void {
     this.#current = attempt;
     this.#offer = undefined;
+    this.#escapes.endRound();
     this.#stopDialing();
     this.#isInTrouble = false;
     this.#heard();
@@ -359,11 +392,16 @@ export class MemberLink {
   }
 
   /** Members have moved, joined or left. The addresses in the options stay a last resort. */
-  #learn(attempt: Attempt, members: unknown, leader: unknown): void {
+  #learn(attempt: Attempt, [members, leader, isBehind]: readonly unknown[]): void {
     if (!Array.isArray(members)) return;
     const addresses = members.filter((one) => typeof one === "string" && one !== "");
     this.#members = [...new Set<string>([...addresses, ...this.#options.members])];
     attempt.leader = leader === true || this.#members.find((address) => address === leader);
+    attempt.behindSince =
+      isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;
+    if (attempt !== this.#current) return;
+    this.#escapes.endRound();
+    if (this.#events.isInUse()) this.#escapeIfBehind();
   }
 
   #end(attempt: Attempt, why: string, reason: string | undefined = attempt.line?.fault?.()): void {
@@ -419,6 +457,7 @@ export class MemberLink {
       const isLost = (this.#unansweredChecks ?? 0) > LOST_CHECKS;
       if (isLost && !this.#isInDoubt && this.#current !== undefined) this.#doubt(this.#current);
       if (isDue) this.probe();
+      if (this.#events.isInUse()) this.#escapeIfBehind();
       this.#check();
     });
   }

@@ -1,7 +1,7 @@
 /**
- * A client's move to the leader, from the leader's welcome on. New calls wait until the old member
- * has answered those in flight, so none is sent twice or overtaken. Watches begin at the leader
- * before they end at the old member, as the leader may lack the history to resume one.
+ * A client's move to a better member, usually the leader, from that member's welcome on. New calls
+ * wait meanwhile, so none overtakes another. Watches begin at the new member before they end at the
+ * old one, as the new member may lack the history to resume one.
  */
 
 import type { Clock } from "@holdfast/replica";
@@ -13,14 +13,22 @@ const MOVE_MS = 500;
 /** A new call waits for a move at most this share of its time. */
 const HOLD_SHARE = 0.25;
 
+/**
+ * What a move waits for.
+ * - `planned`: the watches, and the old member's answers to the open calls, so none is sent twice.
+ * - `urgent`: only the watches. Open calls are sent again, and their session applies them once.
+ * - `forced`: nothing, as after a lost connection.
+ */
+export type Urgency = "planned" | "urgent" | "forced";
+
 /** `items` are for the watches, from the member that serves the client from now on. */
 export type MoveEnd = (hasMoved: boolean, items: readonly Packet[]) => void;
 
 export class Move {
-  /** Calls without an answer from the old member, and watches without one from the leader. */
+  /** Calls without an answer from the old member, and watches without one from the new. */
   readonly #awaited: Set<number>;
   readonly #fromOld: Packet[] = [];
-  readonly #fromLeader: Packet[] = [];
+  readonly #fromNew: Packet[] = [];
   readonly #clock: Clock;
   readonly #alarm: Alarm;
   readonly #onEnd: MoveEnd;
@@ -44,10 +52,10 @@ export class Move {
     this.#fromOld.push(packet);
   }
 
-  /** The leader's answer to a watch. */
+  /** The new member's answer to a watch. */
   heard(packet: Packet): void {
     const [id, word] = packet;
-    this.#fromLeader.push(packet);
+    this.#fromNew.push(packet);
     if (word === "item") this.answered(id);
     else this.giveUp();
   }
@@ -55,7 +63,7 @@ export class Move {
   answered(id: number): void {
     if (!this.#awaited.delete(id) || this.#awaited.size > 0) return;
     this.#alarm.stop();
-    this.#onEnd(true, this.#fromLeader);
+    this.#onEnd(true, this.#fromNew);
   }
 
   giveUp(): void {

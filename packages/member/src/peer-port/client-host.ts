@@ -1,6 +1,7 @@
 /** What a member must offer, so that it can serve clients. */
 
 import type { Leader, OperatorRequest } from "@holdfast/cluster/internal";
+import type { Index } from "@holdfast/raft";
 import type { Member } from "../create-member.ts";
 
 export interface ClientHost {
@@ -12,6 +13,10 @@ export interface ClientHost {
   readonly isLed: boolean;
   /** It follows another member, but has no space for the log. Clients go elsewhere then too. */
   readonly isFull?: boolean;
+  /** How far a follower has got, and how far its leader, if it knows. Undefined on the leader. */
+  readonly progress?:
+    | { readonly applied: Index; readonly leaderCommit: Index | undefined }
+    | undefined;
   /** See `Standing`. Clients must use other members then. */
   readonly isRemoved?: boolean;
   /** Where clients that make many calls should go. An address is one of `members`. */

@@ -16,6 +16,11 @@ const CHECK_MS = 500;
 const LOST_CHECKS = 4;
 /** A former leader sends its clients away sooner: it has probably lost its majority. */
 const LOST_CHECKS_OF_LEADER = 2;
+/**
+ * A follower is behind if it hasn't applied what was committed this many checks ago, whatever the
+ * cause. It counts checks instead of time, so that a single pause of its process moves no client.
+ */
+const BEHIND_CHECKS = 3;
 const NO_LEADER = "This member has no leader";
 const NO_SPACE = "This member has no space left on its disk";
 
@@ -26,6 +31,9 @@ export class ClientService {
   #timer: Timer | undefined;
   /** Checks without a leader that may still pass. */
   #checksLeft = LOST_CHECKS;
+  /** The leader's commit index at each of the last checks, oldest first. */
+  readonly #commits: number[] = Array.from({ length: BEHIND_CHECKS }, () => 0);
+  #isBehind = false;
 
   constructor(host: ClientHost, clock: Clock) {
     this.#host = host;
@@ -71,12 +79,22 @@ export class ClientService {
     const isListed = typeof known !== "string" || members.includes(known);
     assert(isListed, "client service: the leader is not among the members");
     const leader = known === true && this.#clients.size > ATTRACTED_MAX ? undefined : known;
-    return { members, leader, key: `${members} ${leader}` };
+    const isBehind = this.#isBehind;
+    return { members, leader, isBehind, key: `${members} ${leader} ${isBehind}` };
+  }
+
+  #checkProgress(): void {
+    const { progress } = this.#host;
+    const goal = this.#commits.shift() ?? 0;
+    this.#commits.push(progress?.leaderCommit ?? 0);
+    this.#isBehind =
+      progress !== undefined && (progress.leaderCommit === undefined || progress.applied < goal);
   }
 
   #check(): void {
     this.#timer = this.#clock.setTimer(CHECK_MS, () => {
       const { isLed, isFull, leader } = this.#host;
+      this.#checkProgress();
       if (!isLed || isFull) this.#checksLeft--;
       else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
       const view = this.#view();

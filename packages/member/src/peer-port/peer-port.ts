@@ -82,6 +82,11 @@ export class PeerPort implements ClientHost {
     return isDiskFull && role !== "leader";
   }
 
+  get progress(): ClientHost["progress"] {
+    const { role, applied } = this.#replica.coreStatus();
+    return role === "leader" ? undefined : { applied, leaderCommit: this.#replica.leaderCommit };
+  }
+
   get isRemoved(): boolean {
     return this.#replica.standing.isRemoved;
   }

@@ -48,6 +48,8 @@ const REMOVED = "This member was removed from the cluster: use another one";
 export interface View {
   readonly members: readonly string[];
   readonly leader: Leader;
+  /** Clients should look for another member. They stay if they find no better one. */
+  readonly isBehind?: boolean;
   /** Differs whenever the others do. */
   readonly key: string;
 }
@@ -95,10 +97,11 @@ export class ServedClient {
   }
 
   /** Sends it if it is news to the client. */
-  tell({ members, leader, key }: View): void {
+  tell(view: View): void {
+    const { key } = view;
     if (!this.#isWelcome || key === this.#told) return;
     this.#told = key;
-    this.#line.send(encodePacket(0, "members", members, leader));
+    this.#line.send(encodePacket(0, "members", ...fieldsOf(view)));
   }
 
   /** This member can't follow the cluster, so it can't finish what the client waits for. */
@@ -145,11 +148,11 @@ export class ServedClient {
       }
       this.#refuse(refusal);
     } else {
-      const { members, leader, key } = this.#view();
+      const view = this.#view();
       const { clusterId } = this.#host;
       this.#isWelcome = true;
-      this.#told = key;
-      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, members, leader));
+      this.#told = view.key;
+      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, ...fieldsOf(view)));
     }
   }
 
@@ -304,6 +307,10 @@ export class ServedClient {
     this.#line.send(bytes);
     if (isLarge) void this.#hold(bytes, bytes.length, this.#line.drained());
   }
+}
+
+function fieldsOf({ members, leader, isBehind }: View): readonly unknown[] {
+  return isBehind ? [members, leader, true] : [members, leader];
 }
 
 function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined {

@@ -89,7 +89,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/member-link.js",
-        find: "this.#events.offered();",
+        find: "this.#events.offered(this.#urgency);",
         put: "this.stay();",
       },
     ],
