@@ -122,3 +122,60 @@ test("a leader that closes passes over a voter that has reported a full disk", a
     });
   }
 });
+
+/** Makes the two followers report that they can't reach each other. Returns the leader. */
+async function separateFollowers(cluster: Ranked): Promise<number> {
+  const { leader = 0 } = cluster;
+  for (const id of IDS)
+    if (id !== leader) cluster.at(id).member.replica.reaches = (other) => other === leader;
+  await cluster.stage.clock.sleep(15_000);
+  return leader;
+}
+
+test("a slow leader stays for as long as its followers can't reach each other", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    const leader = await separateFollowers(cluster);
+    slowDown(cluster, leader, () => 100);
+    await clock.sleep(30_000);
+    assert.equal(cluster.leader, leader);
+
+    for (const id of IDS) cluster.at(id).member.replica.reaches = () => true;
+    await clock.sleep(3000);
+
+    assert.notEqual(cluster.leader ?? leader, leader);
+  }));
+
+for (const cause of ["directory-lost", "disk-low", "close", "transfer"] as const) {
+  test(`followers that can't reach each other don't prevent a hand-over for: ${cause}`, () =>
+    withPriorities([1, 1, 1], async (cluster, stage) => {
+      const leader = await separateFollowers(cluster);
+      const { port, replica } = cluster.at(leader).member;
+      const { term } = cluster;
+
+      if (cause === "close") await stage.close(leader);
+      else if (cause === "transfer") replica.request({ kind: "transfer", to: (leader % 3) + 1 });
+      else port.health.ofHost = () => raise(cause, "is ill");
+      await stage.clock.sleep(cause === "close" ? 100 : 5000);
+
+      assert.equal(cluster.term, term + 1);
+    }));
+}
+
+test("transfer-1 a leader whose disk hangs chooses its successor like any other", async () => {
+  for (const priorities of [
+    [5, 0, 1],
+    [5, 1, 0],
+  ]) {
+    await withPriorities(priorities, async (cluster, { clock, disks }) => {
+      await clock.sleep(15_000);
+      const { term } = cluster;
+
+      const hang = disks.get(1)?.faults.hang();
+      await cluster.at(2).member.cluster.kv.put("key", "value");
+      await clock.sleep(3000);
+      hang?.lift();
+
+      assert.deepEqual([cluster.leader, cluster.term], [priorities.indexOf(1) + 1, term + 1]);
+    });
+  }
+});

@@ -5,12 +5,12 @@
 
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
 import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
 import type { Fitness } from "../priorities/fitness.ts";
 import { NOTICEABLE_MS } from "../priorities/loop-delay.ts";
 import {
   type Answer,
+  cutOffBy,
   type Following,
   observe,
   type Peer,
@@ -47,6 +47,20 @@ export class PeerTable {
   /** As of the last update. Empty unless this member leads. */
   get followers(): readonly Follower[] {
     return [...this.#rows.values()].filter((one): one is Follower => one.following !== undefined);
+  }
+
+  /** The followers that answer this leader, as of the last update. */
+  get served(): readonly Follower[] {
+    return this.followers.filter(
+      ({ following: { progress } }) => progress.match > 0 && this.#answers(progress),
+    );
+  }
+
+  /** The peers to which there has been no connection for an election timeout. */
+  get unreached(): readonly NodeId[] {
+    return [...this.#rows.values()].flatMap(({ id, awayMs = 0 }) =>
+      awayMs >= this.#timeoutMs ? id : [],
+    );
   }
 
   /** Call this at least once per election timeout, and before reading the rows. */
@@ -139,8 +153,13 @@ export class PeerTable {
     const mayVote = report.flaw === undefined && !this.#missesVoter(peer, report);
     const fitSince = mayVote ? at - (fitForMs ?? 0) : at;
     const mayVoteSince = Math.max(last?.mayVoteSince ?? fitSince, fitSince);
-    const objection = report.flaw ?? this.#objectionTo(peer, report);
-    const isUnbroken = recent && (objection ?? recent.objection) === undefined;
+    const objection = report.flaw ?? this.#objectionTo(report);
+    const reachesAll = (polled: Candidacy): boolean =>
+      cutOffBy(peer, this.served, polled).length === 0;
+    const isUnbroken =
+      recent &&
+      (objection ?? recent.objection) === undefined &&
+      [report, recent.report].every(reachesAll);
     const mayLeadSince = isUnbroken && recent.at >= laggedAt ? recent.mayLeadSince : at;
     return { report, at, hasList, mayVote, mayVoteSince, objection, mayLeadSince };
   }
@@ -148,31 +167,19 @@ export class PeerTable {
   /** A voter that reaches only the leader couldn't take part in the next election. */
   #missesVoter(peer: Peer, { reaches = [] }: Candidacy): boolean {
     const { voters } = this.#parts.replica.members;
-    return this.#missedBy(peer, reaches).some(
-      ({ id, following }) => voters.includes(id) && following.lag === undefined,
-    );
+    const others = this.served.filter(({ id }) => id !== peer.id && voters.includes(id));
+    return others.some(({ id, following }) => !reaches.includes(id) && following.lag === undefined);
   }
 
-  #objectionTo(peer: Peer, { applied, reaches, delayMs = 0 }: Candidacy): string | undefined {
+  #objectionTo({ applied, delayMs = 0 }: Candidacy): string | undefined {
     const { loop, leadership } = this.#fitness;
     // Even a slow voter is better than a leader with priority 0, or one that must resign.
     const mayStay = this.#parts.priorities.own.priority > 0 && leadership !== "resigns";
-    if (mayStay && delayMs >= Math.max(NOTICEABLE_MS, 2 * loop.medianMs))
+    if (mayStay && delayMs >= Math.max(NOTICEABLE_MS, 2 * loop.typicalMs))
       return "has a slow event loop";
-    if (applied === undefined || reaches === undefined) return undefined;
+    if (applied === undefined) return undefined;
     const { ms } = this.#parts.replica.lagAfter(applied);
-    if (ms > this.#timeoutMs) return "applies entries too slowly";
-    // A majority would elect it, but the rest and their callers would have no leader.
-    const lost = this.#missedBy(peer, reaches).map(({ id }) => id);
-    return lost.length === 0 ? undefined : `doesn't reach ${listed(lost)}`;
-  }
-
-  /** The members that this leader serves, and that the peer isn't connected to. */
-  #missedBy(peer: Peer, reaches: readonly NodeId[]): readonly Follower[] {
-    return this.followers.filter(({ id, following: { progress } }) => {
-      const isServed = progress.match > 0 && this.#answers(progress);
-      return isServed && id !== peer.id && !reaches.includes(id);
-    });
+    return ms > this.#timeoutMs ? "applies entries too slowly" : undefined;
   }
 
   #lagOf(progress: PeerStatus): string | undefined {
@@ -188,6 +195,6 @@ export class PeerTable {
 
   /** A follower isn't to blame for what this member's own event loop adds to a round trip. */
   get #slackMs(): number {
-    return this.#timeoutMs / 2 + DELAYS_PER_ROUND_TRIP * this.#fitness.loop.medianMs;
+    return this.#timeoutMs / 2 + DELAYS_PER_ROUND_TRIP * this.#fitness.loop.typicalMs;
   }
 }

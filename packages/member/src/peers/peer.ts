@@ -9,7 +9,7 @@
  * | version, commands, priority  | its hello             | kept              | unknown         |
  * | how long it is away, or up   | the connection to it  | kept              | counted from 0  |
  * | that it is closing           | its calls and answers | kept              | unknown         |
- * | its space, whether it is fit | its reports           | kept              | told again      |
+ * | its space, fitness and reach | its reports           | kept              | told again      |
  * | its lag, flaws and fitness   | replication and polls | unknown           | unknown         |
  *
  * The replica keeps the hellos. A peer whose formats are unknown counts as the oldest release of
@@ -69,9 +69,9 @@ export interface Answer {
   /** It reports no flaw, and reaches the voters that keep up. */
   readonly mayVote: boolean;
   readonly mayVoteSince: number;
-  /** Why it shouldn't lead: a flaw, slow applying, or a member that it doesn't reach. */
+  /** Why it shouldn't lead: a flaw, a slow event loop, or slow applying. */
   readonly objection: string | undefined;
-  /** Since when it has been polled without a gap, without lag and without an objection. */
+  /** Since when it has been polled without a gap, lag, an objection or an unreached member. */
   readonly mayLeadSince: number;
 }
 
@@ -164,23 +164,33 @@ export function reportOf(
 }
 
 /** A peer that a leader could hand over to. */
-export interface Successor {
-  readonly peer: Peer;
+export interface Successor<P extends Peer = Peer> {
+  readonly peer: P;
   readonly priority: number;
-  /** Nothing is known against it. */
+  /** Nothing is known against its process, its disk or its state. */
   readonly isHealthy: boolean;
+  /** The members that have a leader now, and would have none if this peer took over. */
+  readonly cutsOff: readonly NodeId[];
 }
 
 /** What `successors` needs beside the rows. */
 export interface Ranking extends Pick<Moment, "now" | "timeoutMs"> {
+  /** The voters and learners that answer this leader. */
+  readonly served: readonly Peer[];
   readonly priorityOf: (id: NodeId) => number;
   readonly canStore: (id: NodeId) => boolean;
   /** Whether the peer has to wait, because hand-overs to it have failed. */
   readonly isBackedOff: (id: NodeId) => boolean;
 }
 
-/** The voters that keep up, the best first: by health, then by priority, then by length of log. */
-export function successors(voters: readonly Peer[], ranking: Ranking): readonly Successor[] {
+/**
+ * The voters that keep up, the best first: by health, by the members that they reach, by priority,
+ * and then by length of log. Every hand-over without a named target goes by this list.
+ */
+export function successors<P extends Peer>(
+  voters: readonly P[],
+  ranking: Ranking,
+): readonly Successor<P>[] {
   const isHealthy = (peer: Peer): boolean =>
     (reportOf(peer)?.leadership ?? "fit") === "fit" &&
     ranking.canStore(peer.id) &&
@@ -190,13 +200,37 @@ export function successors(voters: readonly Peer[], ranking: Ranking): readonly 
   const matchOf = ({ peer }: Successor): number => peer.following?.progress.match ?? 0;
   return voters
     .filter(({ following }) => following !== undefined && following.lag === undefined)
-    .map((peer) => ({ peer, priority: ranking.priorityOf(peer.id), isHealthy: isHealthy(peer) }))
+    .map((peer) => ({
+      peer,
+      priority: ranking.priorityOf(peer.id),
+      isHealthy: isHealthy(peer),
+      cutsOff: cutOffBy(peer, ranking.served, recentAnswer(peer, ranking)?.report),
+    }))
     .sort(
       (a, b) =>
         Number(b.isHealthy) - Number(a.isHealthy) ||
+        a.cutsOff.length - b.cutsOff.length ||
         b.priority - a.priority ||
         matchOf(b) - matchOf(a),
     );
+}
+
+/**
+ * Those of the `served` members that this peer couldn't lead, because a connection is missing in
+ * either direction. Versions up to 0.7 say whom they reach only in `polled`, their answer to a poll.
+ */
+export function cutOffBy(
+  peer: Peer,
+  served: readonly Peer[],
+  polled?: Candidacy,
+): readonly NodeId[] {
+  const misses = (from: Peer, to: Peer): boolean =>
+    reportOf(from)?.unreached?.includes(to.id) === true;
+  const isReached = (other: Peer): boolean =>
+    polled?.reaches?.includes(other.id) ?? !misses(peer, other);
+  return served
+    .filter((other) => other.id !== peer.id && (!isReached(other) || misses(other, peer)))
+    .map(({ id }) => id);
 }
 
 /** A peer counts as closing until its next start, whatever an answer that was overtaken says. */

@@ -1,10 +1,14 @@
 /** What a member tells its peers about itself. `reports.ts` sends and receives it. */
 
+import type { NodeId } from "@holdfast/raft";
+
 /** The worst that a member's conditions say about its leading: see `health.ts`. */
 export type Leadership = "fit" | "unfit" | "resigns";
 
 export interface OwnReport {
   readonly leadership: Leadership;
+  /** The members that this voter has no connection to. Versions up to 0.7 don't say. */
+  readonly unreached?: readonly NodeId[];
   readonly lacksMemory: boolean;
   readonly lacksDisk: boolean;
   /** They replace the quotas in the member's hello. A member without a budget has none. */

@@ -1,7 +1,7 @@
 /**
  * The call `space` on the port for peers. With it, a member tells all others what only it can know:
- * whether it lacks space, whether it is fit to lead, and its priority. It calls them when that
- * changes, so a healthy cluster makes no such calls.
+ * whether it lacks space, whether it is fit to lead, whom it can't reach, and its priority. It
+ * calls them when that changes, so a healthy cluster makes no such calls.
  *
  * Version 0.6 reads only the part about space, and earlier versions refuse the call. They get the
  * priority by the call `candidacy`. The reports don't travel in the log, because a replay would
@@ -68,6 +68,25 @@ export class Reports {
     this.#accurateAt = now;
   }
 
+  /**
+   * Silence can't stand for an empty list, because versions up to 0.7 are silent too. So a leader
+   * also sends an empty one as soon as a lack of disk space makes its peers depend on `isPresent`.
+   */
+  noteUnreached(unreached: readonly NodeId[], isLeader: boolean): void {
+    const { voters } = this.#parts.replica.members;
+    const isAwaited = isLeader && voters.some((id) => this.of(id)?.lacksDisk);
+    const told = this.#own.unreached ?? (isAwaited ? undefined : []);
+    if (unreached.join() !== told?.join()) this.change({ unreached });
+  }
+
+  /** Whether this peer can be part of a quorum. For that, it is enough that the leader reaches it. */
+  isPresent(id: NodeId): boolean {
+    const { replica } = this.#parts;
+    if (replica.reaches(id)) return true;
+    const { leader } = replica.coreStatus();
+    return id !== leader && this.#table.reportOf(leader)?.unreached?.includes(id) === false;
+  }
+
   /** The report of any member. Undefined if a peer has reported nothing since its start. */
   of(id: NodeId): OwnReport | undefined {
     return id === this.#parts.replica.coreStatus().id ? this.#own : this.#table.reportOf(id);
@@ -80,7 +99,7 @@ export class Reports {
     const isValid = [serial, quotaBytes, memoryQuotaBytes].every(
       (value) => typeof value === "number" && value > 0,
     );
-    if (!isValid || typeof from !== "number") return false;
+    if (!isValid || !Array.isArray(heard.unreached ?? []) || typeof from !== "number") return false;
     if (!this.#table.noteReport(from, { ...heard, leadership })) return false;
     this.#parts.priorities.note(from, Object(report).claim);
     this.onReport();

@@ -24,6 +24,8 @@ interface Handicap {
   readonly since: number;
   /** What a healthy voter has instead. */
   readonly cure: string;
+  /** Writes stop if this leader stays, so it goes even if its successor won't reach all members. */
+  readonly stopsWrites?: true;
 }
 
 /** The flaw of a member whose state differs. */
@@ -58,10 +60,11 @@ export class Fitness {
   /** Why the callers on other members would be better off with another leader, if they would. */
   get handicap(): Handicap | undefined {
     const { loop, disk } = this.#health;
+    // Once the log is full too, all writes would pause until the others have held an election.
+    if (this.#shortSince !== undefined)
+      return { since: this.#shortSince, cure: "more disk space", stopsWrites: true };
     if (loop.slowSince !== undefined) return { since: loop.slowSince, cure: "a faster event loop" };
     if (disk.slowSince !== undefined) return { since: disk.slowSince, cure: "a faster disk" };
-    // Once the log is full too, all writes would pause until the others have held an election.
-    if (this.#shortSince !== undefined) return { since: this.#shortSince, cure: "more disk space" };
     return undefined;
   }
 
@@ -94,7 +97,7 @@ export class Fitness {
     const flaw = this.#flawIn(this.#health.conditions(status));
     const reaches = [...replica.releases.keys()].filter((id) => replica.reaches(id));
     const fitForMs = this.#clock.now() - this.#fitSince;
-    return { flaw, fitForMs, delayMs: this.loop.medianMs, applied: status.applied, reaches };
+    return { flaw, fitForMs, delayMs: this.loop.typicalMs, applied: status.applied, reaches };
   }
 
   /** Also restarts the time for which this member has been fit, unless it only has to wait. */

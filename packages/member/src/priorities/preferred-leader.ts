@@ -25,6 +25,9 @@ import { SlowLeader } from "./slow-leader.ts";
 export const STABLE_TIMEOUTS = 10;
 /** Election timeouts after which a transfer has failed: the leader gives up after one. */
 const TRANSFER_TIMEOUTS = 3;
+const UNANSWERED = "hasn't answered yet";
+
+type Ranked = readonly Successor<Follower>[];
 
 /** What a member knows of itself and its peers, and how they tell each other. */
 export interface PeerParts {
@@ -99,14 +102,19 @@ export class PreferredLeader {
     const againMs = isIdle ? this.#timeoutMs / 2 : replica.standing.heartbeatMs / 2;
     this.#alarm.by(this.#fitness.sample(status, againMs));
     this.reports.noteLeadership(this.#fitness.leadership);
+    this.peers.update();
+    // Only voters can take over. If all learners told each other of an absent member too, the
+    // number of calls would grow with the square of the cluster's size.
+    const isVoter = partOf(replica.members, status.id) === "voter";
+    this.reports.noteUnreached(isVoter ? this.peers.unreached : [], status.role === "leader");
     this.reports.spread();
     if (status.leader !== NO_NODE) this.#setbacks.noteLeader(status.leader, now);
     this.#followTransfer(status, now);
     this.#oldLeader.look(status, now);
-    this.peers.update();
     if (status.role !== "leader") return;
     this.#lead(now);
     this.#yieldIfSlow(now);
+    replica.rankSuccessors();
   }
 
   #followTransfer({ leader }: CoreStatus, now: number): void {
@@ -132,16 +140,36 @@ export class PreferredLeader {
     for (const one of candidates) {
       if (one.following.lag === undefined) this.peers.poll(one, () => this.look());
     }
-    const fit = candidates.filter((one) => flawOf(one) === undefined);
-    const due = fit.find((one, rank) => this.#waitMs(one, rank, now) === 0);
     const [best] = candidates;
-    if (best !== undefined && own >= 0) this.delay = this.#delayFor(best, now);
+    if (best === undefined) return;
+    const ranked = this.#successors().filter(({ peer }) =>
+      candidates.some(({ id }) => id === peer.id),
+    );
+    const due = this.#mustResign ? this.#heirAmong(ranked, now) : this.#preferredAmong(ranked, now);
+    if (own >= 0) this.delay = this.#delayFor(best, ranked, now);
     // Only on a fresh answer: each failed transfer pauses writes for an election timeout.
     const answeredAt = due?.following.answer?.at ?? 0;
     const isFresh = now - answeredAt <= this.#parts.replica.standing.heartbeatMs;
     if (due === undefined || !isFresh || this.#transfer !== undefined) return;
     assert(this.#priorityOf(due) >= own, "priorities: hands over downward");
     this.#handOver(due.id, now, this.#mustResign ? "is healthy" : "has a higher priority");
+  }
+
+  /** A leader that may stay doesn't hand over if that would leave a member without a leader. */
+  #preferredAmong(ranked: Ranked, now: number): Follower | undefined {
+    return ranked
+      .flatMap(({ peer, cutsOff }) =>
+        cutsOff.length === 0 && flawOf(peer) === undefined ? peer : [],
+      )
+      .find((peer, rank) => this.#waitMs(peer, rank, now) === 0);
+  }
+
+  /** A leader that must resign takes the best voter without a flaw, and waits for its answer. */
+  #heirAmong(ranked: Ranked, now: number): Follower | undefined {
+    const mayLead = ({ peer }: Ranked[number]): boolean =>
+      (flawOf(peer) ?? UNANSWERED) === UNANSWERED && this.#waitMs(peer, 0, now) === 0;
+    const best = ranked.find(mayLead)?.peer;
+    return best && flawOf(best) === undefined ? best : undefined;
   }
 
   #yieldIfSlow(now: number): void {
@@ -166,6 +194,7 @@ export class PreferredLeader {
     if (!this.#slowLeader.isDue(handicap.since, now)) return [];
     return this.#successors()
       .filter(({ priority, isHealthy }) => isHealthy && priority > 0)
+      .filter(({ cutsOff }) => cutsOff.length === 0 || handicap.stopsWrites)
       .flatMap(({ peer }) => (now - peer.upSince >= this.#stableMs ? peer.id : []));
   }
 
@@ -189,19 +218,22 @@ export class PreferredLeader {
     return true;
   }
 
-  #delayFor(best: Follower, now: number): string {
+  #delayFor(best: Follower, ranked: Ranked, now: number): string {
+    const { cutsOff = [] } = ranked.find(({ peer }) => peer.id === best.id) ?? {};
+    const cut = cutsOff.length === 0 ? undefined : `doesn't reach ${listed(cutsOff)}`;
     const seconds = Math.max(1, Math.ceil(this.#waitMs(best, 0, now) / 1000));
-    const why = flawOf(best) ?? `must stay healthy for another ${seconds} s`;
+    const why = flawOf(best) ?? cut ?? `must stay healthy for another ${seconds} s`;
     return `leads in place of ${listed([best.id])}, which has a higher priority but ${why}`;
   }
 
-  /** For a leader that has no time to ask, and goes by what its peers have reported. */
-  #successors(): readonly Successor[] {
+  /** The ranking goes by reports and recent answers, because a leader may have no time to ask. */
+  #successors(): Ranked {
     this.peers.update();
     const now = this.#parts.clock.now();
     return successors(this.#rankedVoters(), {
       now,
       timeoutMs: this.#timeoutMs,
+      served: this.peers.served,
       priorityOf: (id) => this.priorities.of(id) ?? 0,
       canStore: this.#parts.replica.isDurable,
       isBackedOff: (id) => this.#setbacks.waitMs(id, now) > 0,
@@ -223,5 +255,5 @@ export class PreferredLeader {
 
 /** Why this peer can't lead now, as the predicate of a sentence. */
 function flawOf({ following: { lag, laggedAt, answer } }: Follower): string | undefined {
-  return lag ?? (answer && answer.at >= laggedAt ? answer.objection : "hasn't answered yet");
+  return lag ?? (answer && answer.at >= laggedAt ? answer.objection : UNANSWERED);
 }

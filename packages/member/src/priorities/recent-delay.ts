@@ -7,7 +7,7 @@ const SAMPLES = 11;
 const SAMPLE_GAP_MS_MIN = 250;
 
 export class RecentDelay {
-  medianMs = 0;
+  typicalMs = 0;
   /** Undefined unless the member is slow. */
   slowSince: number | undefined;
   readonly #noticeableMs: number;
@@ -15,7 +15,7 @@ export class RecentDelay {
   readonly #samples: number[] = Array.from({ length: SAMPLES }, () => 0);
   #sampledAt = Number.NEGATIVE_INFINITY;
 
-  /** From `slowMs` on the member is slow, until the median is below `noticeableMs` again. */
+  /** From `slowMs` on the member is slow, until the delay is below `noticeableMs` again. */
   constructor(noticeableMs: number, slowMs: number) {
     this.#noticeableMs = noticeableMs;
     this.#slowMs = slowMs;
@@ -23,17 +23,18 @@ export class RecentDelay {
 
   /** Whether other members would be better leaders. */
   get isNoticeable(): boolean {
-    return this.medianMs >= this.#noticeableMs;
+    return this.typicalMs >= this.#noticeableMs;
   }
 
-  /** A timer that was due at `dueAt` has measured this delay. */
-  note(delayMs: number, dueAt: number, now: number): void {
+  /** A timer that was due at `dueAt` has measured this delay. `leastMs` replaces a lower median. */
+  note(delayMs: number, dueAt: number, now: number, leastMs = 0): void {
     if (dueAt - this.#sampledAt < SAMPLE_GAP_MS_MIN) return;
     this.#sampledAt = now;
     this.#samples.shift();
     this.#samples.push(delayMs);
-    this.medianMs = this.#samples.toSorted((a, b) => a - b)[SAMPLES >> 1] ?? 0;
-    if (this.medianMs >= this.#slowMs) this.slowSince ??= now;
+    const medianMs = this.#samples.toSorted((a, b) => a - b)[SAMPLES >> 1] ?? 0;
+    this.typicalMs = Math.max(medianMs, leastMs);
+    if (this.typicalMs >= this.#slowMs) this.slowSince ??= now;
     else if (!this.isNoticeable) this.slowSince = undefined;
   }
 }

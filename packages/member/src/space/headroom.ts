@@ -117,7 +117,7 @@ export class Headroom {
   get #isDispensable(): boolean {
     const { replica, reports } = this.#parts;
     const { voters } = replica.members;
-    const others = voters.filter((id) => replica.releases.has(id) && replica.reaches(id));
+    const others = voters.filter((id) => replica.releases.has(id) && reports.isPresent(id));
     // Under load, each member lacks memory at times. That is no reason for this one to come back.
     const { ignoresLeader } = replica.space.receiver;
     const able = others.filter(
@@ -167,11 +167,12 @@ export class Headroom {
     const { replica, reports } = this.#parts;
     const others = [...replica.releases.keys()].filter((id) => replica.reaches(id));
     const { id: own } = replica.coreStatus();
-    const reached = [own, ...others];
     const stuck = this.#lacksMemory ? own : others.find((id) => reports.of(id)?.lacksMemory);
     if (stuck !== undefined) return `member ${numberOf(stuck)} ${NO_MEMORY}`;
     const { voters } = replica.members;
-    const voting = reached.filter((id) => voters.includes(id));
+    const voting = [own, ...replica.releases.keys()].filter(
+      (id) => voters.includes(id) && (id === own || reports.isPresent(id)),
+    );
     const full = voting.filter((id) => reports.of(id)?.lacksDisk);
     const hasQuorum = voting.filter((id) => replica.isDurable(id)).length > voters.length / 2;
     if (hasQuorum || full[0] === undefined) return undefined;

@@ -30,7 +30,7 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     "preferred-misses-member",
     "A member takes over that doesn't reach all that the leader does",
     {
-      change: ["peers/peer-table", "return lost.length === 0 ?", "return true ?"],
+      change: ["peers/peer", "other.id !== peer.id &&", "false &&"],
       expect: FLAPS,
     },
   ),
