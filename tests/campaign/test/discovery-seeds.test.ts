@@ -28,7 +28,7 @@ test("seeds with discovery pass with each kind of episode", async () => {
 
 test("a replica that stays ill harms no caller on the others, and keeps no new one out", async () => {
   // A leader that is busy, has a slow disk or a thin link, and a learner with a full disk.
-  for (const seed of [9, 12, 15, 20]) await passes(seed, { recipe: "minority" });
+  for (const seed of [13, 16, 19, 28]) await passes(seed, { recipe: "minority" });
 });
 
 test("a cluster goes on once a silent address has left DNS", async () => {

@@ -114,8 +114,9 @@ test("operators change the members, adopt a file, read large values and import k
 });
 
 test("a member that stays ill harms no caller on the other members", async () => {
-  // One seed for each illness of a leader, and one for a learner.
-  for (let seed = 9; seed <= 18; seed++) await passes(seed, { recipe: "minority" });
+  // One seed for each illness of a leader, then a learner that hears nothing, and three cuts.
+  const ofLeader = Array.from({ length: 13 }, (_, nth) => 13 + nth);
+  for (const seed of [...ofLeader, 33, 39, 53, 69]) await passes(seed, { recipe: "minority" });
 });
 
 test("links-2 links-4 links-5 links-8 thin links cost no election, no lock and no copy", async () => {

@@ -28,11 +28,13 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     "A leader whose event loop is busy goes on leading",
     ["member/priorities/preferred-leader", "this.#yieldIfSlow(now);", ""],
     "calls are as fast",
+    "a slow leader hands over",
   ),
   bug(
     "slow-leader-asks-too-late",
     "A slow leader hands over from a timer, when the last answer is too old for the core",
     ["replica/replica", "this.#parts.driver.awaited = { from, listener };", "listener();"],
+    "a slow leader hands over",
     "calls are as fast",
   ),
   bug(
@@ -40,6 +42,59 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     "A voter without disk space counts as a spare one",
     ["replica/spare-voters", ".filter(isDurable)", ""],
     "a spare voter may fail",
+  ),
+  bug(
+    "heartbeats-pass-stuck-entry",
+    "Heartbeats pass a large entry of which no byte arrives",
+    ["replica/driver/congestion", 'this.#network.isDelivering?.(to, "append")', "true"],
+    "its clients are served",
+    "each call succeeds",
+  ),
+  bug(
+    "losing-leader-stays",
+    "A leader stays although its entries keep getting lost",
+    ["raft/leading", "if (blocksMajority(raft, leader))", "if (false)"],
+    "its clients are served",
+    "each call succeeds",
+  ),
+  bug(
+    "pause-counts-once",
+    "A long pause counts as one late timer",
+    ["member/priorities/recent-delay", "Math.max(medianMs, leastMs)", "medianMs"],
+    "a slow leader hands over",
+    "calls are as fast",
+  ),
+  bug(
+    "successor-cuts-off-member",
+    "Voters don't report whom they can't reach",
+    ["member/priorities/preferred-leader", "isVoter ? this.peers.unreached : []", "[]"],
+    "each call succeeds",
+    "its clients are served",
+  ),
+  bug(
+    "client-stays-behind",
+    "A client stays with a member that is behind",
+    ["cluster/client/member-link", "isBehind === true", "false"],
+    "its clients are served",
+  ),
+  bug(
+    "open-calls-stay-behind",
+    "A client that leaves a stuck member doesn't send its open calls again",
+    ["cluster/client/calls", "one.isSent &&= one.item !== undefined", ""],
+    "its clients are served",
+  ),
+  bug(
+    "silent-leader-is-current",
+    "A learner that hears nothing keeps its clients",
+    ["replica/replica", "isSilent ? undefined :", ""],
+    "its clients are served",
+  ),
+  bug(
+    "unreached-voter-is-absent",
+    "A follower refuses writes because it doesn't reach a voter with space",
+    ["member/peers/reports", "return id !== leader &&", "return false &&"],
+    "its clients are served",
+    "each call succeeds",
   ),
   {
     ...bug(

@@ -49,6 +49,9 @@ export class ScriptedCluster extends Checker {
         judge.expect("members: none stops", this.stops !== undefined, program, () => `${error}`);
         this.stops?.push(`${error}`);
         program.handle?.fail(error as Error);
+        // A real member that has stopped closes its port, so its clients look for another one.
+        if (program.member !== undefined) program.member.isClosed = true;
+        for (const connection of this.world.connectionsOf(program)) connection.reset();
       },
     });
     this.dice = this.world.dice.fork(`${plan.script}`);

@@ -348,7 +348,9 @@ export class World {
 
   #isConnected(one: number, other: number): boolean {
     const isCut = this.network.isCut(one, other) || this.network.isCut(other, one);
-    return !isCut && this.hosts[other - 1]?.program?.isAwake === true;
+    const program = this.hosts[other - 1]?.program;
+    // A process that is only short of CPU time still acknowledges what it receives.
+    return !isCut && program !== undefined && (program.isAwake || program.process.isBusy);
   }
 
   #diskOf(host: Host, { process }: Program): SimDisk {
