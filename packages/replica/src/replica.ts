@@ -361,14 +361,14 @@ export class Replica<R> {
 
   /**
    * @internal The commit index that a leader has last reported to this node. Undefined if the node
-   * follows a leader that has long been silent, as a learner does, which never starts an election.
+   * ignores its leader, or hasn't heard it for long. A learner keeps following a silent leader.
    */
   get leaderCommit(): Index | undefined {
     const { driver } = this.#parts;
     const { role, config } = driver.raft;
     const isLed = role.kind === "follower" && role.leader !== NO_NODE;
     const isSilent = isLed && driver.now() - role.heardAt > config.electionTimeoutMaxMs;
-    return isSilent ? undefined : driver.catchUp.leaderCommit;
+    return isSilent || this.space.receiver.ignoresLeader ? undefined : driver.catchUp.leaderCommit;
   }
 
   /**

@@ -86,7 +86,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "silent-leader-is-current",
     "A learner that hears nothing keeps its clients",
-    ["replica/replica", "isSilent ? undefined :", ""],
+    ["replica/replica", "isSilent ||", ""],
     "its clients are served",
   ),
   bug(
