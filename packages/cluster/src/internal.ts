@@ -72,7 +72,7 @@ export {
 export type { Outcome } from "./machine/run-command.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";
 export { STATE } from "./machine/version.ts";
-export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
+export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { bytesOf } from "./recipes/keys.ts";
 export { HeldLease, type Platform, type StandIn } from "./recipes/lease.ts";

@@ -29,10 +29,21 @@ export interface ApplicationPort {
    * Yields the answer to a query, and again each time that it has changed. Changes that follow each
    * other quickly may be joined. Goes on after lost connections, and ends when the signal fires.
    */
-  watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array>;
+  watch(
+    name: string,
+    input: unknown,
+    signal: Signal | undefined,
+    caller?: Caller,
+  ): AsyncIterable<Uint8Array>;
 }
 
-export interface PortCallOptions extends CallOptions {
+/** What a member needs to run a validator for a caller in the same process. A client ignores it. */
+export interface Caller {
+  /** Calls `run` in the asynchronous context of the call. */
+  readonly inContext?: (<T>(run: () => T) => T) | undefined;
+}
+
+export interface PortCallOptions extends CallOptions, Caller {
   /** The command is refused unless this key of the store still exists when it is applied. */
   readonly holder?: Holder;
 }

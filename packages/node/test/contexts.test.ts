@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import { contextsOf } from "@holdfast/cluster/internal";
 import { testCluster } from "@holdfast/sim";
 import { eventually, tmpDir } from "@holdfast/testkit";
-import { type Cluster, connect, machine, open } from "../src/index.ts";
+import { type Cluster, connect, machine, nextVersion, open } from "../src/index.ts";
 
 const tenants = new AsyncLocalStorage<{ name: string }>();
 /** For each call of a function: whose it is, what it is, and the tenant that it has seen. */
@@ -16,10 +16,14 @@ const seen = new Set<string>();
 const note = (what: string) => void seen.add(`${what} sees ${tenants.getStore()?.name}`);
 const logged = () => note("logger");
 const log = { debug: logged, info: logged, warn: logged, error: logged };
-const validator = { "~standard": { validate: (value: unknown) => note("validator") ?? { value } } };
+const validate = (value: unknown) => note(`${value}'s validator`) ?? { value };
+const validateLater = (value: unknown) => Promise.resolve(value).then(validate);
 const counter = machine({
   state: () => ({ total: 0 }),
-  inputs: { add: validator },
+  inputs: {
+    add: { "~standard": { validate } },
+    total: { "~standard": { validate: validateLater } },
+  },
   commands: { add: (state) => note("command") ?? ++state.total },
   queries: { total: (state) => note("query") ?? state.total },
 });
@@ -43,12 +47,12 @@ async function useEverything(cluster: Cluster<typeof counter>, name: string) {
   const nextRun = (after: Date) => note(`${name}'s nextRun`) ?? new Date(after.getTime() + 1e9);
   cluster.schedule(name, { nextRun }, () => note(`${name}'s run`), { signal });
   await cluster.schedules.run(name);
-  for await (const _ of cluster.watch.total()) {
-    await cluster.do.add(1);
+  for await (const _ of cluster.watch.total(name)) {
+    await cluster.do.add(name);
     note(`${name}'s loop`);
     break;
   }
-  await (await cluster.map("flags")).set(name, await cluster.ask.total());
+  await (await cluster.map("flags")).set(name, await cluster.ask.total(name));
   await cluster.lock("shared", () => note(`${name}'s lock`));
   await cluster.once(`job ${name}`, () => note(`${name}'s job`));
   const lease = await cluster.lock("shared");
@@ -77,10 +81,13 @@ for (const [kind, openHandle] of Object.entries(HANDLES)) {
     await Promise.all(used);
 
     const own = ["nextRun", "run", "loop", "lock", "job", "term"];
-    const shared = ["validator", "command", "query", "listener"];
+    const shared = ["command", "query", "listener"];
     if (kind !== "a test cluster") shared.push("logger");
     const expected = names.flatMap((name) => own.map((what) => `${name}'s ${what} sees ${name}`));
     expected.push(...shared.map((what) => `${what} sees undefined`));
+    for (const name of names) {
+      expected.push(`${name}'s validator sees ${kind === "a client" ? undefined : name}`);
+    }
     assert.deepEqual([...seen].sort(), expected.sort());
     setFlagsFromString("--expose-gc");
     const collect = runInNewContext("gc");
@@ -90,6 +97,36 @@ for (const [kind, openHandle] of Object.entries(HANDLES)) {
     });
   });
 }
+
+test("calls that wait for a new member's first leader keep their contexts apart", async (t) => {
+  seen.clear();
+  const cluster = await member(t);
+  const add = (name: string) => tenants.run({ name }, () => cluster.do.add(name));
+
+  await Promise.all([add("acme"), cluster.do.add("no one"), add("bolt")]);
+
+  assert.deepEqual(
+    [...seen].filter((one) => one.includes("validator")),
+    [
+      "acme's validator sees acme",
+      "no one's validator sees undefined",
+      "bolt's validator sees bolt",
+    ],
+  );
+});
+
+test("a validator that only the previous version has sees its caller's context", async (t) => {
+  const dir = tmpDir(t);
+  const first = await open({ dir, machine: counter, log });
+  await first.do.add("first").finally(() => first.close());
+  const next = nextVersion(counter, { activation: "manual", inputs: { add: null } });
+  await using cluster = await open({ dir, machine: next, log });
+  seen.clear();
+
+  await tenants.run({ name: "acme" }, () => cluster.do.add("acme"));
+
+  assert.ok(seen.has("acme's validator sees acme"), [...seen].join());
+});
 
 test("a package that is loaded during a request doesn't keep that request's context", () => {
   const { detach } = tenants.run({ name: "first" }, () => contextsOf(AsyncResource));

@@ -7,7 +7,7 @@ import { checkDuration, checkNames, checkSignal, knownArguments, shown } from ".
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
-import type { ClusterPort, PortCallOptions } from "../port.ts";
+import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
@@ -52,6 +52,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   readonly #recipes: Recipes;
   readonly #publisher: Publisher;
   readonly #contexts: Contexts;
+  readonly #validatedNames: ReadonlySet<string>;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
   /** Fires with `#end`. An `AbortSignal` searches all its listeners whenever it gets one more. */
@@ -64,6 +65,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     this.#end = platform.createController();
     this.#endOfWatches = new JoinedSignal(this.#end.signal);
     this.#contexts = platform.contexts ?? NO_CONTEXTS;
+    this.#validatedNames = new Set(validatedNamesOf(options.machine));
     const withStore = { ...platform, store: port.store, detach: this.#contexts.detach };
     this.#recipes = new Recipes(withStore);
     this.#publisher = new Publisher(platform.tracingChannel, this.#contexts);
@@ -81,27 +83,28 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const { commands = {}, queries = {} } = this.#options.machine ?? {};
     const { application } = this.#options.port;
     const { lease, ...limits } = options;
-    const portOptions = (): PortCallOptions =>
-      lease === undefined ? limits : { ...limits, holder: holderOf(lease) };
+    const portOptions = (caller: Caller | undefined): PortCallOptions => {
+      const call = caller === undefined ? limits : { inContext: caller.inContext, ...limits };
+      return lease === undefined ? call : { ...call, holder: holderOf(lease) };
+    };
     const calls = {
       do: byName(commands, (name, given) =>
-        this.#publisher.call(
-          "do",
-          name,
-          async () =>
-            await readFrom(application.run(name, inputOf(name, given), portOptions()), readAnswer),
-        ),
+        this.#call("do", name, async (caller) => {
+          const answer = application.run(name, inputOf(name, given), portOptions(caller));
+          return await readFrom(answer, readAnswer);
+        }),
       ),
       ask: byName(queries, (name, given) =>
-        this.#publisher.call("ask", name, async () =>
-          readAnswer(await application.ask(name, inputOf(name, given), portOptions())),
+        this.#call("ask", name, async (caller) =>
+          readAnswer(await application.ask(name, inputOf(name, given), portOptions(caller))),
         ),
       ),
-      watch: byName(queries, (name, given) =>
-        this.#publisher.stream(() =>
-          this.#answers(name, copyForQuery(inputOf(name, given)), options),
-        ),
-      ),
+      watch: byName(queries, (name, given) => {
+        const caller = this.#validatedNames.has(name) ? this.#publisher.caller() : undefined;
+        return this.#publisher.stream(() =>
+          this.#answers(name, copyForQuery(inputOf(name, given)), options, caller),
+        );
+      }),
     };
     // The names are those of the machine.
     return calls as unknown as MachineCalls<C, Q>;
@@ -217,8 +220,20 @@ export class ClusterHandle<S, C extends object, Q extends object>
     await this.#options.close();
   }
 
+  /** Capturing a context takes time, so a call without a validator gets no `caller`. */
+  #call<T>(operation: string, name: string, run: (caller?: Caller) => Promise<T>): Promise<T> {
+    return this.#validatedNames.has(name)
+      ? this.#publisher.callWithCaller(operation, name, run)
+      : this.#publisher.call(operation, name, run);
+  }
+
   /** Only the first answer has a time limit. */
-  async *#answers(name: string, input: unknown, call: CallOptions): AsyncGenerator<unknown, void> {
+  async *#answers(
+    name: string,
+    input: unknown,
+    call: CallOptions,
+    caller: Caller | undefined,
+  ): AsyncGenerator<unknown, void> {
     const { port, platform } = this.#options;
     const { signal, lease, timeoutMs = port.store.timeoutMs ?? TIMEOUT_MS } = call;
     const stop = new JoinedSignal(signal, lease?.signal, this.#endOfWatches);
@@ -228,7 +243,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
       stop.fire();
     });
     try {
-      for await (const bytes of port.application.watch(name, input, stop)) {
+      for await (const bytes of port.application.watch(name, input, stop, caller)) {
         timer.cancel();
         yield readAnswer(bytes);
       }
@@ -266,6 +281,14 @@ function graceOf(options: CloseOptions | undefined): number | undefined {
   checkNames(options, ["graceMs"]);
   checkDuration("graceMs", options.graceMs);
   return options.graceMs;
+}
+
+/** Includes the earlier versions, because one of them runs until the cluster has switched. */
+function validatedNamesOf(
+  machine: Pick<Machine<object, object, object>, "inputs" | "previous"> | undefined,
+): readonly string[] {
+  if (machine === undefined) return [];
+  return [...Object.keys(machine.inputs ?? {}), ...validatedNamesOf(machine.previous)];
 }
 
 type Call<R> = (name: string, args: readonly unknown[]) => R;

@@ -3,7 +3,8 @@
  *
  * Timers, sockets and promises inherit the context in which they are made. Callers share batches,
  * watches and connections, so that work would carry the first caller's context to all later ones,
- * and keep it in memory. Each call therefore leaves its context, and only its task returns there.
+ * and keep it in memory. Each call therefore leaves its context, and only its task and its
+ * validator return there.
  */
 
 export interface Contexts {

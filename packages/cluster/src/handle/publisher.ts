@@ -1,9 +1,10 @@
 /**
  * The boundary between a program and the handle. It publishes calls and tasks on the host's
- * diagnostics channels (docs/guide/tools.md). Subscribers and tasks run in the caller's
- * asynchronous context, and the work of a call runs outside of it.
+ * diagnostics channels (docs/guide/tools.md). Subscribers, tasks and validators run in the
+ * caller's asynchronous context, and the work of a call runs outside of it.
  */
 
+import type { Caller } from "../port.ts";
 import { textOf } from "../recipes/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
 import { latch } from "../waiting/signals.ts";
@@ -53,13 +54,22 @@ export class Publisher {
     given: (lease: Lease) => unknown,
     run: (task: (lease: Lease) => unknown) => Promise<T>,
   ): Promise<T> {
-    // The task is bound within the call, whose span is then the parent of the task's span.
-    const start = (): Promise<T> => {
-      const task = this.task(`${operation}.task`, name, given);
-      return this.#contexts.detach(() => run(task));
-    };
-    if (this.#calls?.hasSubscribers !== true) return start();
-    return publish(this.#calls, { operation, name: nameOf(name), run: start });
+    return this.#callWith(operation, name, () => this.task(`${operation}.task`, name, given), run);
+  }
+
+  /** Like `call`, for a call with a validator. `run` gets the way back to the call's context. */
+  callWithCaller<T>(
+    operation: string,
+    name: string,
+    run: (caller: Caller) => Promise<T>,
+  ): Promise<T> {
+    return this.#callWith(operation, name, () => this.caller(), run);
+  }
+
+  /** Captures the current context. */
+  caller(): Caller {
+    const inContext = this.#contexts.bind(<T>(run: () => T): T => run());
+    return { inContext };
   }
 
   /** Opens a watch, which isn't published. */
@@ -85,6 +95,21 @@ export class Publisher {
   terms(name: string, open: () => AsyncGenerator<Lease, void>): AsyncIterable<Lease> {
     const terms = this.stream(open);
     return this.#jobs === undefined ? terms : this.#published(name, terms);
+  }
+
+  /** `bind` runs within the call, whose span is then the parent of the spans of what is bound. */
+  #callWith<B, T>(
+    operation: string,
+    name: string,
+    bind: () => B,
+    run: (bound: B) => Promise<T>,
+  ): Promise<T> {
+    const start = (): Promise<T> => {
+      const bound = bind();
+      return this.#contexts.detach(() => run(bound));
+    };
+    if (this.#calls?.hasSubscribers !== true) return start();
+    return publish(this.#calls, { operation, name: nameOf(name), run: start });
   }
 
   async *#published(name: string, terms: AsyncIterable<Lease>): AsyncGenerator<Lease, void> {

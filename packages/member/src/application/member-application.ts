@@ -3,6 +3,7 @@
 import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationPort,
+  type Caller,
   type CallOptions,
   copyForQuery,
   copyInput,
@@ -108,7 +109,7 @@ export class MemberApplication implements ApplicationPort {
           guard(this.#calls.replica, () => this.#order.leave(ticket));
         }
       }
-      const bytes = this.#checkedBytes(name, copy, holder, deadline);
+      const bytes = this.#checkedBytes(name, copy, options, deadline);
       // Any wait would let a later command overtake this one.
       return {
         answer: this.#proposals.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
@@ -172,7 +173,7 @@ export class MemberApplication implements ApplicationPort {
     const value = inputIn(input);
     const refusal = this.#releases.whyNot(name);
     if (refusal !== undefined) throw refusal;
-    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, options);
+    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, options, options);
     const rest = { name, date: this.#date(), version: this.#releases.version, holder };
     return this.#machine.combined.command("app", encodeCallAround(input, rest));
   }
@@ -213,7 +214,7 @@ export class MemberApplication implements ApplicationPort {
     const { holder } = options;
     const deadline = this.#calls.deadlineOf(options);
     try {
-      const checked = await this.#queryInput(name, copy, deadline);
+      const checked = await this.#queryInput(name, copy, options, deadline);
       return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), deadline);
     } catch (error) {
       if (isRefused(error)) return encodeRefusal(error);
@@ -226,17 +227,17 @@ export class MemberApplication implements ApplicationPort {
     name: string,
     input: unknown,
     signal: Signal | undefined,
-    wasBusy: () => boolean = () => true,
+    caller: Caller & { readonly wasBusy?: boolean } = {},
   ): AsyncGenerator<Uint8Array, void> {
     let checked: Valid;
     try {
-      checked = await this.#queryInput(name, input, noTimeout(signal));
+      checked = await this.#queryInput(name, input, caller, noTimeout(signal));
     } catch (error) {
       if (isRefused(error)) yield encodeRefusal(error);
       else if (!hasFired(signal)) throw error;
       return;
     }
-    yield* this.#watches.follow(name, checked.input, signal, wasBusy);
+    yield* this.#watches.follow(name, checked.input, signal, () => caller.wasBusy ?? true);
   }
 
   #hasSchema(name: string): boolean {
@@ -250,13 +251,14 @@ export class MemberApplication implements ApplicationPort {
   #checkedBytes(
     name: string,
     input: unknown,
-    holder: Holder | undefined,
+    caller: PortCallOptions,
     options: CallOptions,
   ): Uint8Array | Promise<Uint8Array> {
     // The version whose validator runs, even if the next one comes meanwhile.
     const { version } = this.#releases;
+    const { holder } = caller;
     const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
-    const checked = this.#validated(name, input, options);
+    const checked = this.#validated(name, input, caller, options);
     return checked instanceof Promise ? checked.then(encode) : encode(checked);
   }
 
@@ -279,15 +281,26 @@ export class MemberApplication implements ApplicationPort {
     }
   }
 
-  async #queryInput(name: string, input: unknown, options: CallOptions): Promise<Valid> {
+  async #queryInput(
+    name: string,
+    input: unknown,
+    caller: Caller,
+    options: CallOptions,
+  ): Promise<Valid> {
     await this.#releases.settle("query", options);
-    return await this.#validated(name, input, options);
+    return await this.#validated(name, input, caller, options);
   }
 
   /** Throws or rejects with `Refused` or `NotDone`. */
-  #validated(name: string, input: unknown, options: CallOptions): Valid | Promise<Valid> {
+  #validated(
+    name: string,
+    input: unknown,
+    { inContext }: Caller,
+    options: CallOptions,
+  ): Valid | Promise<Valid> {
     const schema = this.#machine.application.current.version.inputs.get(name);
-    const checked = schema === undefined ? { input } : validated(schema, input);
+    if (schema === undefined) return { input };
+    const checked = inContext?.(() => validated(schema, input)) ?? validated(schema, input);
     return checked instanceof Promise ? this.#inTime(name, checked, options) : checked;
   }
 

@@ -89,12 +89,7 @@ export class ClientAnswers {
           optionsOf(signal, holderIn(args[2], args[3])),
         );
       case "watch":
-        return application.watch(
-          text(args[0]),
-          inputIn(bytes(args[1])),
-          signal,
-          () => call.wasBusy,
-        );
+        return application.watch(text(args[0]), inputIn(bytes(args[1])), signal, call);
       case "activate":
         return application.tryToActivate(count(args[0]), noTimeout(signal), () => this.#check());
       case "range": {
