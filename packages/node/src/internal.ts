@@ -33,7 +33,6 @@ export { openDryDisk } from "./disk/dry-disk.ts";
 export { retryWhileHeld } from "./disk/held-files.ts";
 export { DIRECTORY_MODE, FILE_MODE, namingOwner } from "./disk/permissions.ts";
 export type { ChangePage, HistoryPage } from "./inspect/history-page.ts";
-export type { InputUse } from "./inspect/input-use.ts";
 export { arrivals, HIDDEN_EVENTS, Inspector, type Look } from "./inspect/inspector.ts";
 export type { KeysPage } from "./inspect/keys-page.ts";
 export type { MachineNames, StateChunk } from "./inspect/machine-reader.ts";

@@ -16,6 +16,9 @@ for (const [use, sources] of Object.entries({
   ],
   optional: [
     "(s, n = 1) => n",
+    "(s, { days = 30 } = {}, at) => days",
+    "(s, _, at) => reset(s, _, at)",
+    "(s, _input, at) => reset(s, _input, at)",
     "(...all) => all",
     "(s, ...r) => r",
     "(function () { arguments; })",

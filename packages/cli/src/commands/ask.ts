@@ -1,14 +1,15 @@
 /** `holdfast ask` and `holdfast do`: the queries and commands of the application's machine. */
 
-import { text as readText } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
-import { type InputUse, type MachineNames, shown } from "holdfast/internal";
-import { UsageError } from "../program/cli-error.ts";
+import { type MachineNames, shown } from "holdfast/internal";
+import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
+import { decodeInput, parseInput } from "../program/json-input.ts";
 import { harmless, printLine, table } from "../program/output.ts";
-import { mayHavePipedInput } from "../program/piped-input.ts";
+import { mayHavePipedInput, receivesPipedInput } from "../program/piped-input.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
 import { isTooOld, readMachine } from "../remote/read-machine.ts";
 
@@ -46,18 +47,23 @@ async function call(
   name: string,
   operand: string | undefined,
 ): Promise<number> {
-  if (operand === undefined && (await mayHavePipedInput(() => inputUse(settings, verb, name)))) {
+  const mayIgnoreData = verb === "do" && operand === undefined && mayHavePipedInput();
+  if (mayIgnoreData && (await requiresInput(settings, name)) && (await receivesPipedInput())) {
     const problem = `${shown(name)} would run without the data on standard input`;
     throw new UsageError(`${problem}: add - to pass that data, or < /dev/null to pass no input`);
   }
-  const json = operand === "-" ? await readText(process.stdin) : operand;
-  const input = json === undefined ? undefined : inputIn(json);
+  const json = operand === "-" ? decodeInput(await buffer(process.stdin)) : operand;
+  const input = json === undefined ? undefined : parseInput(json);
   if (verb === "do" && json !== undefined) checkDigits(json);
   const answer = await withClient(
     settings,
     async (client, limits) => client.with(limits)[verb][name]?.(input),
     { [verb === "do" ? "commands" : "queries"]: { [name]: () => undefined } },
-  );
+  ).catch((cause: Error) => {
+    if (operand !== undefined || Object(cause.cause).code !== "INVALID_INPUT") throw cause;
+    const remedy = "give the input as JSON, or add - to read it from standard input";
+    throw new CliError(`${lineOf(cause)}; ${remedy}`, { cause });
+  });
   if (settings.has("json")) printLine(jsonOf(answer));
   else if (verb === "ask" || answer !== undefined) {
     printLine(harmless(typeof answer === "string" ? answer : inspect(answer, IN_FULL)));
@@ -66,19 +72,18 @@ async function call(
 }
 
 /** An unknown name counts as taking no input, so that the call itself reports the mistake. */
-async function inputUse(settings: Settings, verb: "ask" | "do", name: string): Promise<InputUse> {
-  let use: InputUse = "optional";
-  await readMachine<MachineNames>(settings, { call: "names" }, ({ commands, queries }) => {
-    const found = (verb === "do" ? commands : queries).find((one) => one.name === name);
-    if (found === undefined || found.input === "none") use = "none";
-    // Without its input a query does no harm, and a validator decides for itself.
-    else if (verb === "do" && !found.hasValidator) use = found.input ?? use;
+async function requiresInput(settings: Settings, name: string): Promise<boolean> {
+  let isRequired = false;
+  await readMachine<MachineNames>(settings, { call: "names" }, ({ commands }) => {
+    const found = commands.find((one) => one.name === name);
+    // A validator may supply a default, and otherwise refuses a missing input by itself.
+    isRequired = found?.input === "required" && !found.hasValidator;
     return true;
   }).catch((error: Error) => {
     // A member that is too old to say can still serve the call.
     if (!isTooOld(error)) throw error;
   });
-  return use;
+  return isRequired;
 }
 
 async function list(settings: Settings, kind: keyof MachineNames): Promise<number> {
@@ -98,14 +103,5 @@ function checkDigits(json: string): void {
     if (!/^\d+$/.test(text) || String(Number(text)) === text) continue;
     const remedy = "write it as text in double quotes, and let the validator convert it";
     throw new UsageError(`The number ${shown(text)} would become ${Number(text)}: ${remedy}`);
-  }
-}
-
-function inputIn(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch (cause) {
-    const rule = `The input must be JSON, like 7, '"ann"' or '{"id":7}'`;
-    throw new UsageError(`${rule}, got ${shown(json)}`, { cause });
   }
 }

@@ -1,31 +1,41 @@
 /**
- * Decides whether standard input has data that a call without an input would silently ignore.
+ * Finds out whether standard input has data that a command would silently ignore.
  *
- * Standard input often belongs to someone else, such as a `while read` loop around the call. So a
- * file or a shell's pipe is never read, and it matters only if the command uses an input. Node
- * gives each child process a socket of its own, which usually stays empty, so that gets a look.
+ * A pipe alone proves nothing: cron gives each job an empty one, and sshd and Node's `execFile` one
+ * that stays silent. Only reading shows whether there is data. That takes the data away from its
+ * owner, such as a `while read` loop around the call, so read only if the command needs an input.
  */
 
-import { once } from "node:events";
 import { fstatSync } from "node:fs";
-import type { InputUse } from "holdfast/internal";
+import { addAbortSignal } from "node:stream";
+import { printError } from "./output.ts";
 
-/** A parent that has input for its child writes it at once. */
-const SILENCE_MS = 500;
+/** The program before the pipe may have to start, or to fetch its data. */
+const SILENCE_MS = 3000;
 
-/** `askUse` is called only if standard input can have data. */
-export async function mayHavePipedInput(askUse: () => Promise<InputUse>): Promise<boolean> {
-  const stdin = fstatSync(0);
-  const canHaveData = stdin.isFIFO() || stdin.isSocket() || (stdin.isFile() && stdin.size > 0);
-  const use = canHaveData ? await askUse() : "none";
-  if (use === "none") return false;
-  if (!stdin.isSocket()) return true;
+/** False for a terminal and the null device. It avoids `isFIFO`, which is never true on Windows. */
+export function mayHavePipedInput(): boolean {
   try {
-    await once(process.stdin, "readable", { signal: AbortSignal.timeout(SILENCE_MS) });
-    return process.stdin.readableLength > 0;
+    return !fstatSync(0).isCharacterDevice();
   } catch {
-    return use === "required";
-  } finally {
-    process.stdin.destroy();
+    // A service on Windows may have no standard input at all.
+    return false;
   }
+}
+
+/** Whether more than white space arrives. Consumes standard input, and reports a silence. */
+export async function receivesPipedInput(): Promise<boolean> {
+  const silence = AbortSignal.timeout(SILENCE_MS);
+  try {
+    for await (const chunk of addAbortSignal(silence, process.stdin)) {
+      if (/\S/.test(String(chunk))) return true;
+    }
+  } catch {
+    // Any other error means that standard input can't be read, so it has no data either.
+    if (silence.aborted) {
+      const problem = `Nothing has arrived on standard input in ${SILENCE_MS / 1000} s`;
+      printError(`holdfast: ${problem}, so the command gets no input: add - to wait for data`);
+    }
+  }
+  return false;
 }

@@ -22,7 +22,8 @@ export function inputUseOf(call: { readonly length: number }): InputUse {
     state.startsWith("...") || variables.includes("arguments") || source.includes("[native code]");
   const isUnused = NAME.test(input) && variables.filter((one) => one === input).length === 1;
   if (!isOpaque && (isUnused || (input === "" && call.length < 2))) return "none";
-  return call.length < 2 ? "optional" : "required";
+  // An underscore marks a placeholder, even if the function passes that placeholder on.
+  return call.length < 2 || input.startsWith("_") ? "optional" : "required";
 }
 
 function parametersIn(source: string): readonly string[] {

@@ -47,11 +47,14 @@ export function pathIn(text: string): string {
   return path === text || existsSync(text) ? text : path;
 }
 
-/** The text of a file in UTF-8, or in UTF-16 as Windows PowerShell writes it. */
-export function textIn(bytes: Uint8Array): string {
+/**
+ * The text of a file in UTF-8, or in UTF-16 as Windows PowerShell writes it. Invalid bytes become
+ * U+FFFD, or with `fatal` throw `TypeError`.
+ */
+export function textIn(bytes: Uint8Array, options?: { readonly fatal: boolean }): string {
   const [first, second] = bytes;
   const isBig = (first === 0xfe && second === 0xff) || first === 0;
   const isLittle = (first === 0xff && second === 0xfe) || second === 0;
-  if (isBig) return new TextDecoder("utf-16be").decode(bytes);
-  return new TextDecoder(isLittle ? "utf-16le" : "utf-8").decode(bytes);
+  if (isBig) return new TextDecoder("utf-16be", options).decode(bytes);
+  return new TextDecoder(isLittle ? "utf-16le" : "utf-8", options).decode(bytes);
 }
