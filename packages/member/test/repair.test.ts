@@ -186,6 +186,23 @@ test("application-14 after a start, a member is ready only once all slices are c
     );
   }));
 
+test("application-15 a halted leader hands over once its only running peer serves again", () =>
+  withMembers(async (stage) => {
+    const all = await banks(stage);
+    for (const one of all) await stage.crash(idOf(one));
+    const changed = [await stage.start(1, bankAt(2)), await stage.start(2, bankAt(2))];
+    await stage.clock.sleep(20_000);
+    const follower = changed.find(({ replica }) => replica.status().role === "follower");
+    for (const one of changed) assert.match(said(one), /doesn't serve/);
+    assert.ok(follower?.replica.status().leader);
+
+    await stage.crash(idOf(follower));
+    const sound = await stage.start(idOf(follower), bankAt());
+    await stage.clock.sleep(5000);
+
+    assert.equal(sound.replica.status().role, "leader");
+  }));
+
 test("application-15 a member that was outvoted knows that again after a restart", () =>
   withMembers(async (stage) => {
     const [leader, , odd] = await banks(stage);

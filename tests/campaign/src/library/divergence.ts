@@ -50,7 +50,10 @@ export class Divergence {
     if (value === undefined || !this.#begin()) return;
     // At the end, which the checks of keys don't look at.
     const at = value.length - this.#count;
-    value[at] = (value[at] ?? 0) ^ 1;
+    // A recovered cluster may have inherited a flipped bit, and counts its faults from 0 again.
+    // Flipping that bit back would give one member the true store, so clear the lowest set bit.
+    const byte = value[at] ?? 0;
+    value[at] = byte & (byte - 1);
     this.#scene.trueState.applied(program);
   }
 

@@ -21,6 +21,8 @@ export class Halts {
   readonly #trueState: TrueState;
   /** Since when each member has been halted, while no fault was in effect. */
   readonly #haltedAt = new Map<Program, number>();
+  /** Since when each member has had no halted peer, and thus a successor. */
+  readonly #successorAt = new WeakMap<Program, number>();
   /** The processes that have started since the last fault of a member was in effect. */
   readonly #undisturbed = new WeakMap<Program, boolean>();
 
@@ -53,6 +55,7 @@ export class Halts {
     const sizes = [this.#world.members.length, replica?.members.voters.length];
     const isAllUp = this.#calm.faults === 0 && sizes.every((n) => n === this.#world.plan.members);
     const others = this.#world.members.filter((one) => one.member !== member);
+    const successorAt = this.#noteSuccessor(program, others);
     // If all refuse their replays, clients and leadership stay, because the store goes on.
     const mayStay =
       others.every((one) => one.member.isHalted) && member.machine.problems.some(isFinal);
@@ -65,11 +68,19 @@ export class Halts {
     );
     const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
     judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
-    const hasSuccessor = others.every((one) => !one.member.isHalted);
-    if (!hasSuccessor) return;
+    // The leader learns only from its next comparison that a halted peer serves again.
+    if (now < successorAt + LEAVE_MS) return;
     // An election or an operator may give it the leadership back for a moment.
     const isLeading = replica?.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
     judge.expect("members: an outvoted one stops leading", !isLeading, program, () => "it leads");
+  }
+
+  /** Returns since when this member has had a successor, or infinity. */
+  #noteSuccessor(program: Program, others: readonly Running[]): number {
+    if (others.some((one) => one.member.isHalted)) this.#successorAt.delete(program);
+    else if (!this.#successorAt.has(program))
+      this.#successorAt.set(program, this.#world.scheduler.now);
+    return this.#successorAt.get(program) ?? Number.POSITIVE_INFINITY;
   }
 
   /** The answer may come from a repaired store, but not from the one that is outvoted now. */
