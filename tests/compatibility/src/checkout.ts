@@ -34,6 +34,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.4", "bd16e3ea"],
   ["0.5", "2e185e05"],
   ["0.6", "1427bb3e"],
+  ["0.7", "3004150d"],
 ]);
 
 /** The releases that have fixtures. */
