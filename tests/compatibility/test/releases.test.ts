@@ -31,10 +31,10 @@ test("the releases are pinned", () => {
 const outputs = new Map<string, string>();
 
 /** Each program has its output under its release beside it. */
-async function checkPrograms(t: TestContext, folder: string): Promise<void> {
+async function checkPrograms(t: TestContext, folder: string, countMin: number = 6): Promise<void> {
   const dir = staged(t, folder);
   const programs = filesIn(folder).filter((name) => name.endsWith(".ts"));
-  assert.ok(programs.length > 5, `only ${programs.length} programs`);
+  assert.ok(programs.length >= countMin, `only ${programs.length} programs`);
   await compile(dir, programs);
   for (const name of programs) {
     const text = textOf(dir, name);
@@ -90,6 +90,9 @@ for (const release of pinnedReleases()) {
 
 test("programs that use the frozen parts of fc882c7 compile, and print the same", (t) =>
   checkPrograms(t, join(FIXTURES, FIRST_RELEASE, "programs")));
+
+test("the scripts and validators of 1427bb3e compile, and print the same", (t) =>
+  checkPrograms(t, join(FIXTURES, "1427bb3e", "programs"), 2));
 
 test("the frozen parts of fc882c7 are not in the entry of holdfast", async () => {
   const names = Object.keys(await import("holdfast"));
