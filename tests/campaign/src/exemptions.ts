@@ -35,7 +35,8 @@ export const EXEMPTIONS = {
   },
   "missed-writes": {
     check: "space: the store stays within the memory",
-    condition: "a member whose disk was stuck applies the entries that it has missed",
+    condition:
+      "a member whose disk was stuck is applying the puts that it has missed, and exceeds the limit by no more than their values",
     page: "reference/limits.md",
     sentence: "by those that were made while it was away",
   },
@@ -51,12 +52,6 @@ export const EXEMPTIONS = {
     page: "internals/memory.md",
     sentence:
       "They also wait on a member that is so far behind that it reads its log from the disk.",
-  },
-  "transfer-to-ill-member": {
-    check: "joining: one transfer at a time",
-    condition: "the receiver has reported a lack of space, or is unfit and has fallen behind again",
-    page: "internals/protocol.md",
-    sentence: "A member that lacks space, or is unfit and needs a further snapshot, doesn't count.",
   },
   "learner-not-in-answer": {
     check: "forgetting: not while it is in DNS",

@@ -61,14 +61,12 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
   const members = receiversOf(fleet.committed?.members ?? membersOf([]));
   const isLoading = ({ id, flow, heardMsAgo }: PeerStatus): boolean =>
     members.includes(id) && flow === "snapshot" && heardMsAgo < NOTICE_MS;
-  const isExcused = ({ id, match }: PeerStatus): boolean => {
+  // The transfer to an ill member may never end, so it must not keep new replicas out.
+  const isIll = ({ id, match }: PeerStatus): boolean => {
     const { lacksDisk = false, leadership } = leader.pod.parts?.member.reports?.of(id) ?? {};
-    return fleet.site.judge.excuses(
-      "transfer-to-ill-member",
-      lacksDisk || (match > 0 && leadership === "unfit"),
-    );
+    return lacksDisk || (match > 0 && leadership === "unfit");
   };
-  expect("joining: one transfer at a time", peers.filter(isLoading).every(isExcused));
+  expect("joining: one transfer at a time", peers.filter(isLoading).every(isIll));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
   if (displaced === undefined) return;
   const isGone = (peer: PeerStatus): boolean =>

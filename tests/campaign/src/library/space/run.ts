@@ -54,7 +54,9 @@ export class SpaceRun {
   readonly #operations = { ok: 0, failed: 0, unknown: 0 };
   #victim: Host | undefined;
   /** The member that was ignoring the leader when its disk was repaired. */
-  #returned: number | undefined;
+  #returned: { readonly node: number; readonly upToRevision: number } | undefined;
+  /** The revisions that this member has applied since. A snapshot skips revisions. */
+  readonly #caughtUp = new Set<number>();
   #puts = 0;
 
   constructor(plan: LibraryPlan, space: Space, scheduler: Scheduler, judge: Judge) {
@@ -65,8 +67,9 @@ export class SpaceRun {
       applied: ({ node }, { store }) => {
         if (!this.#isOfMemory) return;
         const bytes = store.liveBytes - store.onDiskBytes;
-        const isKept =
-          bytes < RESIDENT_BYTES_MAX || judge.excuses("missed-writes", node === this.#returned);
+        const excessBytes = bytes - RESIDENT_BYTES_MAX;
+        const missedBytes = this.#countMissed(node, store.revision);
+        const isKept = excessBytes < 0 || judge.excuses("missed-writes", excessBytes < missedBytes);
         this.#expect("space: the store stays within the memory", isKept, bytes);
       },
       stopped: (_, error) => this.#expect("members: none stops", false, error),
@@ -90,8 +93,10 @@ export class SpaceRun {
     await lease.release();
     if (dice.chance(50))
       await this.#deleteAll(this.#space.squeeze === "hanging" && !this.#hasSpareVoter);
-    const { member, node } = this.#victim?.program ?? {};
-    if (member?.parts?.replica.space.receiver.ignoresLeader) this.#returned = node;
+    const { member, node = 0 } = this.#victim?.program ?? {};
+    const upToRevision = Math.max(...this.#world.members.map((one) => one.member.store.revision));
+    if (member?.parts?.replica.space.receiver.ignoresLeader)
+      this.#returned = { node, upToRevision };
     heal();
     await this.#catchUp();
     for (const host of hosts) this.#world.kill(host, "some");
@@ -114,6 +119,12 @@ export class SpaceRun {
     const { programs, dice } = this.#world;
     const others = programs.filter((program) => program !== this.#victim?.program);
     return dice.pick(others.length > 0 ? others : programs);
+  }
+
+  /** The bytes of the missed puts that this member has applied. It is 0 after any later write. */
+  #countMissed(node: number, revision: number): number {
+    if (node !== this.#returned?.node || revision > this.#returned.upToRevision) return 0;
+    return this.#caughtUp.add(revision).size * this.#space.valueBytes;
   }
 
   #budgetOf(host: Host): Budget {
