@@ -312,6 +312,8 @@ export class Upkeep {
     );
     const first = this.#handOvers++ % Math.max(1, right.length);
     const successors = [...right.slice(first), ...right.slice(0, first), ...bestFirst(rest)];
+    // A voter that isn't ranked hasn't caught up, so a transfer to it would probably fail.
+    successors.sort((a, b) => Number(ranked.includes(b)) - Number(ranked.includes(a)));
     // The core refuses a successor that has no vote, or hasn't answered lately.
     successors.some((to) => replica.request({ kind: "transfer", to }).ok);
     return now + HAND_OVER_MS;
