@@ -78,6 +78,7 @@ export type Input =
 }
  | {
     readonly kind: "tick";
+    readonly successors?: readonly NodeId[];
 }
  | {
     readonly kind: "propose";
@@ -188,6 +189,8 @@ export class Progress {
     sentAt: number;
     commitIndexDueAt: number;
     heardAt: number;
+    lostAt: number;
+    losingSince: number;
     hasVote: boolean;
     roundEnd: Index;
     roundAt: number;
@@ -645,6 +648,7 @@ interface Leader {
     time: number;
     transfer: Transfer | undefined;
     failedTransferAt: number;
+    successors?: readonly NodeId[] | undefined;
 }
 
 interface LogStart {

@@ -164,6 +164,7 @@ export interface Network {
     sendWithin?(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean;
     flushLane?(to: NodeId, lane: Lane): void;
     acknowledgedMsAgo?(peer: NodeId): number;
+    isDelivering?(to: NodeId, lane: Lane): boolean;
     setPeer?(id: NodeId, addresses: readonly string[]): void;
     isHeard?(peer: NodeId): boolean;
     readonly calledWithinMs?: number;
@@ -282,6 +283,8 @@ export class Replica<R> {
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
+    rankSuccessors(): void;
+    get leaderCommit(): Index | undefined;
     atNextAnswer(from: NodeId, listener: () => void): void;
     trackSilence(silentMsOf: (id: NodeId) => number): void;
     coreStatus(): CoreStatus;

@@ -11,7 +11,7 @@ import { median, quantile } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
 
-const RELEASE = process.env["RELEASE"] || "0.6";
+const RELEASE = process.env["RELEASE"] || "0.7";
 /** Only the rows that have all of these words. */
 const ONLY = (process.env["ONLY"] ?? "").split(",").filter(Boolean);
 /** Short, so that both clusters meet the same state of a shared machine. */
