@@ -26,6 +26,7 @@ function scene(overrides: object = {}, answer: MembershipParts["call"] = async (
     members: THREE,
     status: () => status,
     announcedBy: () => "",
+    isDurable: () => true,
     read: async (look: () => unknown) => look(),
     ...overrides,
   };

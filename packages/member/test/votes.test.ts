@@ -369,3 +369,39 @@ test("votes-9 nothing changes beside a member that knows none of the leader's ca
     three.port.operate = operate;
     await untilMembers(stage, one, "1 2 3 +4");
   }));
+
+/** Three voters, of which the first leads. Those with these numbers report a full disk. */
+async function startWithFull(stage: DiscoveryScene, ...full: number[]) {
+  const pods = await startByInit(stage, 1, 2, 3);
+  await untilMembers(stage, pods[0], "1 2 3");
+  for (const number of full) pods[number - 1]?.member.reports?.change({ lacksDisk: true });
+  await stage.clock.sleep(2000);
+  return pods;
+}
+
+for (const full of [1, 2]) {
+  test(`votes-10 a closing voter waits until member ${full} has disk space again`, () =>
+    withDiscovery(async (stage) => {
+      const pods = await startWithFull(stage, full);
+      const waited = handOver(stage, pods[2], MINUTE_MS);
+      await stage.clock.sleep(20_000);
+      pods[full - 1]?.member.reports?.change({ lacksDisk: false });
+      assert.ok(Math.abs((await waited) - 21_000) <= 1000, `${await waited} ms`);
+    }));
+}
+
+test("votes-10 full disks keep neither a full voter nor the whole cluster from closing", () =>
+  withDiscovery(async (stage) => {
+    const [first, second, third] = await startWithFull(stage, 2, 3);
+    assert.ok((await handOver(stage, second)) < 500);
+    const rest = [first, third].map((pod) => handOver(stage, pod));
+    assert.ok(Math.max(...(await Promise.all(rest))) < 500);
+  }));
+
+test("votes-10 a healthy and a full voter that close together don't wait for each other", () =>
+  withDiscovery(async (stage) => {
+    const [, second, third] = await startWithFull(stage, 3);
+    const [early, late] = [handOver(stage, second), handOver(stage, third)];
+    assert.ok((await early) < 500);
+    assert.equal(Math.round(await late), 5000);
+  }));

@@ -8,12 +8,13 @@ import {
   receiversOf,
   votersOf,
 } from "@holdfast/raft/internal";
-import type { ReplicaStatus } from "@holdfast/replica";
+import type { Replica, ReplicaStatus } from "@holdfast/replica";
 import {
   drawId,
   isNumber,
   isSameAddress,
   joinedId,
+  listed,
   NUMBER_RULE,
   nameOf,
   numberOf,
@@ -173,18 +174,34 @@ export function heldByJoiner(members: Members, number: NodeId): MembersError | u
 /**
  * The refusal of a voter's removal unless a majority of the others has answered this leader. The
  * core takes all peers as heard at its election, and a leader that is removed causes one.
+ *
+ * That majority must also be able to store data. The exception is the removal of a voter that is
+ * silent or can't store: the cluster loses nothing by it, and it may be the first step of a repair.
  */
 export function unconfirmedRest(
   members: Members,
   number: NodeId,
   { id: own, peers }: ReplicaStatus,
+  { isDurable, standing }: Pick<Replica<unknown>, "isDurable" | "standing">,
 ): MembersError | undefined {
+  if (!hasVote(members, number)) return undefined;
   const rest = votersOf(members).filter((id) => numberOf(id) !== number);
   const hasAnswered = (id: NodeId): boolean =>
     id === own || peers.some((one) => one.id === id && (one.match > 0 || one.flow === "snapshot"));
-  if (!hasVote(members, number) || 2 * rest.filter(hasAnswered).length > rest.length)
-    return undefined;
-  return new MembersError("A majority of the requested voters can't be reached", "unreachable");
+  const answered = rest.filter(hasAnswered);
+  if (2 * answered.length <= rest.length)
+    return new MembersError("A majority of the requested voters can't be reached", "unreachable");
+  const isHeard = (id: NodeId): boolean =>
+    peers.every((one) => one.id !== id || one.heardMsAgo <= standing.electionTimeoutMs);
+  const stores = (id: NodeId): boolean => isHeard(id) && isDurable(id);
+  const unable = rest.filter((id) => !isDurable(id));
+  if (unable.length === 0 || 2 * answered.filter(stores).length > rest.length) return undefined;
+  if (!votersOf(members).some((id) => numberOf(id) === number && stores(id))) return undefined;
+  return new MembersError(
+    `Writes need member ${number} while ${listed(unable)} can't store data: ` +
+      `first free disk space there, or repair or remove ${listed(unable)}`,
+    "unreachable",
+  );
 }
 
 export function idIn(members: Members, number: NodeId | undefined): { readonly to?: NodeId } {

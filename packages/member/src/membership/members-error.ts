@@ -11,7 +11,7 @@ export const MEMBERS_REASONS = [
   "not-caught-up",
   // No voter would be left, or the removal would have to wait for one that joins.
   "too-few-voters",
-  // A majority of the requested voters, or the next leader, doesn't answer.
+  // A majority of the requested voters, or the next leader, doesn't answer or can't store data.
   "unreachable",
   "no-leader",
   // An earlier change, or a leadership transfer, is not complete.

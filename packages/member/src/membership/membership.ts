@@ -48,7 +48,15 @@ type Check = (() => void) | undefined;
 export interface MembershipParts {
   readonly replica: Pick<
     Replica<unknown>,
-    "announcedBy" | "members" | "origin" | "read" | "request" | "standing" | "status" | "termRuns"
+    | "announcedBy"
+    | "isDurable"
+    | "members"
+    | "origin"
+    | "read"
+    | "request"
+    | "standing"
+    | "status"
+    | "termRuns"
   >;
   readonly clock: Clock;
   /** Returns 32 random bits. */
@@ -387,7 +395,7 @@ export class Membership {
     if (change.do === "add") return hiddenMember(replica.members);
     if (change.do !== "remove") return undefined;
     const status = replica.status();
-    const refusal = unconfirmedRest(replica.members, change.id, status);
+    const refusal = unconfirmedRest(replica.members, change.id, status, replica);
     const mayAnswer = ({ match, heardMsAgo }: PeerStatus): boolean =>
       match === 0 && heardMsAgo < replica.standing.electionTimeoutMs;
     if (refusal === undefined || status.peers.some(mayAnswer)) return refusal;

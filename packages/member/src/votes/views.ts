@@ -11,13 +11,14 @@ import {
   type Surroundings,
 } from "../peers/peer.ts";
 import type { Follower } from "../peers/peer-table.ts";
-import { canStore } from "../peers/report.ts";
 import { DIFFERING } from "../priorities/fitness.ts";
 import { STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import type { Health, MemberView } from "./policy.ts";
 
 export interface Outlook extends Surroundings {
   readonly followers: readonly Follower[];
+  /** Whether a member, which may be the leader, can take part in a quorum for new data. */
+  readonly canStore: (id: NodeId) => boolean;
 }
 
 /** In election timeouts: how long a newcomer may take to connect, and a long run (votes-11). */
@@ -75,7 +76,7 @@ export function isDiffering(outlook: Outlook): boolean {
  * one that has asked an earlier leader, which is why each voter must have answered this leader.
  */
 export function isNeeded(id: NodeId, order: NodeId[], members: Members, outlook: Outlook): boolean {
-  const { followers } = outlook;
+  const { followers, canStore } = outlook;
   const later = order.slice(order.indexOf(id) + 1);
   const closes = (other: NodeId): boolean =>
     order.includes(other) || followers.some((one) => one.id === other && isClosing(one));
@@ -84,8 +85,12 @@ export function isNeeded(id: NodeId, order: NodeId[], members: Members, outlook:
     followers.every((one) => one.id !== other || test(one));
   const works = (one: Follower): boolean =>
     one.following.lag === undefined && recentAnswer(one, outlook)?.report.fitForMs !== undefined;
+  // A voter that can store needs others that can. A later voter counts even with a full disk, or
+  // the two would wait for each other, and then leave together.
+  const isEnough = (other: NodeId): boolean =>
+    canStore(other) || !canStore(id) || later.includes(other);
   const stays = (other: NodeId): boolean =>
-    (!closes(other) || later.includes(other)) && holdsFor(other, works);
+    (!closes(other) || later.includes(other)) && holdsFor(other, works) && isEnough(other);
   const { voters } = members;
   const heard = voters.filter((other) => holdsFor(other, (one) => heardIn(outlook).includes(one)));
   // If they aren't a majority, a silent voter may only have stalled, and be about to go on.
@@ -104,10 +109,10 @@ function healthOf(peer: Follower, outlook: Outlook): Health {
   return fitMsOf(peer, outlook.now) >= STABLE_TIMEOUTS * outlook.timeoutMs ? "stable" : "fit";
 }
 
-function isLoading(peer: Follower, { now, timeoutMs }: Outlook): boolean {
+function isLoading(peer: Follower, { now, timeoutMs, canStore }: Outlook): boolean {
   const { following } = peer;
   const { match, flow, heardMsAgo } = following.progress;
-  const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs && canStore(reportOf(peer));
+  const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs && canStore(peer.id);
   const isBehind =
     match === 0 || flow === "snapshot" || (heardMsAgo <= timeoutMs && following.lag !== undefined);
   if (!isBehind || !isExpected) return false;

@@ -237,6 +237,7 @@ export class Votes {
       followers: preferred.peers.followers,
       ...{ now: clock.now(), timeoutMs: this.#timeoutMs, releases, agreed },
       ...{ replaceAfterMs: replica.replaceAfterMs, forgetAfterMs },
+      canStore: replica.isDurable,
       mayBeInDns: (id) => this.#mayBeInDns(id),
     };
   }

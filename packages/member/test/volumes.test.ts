@@ -1,0 +1,71 @@
+/** Members with the default budget, on volumes that fill up or are enlarged. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { budgetFor } from "../src/internal.ts";
+import { withMembers } from "./member-scene.ts";
+import { IDS, Ranked } from "./ranked-scene.ts";
+
+class OnVolumes extends Ranked {
+  readonly sizes: Map<number, number> = new Map();
+
+  override async start(id: number): Promise<void> {
+    const budget = budgetFor({ memoryBytes: 4e9, volumeBytes: () => this.sizes.get(id) ?? 10e6 });
+    this.stage.memory = { ...budget, budget };
+    this.stage.options = { ...this.stage.options, segmentBytes: budget.segmentBytes };
+    await super.start(id);
+  }
+
+  /** Other files leave space for small entries, but not for data. */
+  async fill(...ids: number[]): Promise<void> {
+    for (const [id, disk] of this.stage.disks)
+      if (ids.includes(id)) disk.faults.capacityBytes = disk.usedBytes() + 200e3;
+    await this.stage.clock.sleep(3000);
+  }
+
+  remove(id: number): Promise<void> {
+    return this.at(1).members.change({ do: "remove", id });
+  }
+
+  async quotaAfterRestart(id: number): Promise<number> {
+    await this.crash(id);
+    await this.start(id);
+    await this.stage.clock.sleep(5000);
+    return this.at(id).member.parts.quota.bytes;
+  }
+}
+
+/** Member 1 leads. */
+function withVolumes(scene: (all: OnVolumes) => Promise<void>): Promise<void> {
+  return withMembers(async (stage) => {
+    const all = new OnVolumes(stage);
+    stage.options = { addresses: { 1: "1", 2: "2", 3: "3" } };
+    for (const id of IDS) await all.start(id);
+    await stage.clock.sleep(3000);
+    await all.at(1).members.change({ do: "lead", id: 1 });
+    await scene(all);
+  });
+}
+
+test("members-8 while one voter's disk is full, only that voter can be removed", () =>
+  withVolumes(async (all) => {
+    await all.fill(2);
+
+    for (const id of [3, 1])
+      await assert.rejects(all.remove(id), { message: /while member 2 can't store data: first/ });
+    await all.remove(2);
+
+    await all.at(1).member.cluster.kv.put("key", "value");
+  }));
+
+for (const state of ["full too", "down"]) {
+  test(`members-8 beside a full voter, one that is ${state} can be removed`, () =>
+    withVolumes(async (all) => {
+      await (state === "down" ? all.crash(3) : all.fill(3));
+      await all.fill(2);
+
+      await all.remove(3);
+
+      assert.equal(all.at(1).members.list().length, 2);
+    }));
+}
