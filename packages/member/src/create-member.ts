@@ -113,7 +113,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     headroom:
       budget &&
       reports &&
-      new Headroom({ replica, machine, store, reports, clock, stopped }, budget),
+      new Headroom({ replica, machine, store, reports, preferred, clock, stopped }, budget),
     replica,
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),

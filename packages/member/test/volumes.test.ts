@@ -69,3 +69,28 @@ for (const state of ["full too", "down"]) {
       assert.equal(all.at(1).members.list().length, 2);
     }));
 }
+
+for (const [name, enlarged, quotaBytes] of [
+  ["the raised quota", [1, 2, 3], 4e6],
+  ["the quota that wasn't raised", [1, 2], 1e6],
+] as const) {
+  test(`space-9 after a restart, a member knows ${name} of one that is away`, () =>
+    withVolumes(async (all) => {
+      for (const id of enlarged) all.sizes.set(id, 40e6);
+      await all.stage.clock.sleep(5000);
+      assert.equal(await all.quotaAfterRestart(1), quotaBytes);
+
+      await all.crash(3);
+
+      for (const id of [1, 2]) assert.equal(await all.quotaAfterRestart(id), quotaBytes);
+    }));
+}
+
+test("space-9 a restarted member knows the raised quotas before any report arrives", () =>
+  withVolumes(async (all) => {
+    for (const id of IDS) all.sizes.set(id, 40e6);
+    await all.stage.clock.sleep(5000);
+    all.callMs = 60_000;
+
+    assert.equal(await all.quotaAfterRestart(2), 4e6);
+  }));

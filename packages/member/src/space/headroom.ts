@@ -15,6 +15,7 @@ import { pause } from "@holdfast/cluster/internal";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
 import type { Reports } from "../peers/reports.ts";
+import type { PreferredLeader } from "../priorities/preferred-leader.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { bytesByKind } from "../store/growth.ts";
 import type { MemberStore } from "../store/member-store.ts";
@@ -25,6 +26,7 @@ interface HeadroomParts {
   readonly machine: MemberMachine;
   readonly store: Pick<MemberStore, "execute" | "gate" | "local">;
   readonly reports: Reports;
+  readonly preferred: Pick<PreferredLeader, "priorities"> | undefined;
   readonly clock: Clock;
   readonly stopped: Signal;
 }
@@ -198,13 +200,17 @@ export class Headroom {
 
   /** The default quota follows a volume that is enlarged. Only a start lowers it. */
   #raiseQuota(): void {
-    const { machine, clock } = this.#parts;
+    const { replica, machine, preferred, clock } = this.#parts;
     const { quotaBytes: before = 0 } = this.reports.own;
     const matters = before < SMALL_QUOTA_BYTES || machine.quota.usedBytes > before / 2;
     if (!matters || clock.now() < this.#quotaDueAt) return;
     this.#quotaDueAt = clock.now() + POLL_MS;
     const quotaBytes = this.#budget.measureQuota();
-    if (quotaBytes > before) this.reports.change({ quotaBytes });
+    if (quotaBytes <= before) return;
+    this.reports.change({ quotaBytes });
+    // A peer that restarts goes by this member's hello until the report reaches it.
+    const claim = preferred?.priorities.own;
+    if (claim) replica.announce(machine.releaseWith(claim.priority, claim.changes));
   }
 
   /** A snapshot is usually enough. The history goes only if writes remain stopped after two. */

@@ -159,10 +159,9 @@ export class MemberMachine {
 
   /** The same after the priority has been set this often. */
   releaseWith(priority: number, priorityChanges: number): Uint8Array {
-    const { quotaBytes } = this.settings;
     return encodeCapabilities({
       ...this.application.release,
-      quotaBytes,
+      quotaBytes: this.quota.ownBytes,
       memoryQuotaBytes: this.#memoryQuotaBytes,
       priority,
       priorityChanges,

@@ -105,6 +105,11 @@ export class Quota {
     return this.#memoryBytes;
   }
 
+  /** The quota of this member alone. It rises if the volume is enlarged. */
+  get ownBytes(): number {
+    return this.#reports?.own.quotaBytes ?? this.#options.ownBytes;
+  }
+
   /** What counts against the quota. */
   get usedBytes(): number {
     return this.#counted(NOTHING);
@@ -216,12 +221,11 @@ export class Quota {
   #refresh(): void {
     const { clock } = this.#options;
     if (this.#replica === undefined || clock.now() < this.#refreshAt) return;
-    const ownBytes = this.#reports?.own.quotaBytes ?? this.#options.ownBytes;
+    const { ownBytes } = this;
     const { ownMemoryBytes = ownBytes } = this.#options;
     const replica = this.#replica;
     const others = Array.from(replica.releases.keys(), (id) => {
-      const [announced, report] = [this.#announcedBy(id, replica), this.#reports?.of(id)];
-      const its = report?.quotaBytes === undefined ? announced : report;
+      const its = this.#announcedBy(id, replica);
       return {
         id,
         all: its.quotaBytes || Number.POSITIVE_INFINITY,
@@ -238,14 +242,16 @@ export class Quota {
   }
 
   /**
-   * The quotas in a peer's last hello. Those below this member's are kept on disk. Otherwise a
-   * restart would let the store outgrow the smallest member while that one is away.
+   * The quotas in a peer's last report or hello. Those below this member's are kept on disk.
+   * Otherwise a restart would let the store outgrow the smallest member while that one is away.
    */
   #announcedBy(id: NodeId, replica: MemberReplica): Partial<Capabilities> {
     const file = replica.formatsFile;
-    const [heard, format] = [decodeCapabilities(replica.releases.get(id)), file.newestOf(id)];
+    const [report, format] = [this.#reports?.of(id), file.newestOf(id)];
+    const heard = report?.quotaBytes ? report : decodeCapabilities(replica.releases.get(id));
     if (heard && format && replica.coreStatus().state === "running") {
-      const { ownBytes, ownMemoryBytes = ownBytes } = this.#options;
+      const { ownBytes } = this;
+      const { ownMemoryBytes = ownBytes } = this.#options;
       const below = (own: number, its = own): number => (its < own && isCount(its) ? its : 0);
       const inMemory = below(ownMemoryBytes, heard.memoryQuotaBytes);
       file.note(id, format, [below(ownBytes, heard.quotaBytes), inMemory]);
