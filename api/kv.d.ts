@@ -335,6 +335,7 @@ export class StoreMachine {
     readonly cache: ValueCache | undefined;
     readonly packUser: PackUser | undefined;
     isStalled: boolean;
+    onCommand: ((command: Command) => void) | undefined;
     constructor({ pause, packing, caching, ...options }: StoreMachineOptions);
     get savedVersion(): number;
     get deadline(): number;
@@ -518,6 +519,7 @@ class StoreReads {
     constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined, watches: Pick<Watches, "keep">);
     get responseBytesMax(): number;
     rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
+    peek(key: Uint8Array): KeyValue | undefined;
     range(request: RangeRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
     query(txn: TxnRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): CommandResponse | Promise<CommandResponse>;
     readAhead(write: Operation, caller: Caller | undefined, waiter?: Waiter): Promise<void> | undefined;

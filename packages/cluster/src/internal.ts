@@ -83,6 +83,7 @@ export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export {
   decodeRecord,
   holderKey,
+  isDeclaration,
   RECORD_KEYS,
   type ScheduleRecord,
   scheduleName,

@@ -65,6 +65,8 @@ export class StoreMachine {
   readonly packUser: PackUser | undefined;
   /** @internal A command can't get a value, so no entry is applied. */
   isStalled = false;
+  /** @internal Gets each valid command, while the store still has the state before it. */
+  onCommand: ((command: Command) => void) | undefined;
   readonly #pause: () => Promise<void>;
   readonly #packing: Packing | undefined;
   #isCleaning = false;
@@ -109,6 +111,7 @@ export class StoreMachine {
     if (command === undefined || !isAllowed(command)) {
       return { kind: "refused", error: "malformed", revision: this.store.revision };
     }
+    this.onCommand?.(command);
     const response = this.store.apply(command, time, decodeCaller(bytes));
     this.#clean();
     return response ?? this.#finish();

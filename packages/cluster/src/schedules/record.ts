@@ -1,9 +1,9 @@
 /** What the store keeps of a schedule: one key with JSON, however often it runs. */
 
-import type { Compare, KeyRange, KeyValue, Operation } from "@holdfast/kv";
+import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
 import { TTL_MAX_S } from "@holdfast/kv/internal";
 import { assert } from "@holdfast/raft/internal";
-import { concatBytes } from "@holdfast/replica/internal";
+import { concatBytes, startsWith } from "@holdfast/replica/internal";
 import { MARK_LEASE_MIN, markKey } from "../keyspace/hidden-keys.ts";
 import { isRecord } from "../known-options.ts";
 import { bytesOf, textOf } from "../recipes/keys.ts";
@@ -194,4 +194,27 @@ export async function swapRecord(
   const [found] = responses;
   assert(found?.kind === "range", "schedule: the record is missing in the answer");
   return { ...storedIn(found.kvs[0], revision), isWritten: false };
+}
+
+/**
+ * Whether a transaction is a swap that only declares a schedule: it creates the record, or stores
+ * when and where the next run is expected. `find` reads a key as it is before the transaction.
+ */
+export function isDeclaration(
+  { compare, success }: TxnRequest,
+  find: (key: Uint8Array) => KeyValue | undefined,
+): boolean {
+  const [isSame, put] = [compare?.[0], success?.length === 1 ? success[0] : undefined];
+  if (put?.kind !== "put" || isSame?.target !== "mod" || !startsWith(put.key, PREFIX)) return false;
+  if (isSame.operand === 0) return true;
+  const before = find(put.key);
+  if (before === undefined || put.value === undefined) return false;
+  // Processes that start together declare at once, and all swaps except the first have no effect.
+  return before.modRevision !== isSame.operand || pastIn(before.value) === pastIn(put.value);
+}
+
+/** All that a record says about runs and about the requests of operators. */
+function pastIn(value: Uint8Array): string {
+  const { next, plans, rules, runner, ...past } = decodeRecord(value) ?? {};
+  return JSON.stringify(past);
 }

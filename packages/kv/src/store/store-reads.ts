@@ -80,6 +80,17 @@ export class StoreReads {
   }
 
   /**
+   * A key, without a check of the caller. Undefined if it doesn't exist or its value is on disk.
+   * The bytes are valid until the store changes.
+   */
+  peek(key: Uint8Array): KeyValue | undefined {
+    const { keys, revision } = this.#state;
+    const version = keys.find(key, revision);
+    const isInMemory = version !== NONE && !keys.versions.isOnDisk(version);
+    return isInMemory ? keys.versions.view(version) : undefined;
+  }
+
+  /**
    * Like `Store.range`. With values on disk, the answer is limited like that of a transaction. An
    * answer that needs the disk and exceeds `diskBytesMax` is `oversized`, and names that limit.
    */

@@ -4,7 +4,6 @@
  * does the revision: an idle cluster also elects leaders, runs timers and ends leases.
  */
 
-import type { CommandResponse } from "@holdfast/kv";
 import type { Index, Term } from "@holdfast/raft";
 
 export interface Point {
@@ -13,12 +12,6 @@ export interface Point {
 }
 
 export type SavedWrite = readonly [index: Index, term: Term, isExact: boolean, originTerm: Term];
-
-/** Commands of the store that members also issue by themselves, or that leave no lasting data. */
-export const HOUSEKEEPING: ReadonlySet<CommandResponse["kind"]> = new Set([
-  ...(["refused", "compact", "alarm"] as const),
-  ...(["lease-grant", "lease-keep-alive", "lease-renew", "lease-revoke"] as const),
-]);
 
 export class LastWrite {
   /** The term of the last entry that a restore has taken; undefined if no restore is known. */

@@ -4,7 +4,8 @@ import { compacted, compactedPastDamage, type Observe } from "@holdfast/cluster/
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
-import { HOUSEKEEPING, type LastWrite } from "../origin/last-write.ts";
+import { changesData } from "../origin/changes-data.ts";
+import type { LastWrite } from "../origin/last-write.ts";
 import type { FilledSettings } from "../settings.ts";
 import { historyBytesFor, historyBytesWithin } from "../space/budget.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
@@ -101,6 +102,10 @@ export class StorePart {
   /** What the replica runs. */
   machine(copies: Copies, lastWrite: LastWrite): EvolvingMachine<CommandResponse> {
     const { store, localReads } = this;
+    let isChange = false;
+    store.onCommand = (command) => {
+      isChange = changesData(command, store.store);
+    };
     return {
       version: store.version,
       get savedVersion() {
@@ -145,7 +150,8 @@ export class StorePart {
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         this.#unsavedBytes += command.length;
         const response = store.apply(command, at);
-        if (response instanceof Promise || !HOUSEKEEPING.has(response.kind)) lastWrite.note(at);
+        if (isChange && (response instanceof Promise || response.kind !== "refused"))
+          lastWrite.note(at);
         this.changed();
         runtime?.headroom?.noteWritten(command.length);
         return response;
