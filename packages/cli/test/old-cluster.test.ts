@@ -8,7 +8,7 @@ import { openIdentity } from "@holdfast/replica/internal";
 import { eventually, freeAddresses, Servers, tmpDir } from "@holdfast/testkit";
 import { type Member, open } from "holdfast";
 import { openDirectoryDisk } from "holdfast/internal";
-import { holdfast } from "./in-process.ts";
+import { holdfast, runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
 import { serveHere } from "./server-here.ts";
 import { everything } from "./writers.ts";
@@ -53,6 +53,8 @@ describe("the old cluster still works", { concurrency: 2 }, () => {
     const { failures, dir, start } = await mistake(t);
 
     await assert.rejects(start(1), { ...REFUSAL, message: /away and start this member empty/ });
+    const { stderr } = await runHere(["recover", dir(1)]);
+    assert.match(stderr, /has given way to the old cluster.* start this member empty/);
 
     renameSync(dir(1), `${dir(1)}.restored`);
     await assertServes(await start(1), "latest");

@@ -167,7 +167,11 @@ describe("all disks are gone", { concurrency: 3 }, () => {
     await serving[0]?.close();
     const loser = outcomes.findIndex(({ status }) => status === "rejected") + 1;
     await assert.rejects(listed(loser), { code: "RESTORED_TWICE", message: /delete gave-way.dat/ });
+    const advice = /has given way .* a start would be refused: .* delete gave-way.dat/;
+    assert.match((await runHere(["recover", dir(loser)])).stderr, advice);
+    assert.match(await holdfast("wal verify", dir(loser)), advice);
     rmSync(join(dir(loser), "gave-way.dat"));
+    assert.match((await runHere(["recover", dir(loser)])).stderr, /a majority can start/);
     await write(loser);
   });
 

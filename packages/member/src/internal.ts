@@ -53,6 +53,7 @@ export {
 } from "./membership/member-changes.ts";
 export { MembersError, type MembersReason, unknownOutcome } from "./membership/members-error.ts";
 export { Membership, type MembershipParts } from "./membership/membership.ts";
+export { describeDefeat } from "./origin/defeat.ts";
 export { Meetings } from "./origin/meetings.ts";
 export type { Credentials, Guard } from "./peer-port/client-guard.ts";
 export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";

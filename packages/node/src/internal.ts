@@ -13,6 +13,7 @@ export {
   BackupFolder,
   candidatesIn,
   clustersText,
+  describeDefeat,
   isPriority,
   type Loss,
   PRIORITY_DEFAULT,

@@ -45,11 +45,12 @@ export const walVerify: Command = {
   async run(_settings, [dir = ""]) {
     // The last writes of a running node can look like damage.
     await requireIdle(dir);
-    const { examined, user } = await readStoreDir(dir);
+    const found = await readStoreDir(dir);
+    const { examined, user } = found;
     if (user !== undefined) throw changing(dir, user);
     const { problems } = examined;
     const print = problems.length > 0 ? printError : printLine;
-    print(diagnosis(dir, examined));
+    print(diagnosis(dir, found));
     return problems.length > 0 ? EXIT_FAILED : 0;
   },
 };

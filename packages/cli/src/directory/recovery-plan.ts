@@ -89,6 +89,8 @@ function checkNeed(best: Survivor, found: readonly Survivor[], before: Index | u
   const able = found.filter((one) => stateOf(one) === "good").map(({ nodeId }) => nodeId);
   const isLost = (id: NodeId): boolean => !able.includes(id);
   if (before === undefined && isMajority(best.members, (id) => !isLost(id))) {
+    const [defeat] = defeatsIn(found);
+    if (defeat !== undefined) throw new CliError(`A recovery doesn't help, because ${defeat}`);
     const rest = best.isSetAside
       ? `. But ${nameOf(best)} has a newer log: to use that, run holdfast recover ${best.dir} --lost`
       : ", and has everything";
@@ -133,12 +135,13 @@ export function describePlan(plan: RecoveryPlan): string {
     String(one.number),
     String(one.end.index),
     String(one.end.term),
-    stateOf(one),
+    one.defeat !== undefined && stateOf(one) === "good" ? "gave way" : stateOf(one),
   ]);
   const isNewest = newestFirst(survivors, ({ end }) => end)[0] === best;
   return [
     table(["directory", "member", "last entry", "of term", "state"], rows),
     ...damageIn(survivors),
+    ...defeatsIn(survivors),
     "",
     `${nameOf(best)} has the newest log${isNewest ? "" : " that can be used"}. ` +
       `${salvaged?.loss === undefined ? "Everything" : "What is sound"} up to entry ${index} is kept.`,
@@ -152,6 +155,10 @@ function damageIn(survivors: readonly Survivor[]): readonly string[] {
   return survivors.flatMap((one) =>
     one.damage === undefined ? [] : [`${nameOf(one)}: ${one.damage}`],
   );
+}
+
+function defeatsIn(survivors: readonly Survivor[]): readonly string[] {
+  return survivors.flatMap(({ dir, defeat }) => (defeat === undefined ? [] : `${dir} ${defeat}`));
 }
 
 function lossOf(plan: RecoveryPlan): string {

@@ -6,12 +6,14 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type ExaminedStore, examineStore, isStore } from "@holdfast/replica/internal";
-import { openDryDisk, packPatcher, userOf } from "holdfast/internal";
+import { describeDefeat, openDryDisk, packPatcher, userOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { isSetAside } from "./set-aside.ts";
 
 export interface StoreDir {
   readonly examined: ExaminedStore;
+  /** Set if the member has given way to another cluster: why a start fails, and the remedy. */
+  readonly defeat: string | undefined;
   readonly files: readonly { readonly name: string; readonly bytes: number }[];
   /**
    * The process that uses the directory, if any. It may have changed files while they were read, so
@@ -26,8 +28,13 @@ export async function readStoreDir(dir: string): Promise<StoreDir> {
   const user = await userOf(dir);
   const examined = await examineStore(() => openDryDisk(dir), packPatcher());
   const files = names.map((name) => ({ name, bytes: sizeOf(join(dir, name)) }));
+  const isRestored = examined.identity?.founding?.origin !== undefined;
+  // If the disk can't read that one file, the log must still be recoverable.
+  const defeat = isRestored
+    ? await describeDefeat(await openDryDisk(dir)).catch(() => undefined)
+    : undefined;
   // A node that has started in the meantime matters as well.
-  return { examined, files, user: user ?? (await userOf(dir)) };
+  return { examined, defeat, files, user: user ?? (await userOf(dir)) };
 }
 
 /** Throws `CliError` if this isn't the directory of a node, or if the node is running. */

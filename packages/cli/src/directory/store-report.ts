@@ -19,10 +19,11 @@ import { setAsideName } from "./set-aside.ts";
 import type { StoreDir } from "./store-dir.ts";
 
 /** The diagnosis comes first, then the node, its log and its files. */
-export function storeReport(dir: string, { examined, files }: StoreDir): string {
+export function storeReport(dir: string, found: StoreDir): string {
+  const { examined, files } = found;
   const facts = factsOf(examined);
   const sizes = files.map(({ name, bytes }) => [name, bytesText(bytes)]);
-  return [diagnosis(dir, examined), facts, table(["file", "size"], sizes)].join("\n\n");
+  return [diagnosis(dir, found), facts, table(["file", "size"], sizes)].join("\n\n");
 }
 
 /** What the files that were set aside still hold. */
@@ -57,7 +58,7 @@ function factsOf(examined: ExaminedStore): string {
 }
 
 /** What a start would do, and all damage with its remedy. */
-export function diagnosis(dir: string, examined: ExaminedStore): string {
+export function diagnosis(dir: string, { examined, defeat }: StoreDir): string {
   const { log, node, problems } = examined;
   const damage = problems.map((problem) => `  ${lineOf(problem)}`);
   if (problems.some((problem) => problem instanceof UnconvertedError))
@@ -67,6 +68,7 @@ export function diagnosis(dir: string, examined: ExaminedStore): string {
       problems[0] instanceof StoreGapError && damage.some((one) => one.includes(".pack"));
     return [...unusable(dir, examined, damage), ...(mayStart ? [ONLY_VALUES] : [])].join("\n");
   }
+  if (defeat !== undefined) return [`${dir} ${defeat}`, ...damage].join("\n");
   const next = `a start would continue after entry ${node.log.lastIndex}`;
   const lines =
     damage.length === 0

@@ -13,7 +13,7 @@ import { openDryDisk, packPatcher, type SalvageSource } from "holdfast/internal"
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { printLine } from "../program/output.ts";
 import { examineSetAside, openSetAside, setAsideName } from "./set-aside.ts";
-import { readStoreDir, requireIdle } from "./store-dir.ts";
+import { readStoreDir, requireIdle, type StoreDir } from "./store-dir.ts";
 
 /** The files of a node, or those that it has set aside. */
 export interface Survivor extends Remains, SalvageSource {
@@ -21,6 +21,8 @@ export interface Survivor extends Remains, SalvageSource {
   readonly isSetAside: boolean;
   /** Why the node can't start, if it can't. */
   readonly damage: string | undefined;
+  /** See `StoreDir.defeat`. */
+  readonly defeat?: string | undefined;
   /** Whether it has its whole log, so that only a snapshot is damaged. */
   readonly hasWholeLog: boolean;
   /** Its log has a record that can't be read. */
@@ -43,8 +45,8 @@ export async function survivorsIn(
     throw new CliError(`${dir} has no files that were set aside`);
   }
   const found = [
-    ...(isOnlySetAside ? [] : [await survivorOf(dir, false, (await readStoreDir(dir)).examined)]),
-    ...(examined === undefined ? [] : [await survivorOf(dir, true, examined)]),
+    ...(isOnlySetAside ? [] : [await survivorOf(dir, false, await readStoreDir(dir))]),
+    ...(examined === undefined ? [] : [await survivorOf(dir, true, { examined })]),
   ];
   const all: typeof found = [];
   for (const one of found) {
@@ -68,7 +70,7 @@ export function nameOf({ dir, isSetAside }: Pick<Survivor, "dir" | "isSetAside">
 async function survivorOf(
   dir: string,
   isSetAside: boolean,
-  found: ExaminedStore,
+  { examined: found, defeat }: Pick<StoreDir, "examined"> & Partial<StoreDir>,
 ): Promise<Survivor | string> {
   const openAsIs = (): Promise<Disk> => (isSetAside ? openSetAside : openDryDisk)(dir);
   const damage = found.node === undefined ? lineOf(found.problems[0]) : undefined;
@@ -97,6 +99,7 @@ async function survivorOf(
     dir,
     isSetAside,
     damage,
+    defeat,
     hasWholeLog,
     isLogDamaged: hasDamagedLog(examined),
     examined,

@@ -35,6 +35,24 @@ export function writeDefeat(disk: Disk, defeat: SavedDefeat): Promise<void> {
   return writeChecked(disk, NAME, [FORMAT, defeat]);
 }
 
+/**
+ * A rival that is silent may only be restarting, so a defeat by a rival is final. The origin is
+ * asked again at each start, because an operator chooses the restored data by stopping the origin.
+ */
+export function isFinal(defeat: Defeat | undefined): defeat is Defeat & { readonly to: "rival" } {
+  return defeat?.to === "rival";
+}
+
+/** What a start would do, as the predicate of a sentence about a directory that has given way. */
+export async function describeDefeat(disk: Disk): Promise<string | undefined> {
+  const defeat = await readDefeat(disk);
+  if (defeat === undefined) return undefined;
+  const to = isFinal(defeat)
+    ? "another restored cluster, so a start would be refused"
+    : "the old cluster, so a start would be refused if this is still true";
+  return `has given way to ${to}: ${errorOf(defeat).message}`;
+}
+
 export function isDefeat(value: unknown): value is Defeat {
   const { to, number, addresses } = Object(value);
   if (to === "rival") return Number.isSafeInteger(number);

@@ -8,7 +8,7 @@ import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Disk, Replica } from "@holdfast/replica";
 import { isSameAddress, type RestoredNode, type WatchOrigin } from "@holdfast/replica/internal";
-import { errorOf, readDefeat } from "./defeat.ts";
+import { errorOf, isFinal, readDefeat } from "./defeat.ts";
 import { ListedRivals } from "./listed-rivals.ts";
 import { watchOrigin } from "./origin-watch.ts";
 import { catchesUp, type MeetingHost, REPLY_MS, RestoredMember } from "./restored-member.ts";
@@ -34,13 +34,9 @@ export class Meetings implements WatchOrigin {
     return this.#rivals.isContested;
   }
 
-  /**
-   * A rival that is silent may only be restarting, so a defeat by a rival is final. The origin is
-   * asked again, because an operator chooses the restored data by stopping the origin.
-   */
   async recall(disk: Disk): Promise<void> {
     const defeat = await readDefeat(disk);
-    if (defeat?.to === "rival") throw errorOf(defeat);
+    if (isFinal(defeat)) throw errorOf(defeat);
     this.#remembered = defeat?.addresses ?? [];
     this.#formerAddress = defeat?.ownAddress;
   }
