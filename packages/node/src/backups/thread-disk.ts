@@ -3,7 +3,7 @@
  * that hangs blocks neither the event loop nor libuv's pool, which the log needs.
  */
 
-import { constants, type Stats } from "node:fs";
+import { constants, type Stats, type StatsFs } from "node:fs";
 import { basename, join } from "node:path";
 import type { TargetDisk, TargetFile } from "@holdfast/member/internal";
 import { DiskError } from "@holdfast/replica";
@@ -11,6 +11,7 @@ import { attempt } from "../disk/disk-error.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 import { type CallName, type SpareThread, startSpareThread } from "../disk/spare-thread.ts";
+import { isSamePool } from "../disk/volume.ts";
 import { codeOf } from "../system/error-code.ts";
 import { isOutside } from "./backup-settings.ts";
 
@@ -97,9 +98,14 @@ export class ThreadDisk implements TargetDisk {
     // Not `join`, which doesn't follow links.
     const parent = await this.#call<Stats>("statSync", `${this.#dir}/..`);
     const data = await this.#call<Stats>("statSync", this.#dataDir).catch(() => undefined);
-    this.sharesVolume = own.dev === data?.dev;
+    this.sharesVolume = own.dev === data?.dev || (await this.#sharesPool().catch(() => false));
     if (own.dev !== parent.dev) this.#wasMountPoint = true;
     else if (this.#wasMountPoint) throw new DiskError("io", "The volume was unmounted");
+  }
+
+  async #sharesPool(): Promise<boolean> {
+    const measure = (path: string): Promise<StatsFs> => this.#call("statfsSync", path);
+    return isSamePool(...(await Promise.all([measure(this.#dir), measure(this.#dataDir)])));
   }
 
   #open(name: string, flags: string | number): Promise<TargetFile> {

@@ -46,7 +46,7 @@ parentPort.postMessage({});
 const RETRY_MS = 10_000;
 
 type Verb = "open" | "close" | "fstat" | "readdir" | "rename" | "unlink";
-export type CallName = `${Verb | "stat" | "realpath" | "fdatasync" | "fsync"}Sync`;
+export type CallName = `${Verb | "stat" | "statfs" | "realpath" | "fdatasync" | "fsync"}Sync`;
 
 interface Answer {
   readonly result?: unknown;

@@ -12,6 +12,12 @@ const OWN_COPY = /^unfinished$|-unchecked$/;
 const BLOCK_BYTES = 512;
 /** The `type` of FUSE in Linux, which includes the shared folders of Docker Desktop. */
 const FUSE = 0x65735546;
+/** In these two, many datasets or subvolumes draw on the free space of one pool. */
+const ZFS = 0x2fc12fc1;
+const BTRFS = 0x9123683e;
+/** Writes between two measurements of one pool may change its free space by this much. */
+const DRIFT_BYTES = 8 << 20;
+const DRIFT_SHARE = 0.02;
 
 type Counts = Pick<StatsFs, "type" | "bsize" | "blocks" | "bavail"> & { readonly frsize?: number };
 
@@ -23,9 +29,25 @@ export function freeBytesAt(path: string, statfs: (path: string) => Counts = sta
   return bytesAt(path, "bavail", statfs);
 }
 
-/** The size of the volume; Infinity if the file system doesn't say. `dir` need not exist yet. */
+/**
+ * The size of the volume; Infinity if the file system doesn't say. `dir` need not exist yet.
+ *
+ * ZFS reports a dataset's files plus the free space of its pool, which falls as other datasets
+ * grow. That must not lower the quota of a whole cluster, so a dataset counts as a huge volume.
+ */
 export function volumeBytesOf(dir: string): number {
   return bytesAt(existingPartOf(dir), "blocks", statfsSync);
+}
+
+/**
+ * Whether two devices share their free space. `statfs` doesn't name the pool of a dataset or a
+ * subvolume, so the sign is that both have the same free space, and in Btrfs the same size.
+ */
+export function isSamePool(one: Counts, other: Counts): boolean {
+  const isPooled = one.type === ZFS || (one.type === BTRFS && one.blocks === other.blocks);
+  const [bytes, otherBytes] = [one.bavail * one.bsize, other.bavail * other.bsize];
+  const isAsFree = Math.abs(bytes - otherBytes) <= DRIFT_BYTES + DRIFT_SHARE * bytes;
+  return isPooled && one.type === other.type && isAsFree;
 }
 
 /**
@@ -50,6 +72,7 @@ function bytesAt(
 ): number {
   try {
     const counts = statfs(path);
+    if (count === "blocks" && counts.type === ZFS) return Number.MAX_SAFE_INTEGER;
     // File systems without a size, such as ramfs and some of FUSE, report zeros.
     const unit = counts.blocks > 0 ? unitBytes(path, counts) : 0;
     return unit > 0 ? counts[count] * unit : Number.POSITIVE_INFINITY;
