@@ -609,7 +609,7 @@ interface CacheOptions {
     readonly giveUpHistory?: ((revision: number) => void) | undefined;
 }
 
-interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes"> {
+interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes">, Pick<Packing, "spareBytes"> {
     readonly files: PackFiles;
     readonly isThorough: boolean;
     readonly onShare: (share: number) => void;
@@ -699,6 +699,7 @@ interface PackUser {
 interface Packing extends PackSizes {
     readonly crc32: Crc32;
     isAllowed(): boolean;
+    readonly spareBytes?: () => number;
 }
 
 interface Place {

@@ -44,6 +44,7 @@ export type MemberReplica = Pick<
   | "logTimeMs"
   | "members"
   | "snapshot"
+  | "space"
   | "hasPacks"
   | "request"
   | "broken"

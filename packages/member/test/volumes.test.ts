@@ -2,9 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { foundedBy } from "@holdfast/testkit";
 import { budgetFor } from "../src/internal.ts";
 import { withMembers } from "./member-scene.ts";
 import { IDS, Ranked } from "./ranked-scene.ts";
+import { counter, zeros } from "./three-scene.ts";
 
 class OnVolumes extends Ranked {
   readonly sizes: Map<number, number> = new Map();
@@ -94,3 +96,39 @@ test("space-9 a restarted member knows the raised quotas before any report arriv
 
     assert.equal(await all.quotaAfterRestart(2), 4e6);
   }));
+
+for (const hasPacks of [false, true]) {
+  test(`space-10 a lone member ${hasPacks ? "with" : "without"} packs never fills a crowded volume`, () =>
+    withMembers(async (stage) => {
+      const availableBytes = 4 << 20;
+      const budget = budgetFor({ memoryBytes: 4e9, volumeBytes: () => 1e9, availableBytes });
+      const { segmentBytes, snapshotEveryBytes } = budget;
+      Object.assign(stage, { voters: [1], founding: foundedBy([1]) });
+      stage.memory = { ...budget, budget };
+      stage.options = { segmentBytes, snapshotEveryBytes };
+      stage.config = { trailingEntries: 0 };
+      if (hasPacks) stage.packSizes = { thresholdBytes: 1, packBytes: 200e3 };
+      const { cluster } = await stage.start(1, counter);
+      const disk = stage.disks.get(1) ?? assert.fail();
+      disk.faults.capacityBytes = availableBytes;
+      let peakBytes = 0;
+      // The member has the most files just before it removes one.
+      const remove = disk.remove.bind(disk);
+      disk.remove = (name) => {
+        peakBytes = Math.max(peakBytes, disk.usedBytes());
+        return remove(name);
+      };
+      const put = (key: string) => cluster.kv.put(key, zeros(10_000), { timeoutMs: 20_000 });
+      const fill = async (): Promise<void> => {
+        for (let nth = 0; ; nth++) await put(`${nth % 2}/${nth}`);
+      };
+
+      await assert.rejects(fill(), { reason: "no-space" });
+      for (let nth = 0; nth < 50; nth++) await cluster.do.take(zeros(10_000));
+      await cluster.lock("name", () => cluster.kv.delete({ prefix: "0/" }));
+      await put("again");
+
+      const leftBytes = availableBytes - peakBytes;
+      assert.ok(leftBytes > segmentBytes && leftBytes < availableBytes / 4, `${leftBytes} bytes`);
+    }));
+}

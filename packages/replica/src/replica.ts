@@ -265,6 +265,7 @@ export class Replica<R> {
   get space(): {
     readonly reserve: {
       readonly spareBytes: number;
+      readonly hasFallback: boolean;
       readonly local: { readonly lacksSpace: boolean; readonly taking: Index | undefined };
       measure(): void;
       takeEarly(): Promise<void>;

@@ -55,6 +55,8 @@ export interface Packing extends PackSizes {
   readonly crc32: Crc32;
   /** Whether all members read packs. A store that has them doesn't ask again. */
   isAllowed(): boolean;
+  /** The disk space that a checkpoint may use to clean packs now. Default: any. */
+  readonly spareBytes?: () => number;
 }
 
 export interface PackReading {

@@ -18,6 +18,11 @@ export type Step = { readonly kept: PackRows } | { readonly copied: readonly Pac
 export interface PlanInputs {
   readonly compactedTo: number;
   readonly packBytes: number;
+  /**
+   * Cleaning copies at most this much, or one pack, and leaves the rest to later checkpoints. One
+   * that doesn't fit on the disk would free nothing. Default: no limit.
+   */
+  readonly spareBytes?: number | undefined;
   /** Leave almost no garbage, however much that copies. */
   readonly isThorough: boolean;
   /** False for new versions, and for a pack that is damaged or was another member's. */
@@ -59,7 +64,7 @@ export function neededBytesOf(packs: readonly PackRows[]): number {
 /** The emptiest packs. Those with history are left out: cleaned rows move to the front. */
 function toClean(
   packs: readonly PackRows[],
-  { compactedTo, isThorough }: PlanInputs,
+  { compactedTo, isThorough, spareBytes = Number.POSITIVE_INFINITY }: PlanInputs,
   smallBytes: number,
 ): ReadonlySet<PackRows> {
   const factor = isThorough ? THOROUGH_FACTOR : SPACE_FACTOR;
@@ -70,8 +75,11 @@ function toClean(
   let excess = space - factor * neededBytesOf(packs);
   const old = packs.filter(({ lastRevision }) => lastRevision < compactedTo);
   const cleaned = new Set<PackRows>();
+  let copiedBytes = 0;
   for (const pack of old.sort((a, b) => fillOf(a) - fillOf(b))) {
     if (excess <= 0 || fillOf(pack) * factor >= 1) break;
+    copiedBytes += pack.neededBytes;
+    if (cleaned.size > 0 && copiedBytes > spareBytes) break;
     cleaned.add(pack);
     excess -= spaceOf(pack) - pack.neededBytes;
   }

@@ -15,7 +15,7 @@ import { type Content, emptyFrameOf, firstFrames } from "../snapshot/write-snaps
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import { type BlockKey, writeBlock } from "./pack-block.ts";
-import type { PackFile, PackFiles, PackReading, PackSizes } from "./pack-files.ts";
+import type { PackFile, PackFiles, Packing, PackReading, PackSizes } from "./pack-files.ts";
 import { neededIn, PackLayout, PackRows, pairBytes } from "./pack-layout.ts";
 import { neededBytesOf, planPacks } from "./pack-plan.ts";
 
@@ -28,7 +28,10 @@ const BLOCK_ROWS = 512;
 /** Versions of the history that are looked at between two pauses. */
 const PART = 4096;
 
-export interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes"> {
+export interface CheckpointOptions
+  extends PackReading,
+    Omit<PackSizes, "thresholdBytes">,
+    Pick<Packing, "spareBytes"> {
   readonly files: PackFiles;
   readonly isThorough: boolean;
   /** Gets how much of the new packs has been written, from 0 to 1. */
@@ -54,7 +57,9 @@ export async function* writeCheckpoint(
     const damaged = layout.packs.filter((pack) => pack.file !== undefined && !isOnDisk(pack));
     await giveUpLostHistory(keys, damaged, compactedTo, pause);
     const pinned = await beyondRepair(keys, layout.packs, files);
-    const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk, pinned });
+    const spareBytes = isThorough ? undefined : options.spareBytes?.();
+    const inputs = { compactedTo, packBytes, spareBytes, isThorough, isOnDisk, pinned };
+    const steps = planPacks(layout.packs, inputs);
     const copied = steps.flatMap((step) => ("copied" in step ? step.copied : []));
     const writer = new PackWriter(keys, neededBytesOf(copied), options);
     const packs: PackRows[] = [];

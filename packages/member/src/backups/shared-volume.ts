@@ -5,14 +5,19 @@
 
 import { DiskError, type Replica } from "@holdfast/replica";
 import type { Budget } from "../space/budget.ts";
+import { usableDiskBytes } from "../space/headroom.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
 import type { BackupFiles } from "./backup-files.ts";
 import type { TargetDisk } from "./backup-options.ts";
 
 interface Parts {
   readonly replica: Pick<Replica<unknown>, "space" | "status">;
+  readonly machine: Pick<MemberMachine, "store">;
   readonly target: Pick<TargetDisk, "sharesVolume">;
   readonly files: BackupFiles;
-  readonly budget: Pick<Budget, "snapshotEveryBytes" | "segmentBytes"> | undefined;
+  readonly budget:
+    | Pick<Budget, "snapshotEveryBytes" | "segmentBytes" | "leftFreeBytes">
+    | undefined;
   readonly warn: (text: string) => void;
 }
 
@@ -76,9 +81,9 @@ export class SharedVolume {
   }
 
   get #spareBytes(): number {
-    const { reserve } = this.#parts.replica.space;
-    reserve.measure();
-    return reserve.spareBytes;
+    const { replica, machine, budget } = this.#parts;
+    replica.space.reserve.measure();
+    return usableDiskBytes(replica, machine.store.store, budget);
   }
 
   #missingBytes(backupBytes: number): number {

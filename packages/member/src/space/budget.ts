@@ -37,6 +37,9 @@ const INTERVAL_BYTES_MAX = 64 << 20;
 const SEGMENT_SHARE = 1 / 64;
 const SEGMENT_BYTES_MIN = 64 << 10;
 const SEGMENT_BYTES_MAX = 8 << 20;
+/** Of the available space. On a small volume, the log may vary by nearly that much. */
+const LEFT_FREE_SHARE = 1 / 8;
+const LEFT_FREE_BYTES_MAX = 16 << 20;
 
 const HISTORY_SHARE = 1 / 4;
 const HISTORY_BYTES_MIN = 6e6;
@@ -62,6 +65,8 @@ export interface Budget {
   readonly cacheBytes: number;
   readonly snapshotEveryBytes: number;
   readonly segmentBytes: number;
+  /** Puts and backups leave up to this much disk space to commands and other programs. */
+  readonly leftFreeBytes: number;
   /** The quota that a start would get now. */
   readonly measureQuota: () => number;
 }
@@ -90,6 +95,7 @@ export function budgetFor(resources: Resources, given: MemberSettings = {}): Bud
     cacheBytes,
     snapshotEveryBytes: within(interval, 2 * SEGMENT_BYTES_MIN, INTERVAL_BYTES_MAX),
     segmentBytes: within(segment, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX),
+    leftFreeBytes: Math.min(availableBytes * LEFT_FREE_SHARE, LEFT_FREE_BYTES_MAX),
     measureQuota: () => given.quotaBytes ?? quotaOn(resources.volumeBytes()),
   };
 }

@@ -12,6 +12,7 @@
  */
 
 import { pause } from "@holdfast/cluster/internal";
+import type { Store } from "@holdfast/kv";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
 import type { Reports } from "../peers/reports.ts";
@@ -48,6 +49,21 @@ const SMALL_QUOTA_BYTES = 64e6;
 const NO_MEMORY =
   "has no memory left for values that it can't move to its disk: see its status, or delete keys";
 const NO_DISK = "has too little free disk space: delete keys, free some space, or enlarge the disk";
+
+/** The free disk space that data and backups may take. It is negative if they have too much. */
+export function usableDiskBytes(
+  replica: Pick<Replica<unknown>, "space">,
+  store: Pick<Store, "hasPacks" | "snapshotBytes">,
+  budget: Pick<Budget, "leftFreeBytes"> | undefined,
+): number {
+  const { spareBytes, hasFallback } = replica.space.reserve;
+  // An older snapshot that was given up returns with the next one. If data took its space, each
+  // later snapshot would fill the volume before it failed. Checkpoints share their packs instead.
+  const fallbackBytes = hasFallback || store.hasPacks ? 0 : store.snapshotBytes;
+  // Other files may have crowded the volume since the start. A small store must still take writes.
+  const leftFreeBytes = Math.min(budget?.leftFreeBytes ?? 0, store.snapshotBytes / 2);
+  return spareBytes - fallbackBytes - leftFreeBytes;
+}
 
 export class Headroom {
   readonly reports: Reports;
@@ -98,7 +114,8 @@ export class Headroom {
 
   /** A write takes space in the log and in a snapshot. One segment stays for deletes and locks. */
   get #diskBytes(): number {
-    return (this.#parts.replica.space.reserve.spareBytes - this.#budget.segmentBytes) / 2;
+    const { replica, store } = this.#parts;
+    return (usableDiskBytes(replica, store.local, this.#budget) - this.#budget.segmentBytes) / 2;
   }
 
   /** Writes have stopped, and this member is a reason for that. */

@@ -28,5 +28,6 @@ export function packingOf(
   replica: () => MemberReplica | undefined,
 ): StoreMachineOptions["packing"] {
   const isAllowed = (): boolean => (replica()?.status().format ?? 0) >= PACKS_FORMAT;
-  return { ...sizes, crc32, isAllowed };
+  const spareBytes = (): number => replica()?.space.reserve.spareBytes ?? Number.POSITIVE_INFINITY;
+  return { ...sizes, crc32, isAllowed, spareBytes };
 }

@@ -215,7 +215,8 @@ export class Housekeeper {
     const { store, repair } = this.#options;
     try {
       for await (const _chunk of store.snapshots.stream(index, true)) {
-        if (this.#isStopped) return false;
+        // A snapshot that was removed meanwhile takes its space for as long as it is open.
+        if (this.#isStopped || !store.snapshots.has(index)) return false;
       }
       return !this.#isStopped && store.snapshots.has(index);
     } catch (error) {

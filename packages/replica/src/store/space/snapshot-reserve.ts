@@ -48,6 +48,11 @@ export class SnapshotReserve {
     return this.#options.local;
   }
 
+  /** Whether the disk has an older snapshot beside the newest one. */
+  get hasFallback(): boolean {
+    return this.#options.store.snapshots.stored.length > 1;
+  }
+
   /** The free space beyond the reserve. It may be negative, and is infinite if it is unknown. */
   get spareBytes(): number {
     const { core, local, segmentBytes } = this.#options;
