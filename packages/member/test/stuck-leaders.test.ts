@@ -81,7 +81,7 @@ for (const [fault, begin] of Object.entries({
 
       for (let second = 0; second < 25; second++) {
         putLarge(second < 10 ? 100 : 100_000);
-        if (second % 6 === 0) stage.network.breakConnections(links);
+        if (second % 3 === 0 || second > 19) stage.network.breakConnections(links);
         await stage.clock.sleep(1000);
         assert.equal((await leader.cluster.kv.get("key"))?.value, "old");
       }

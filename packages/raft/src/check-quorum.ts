@@ -3,13 +3,17 @@
  *
  * The thesis asks only whether a majority answers. But a link can carry heartbeats and still lose
  * every large packet, and such a leader would commit nothing and never be replaced. So a peer also
- * stops counting while the entries for it keep getting lost (links-9). A late answer is not a loss:
- * if the followers are slow or full, no other leader would do better, and this one can serve reads.
+ * stops counting while the entries for it keep getting lost (links-9).
+ *
+ * A late answer or a broken connection proves no loss, because the entries may only be waiting for
+ * the peer's disk. If the followers are slow or full, no other leader would do better, and this one
+ * can still serve reads. So a leader that commits nothing asks its peers what they have.
  */
 
 import type { NodeId } from "./entry.ts";
 import type { Progress } from "./progress.ts";
 import { isMajority } from "./quorum.ts";
+import { askForEntry } from "./replicate.ts";
 import { type Leader, peerOf, type Raft } from "./state.ts";
 
 /** A series of losses ends after this many of the longest election timeouts without a loss. */
@@ -31,6 +35,16 @@ export function blocksMajority(raft: Raft, leader: Leader): boolean {
   const { members } = raft.log;
   if (isMajority(members, isReached)) return false;
   return isMajority(members, (id) => isHeard(raft, peerOf(leader, id)));
+}
+
+/** If an entry has waited an election timeout for its commit, asks whether this peer gets entries. */
+export function askIfStalled(raft: Raft, leader: Leader, peer: Progress): void {
+  const { log, commit, config } = raft;
+  if (!config.checkQuorum || commit >= log.lastIndex || commit < log.inMemoryAfter) return;
+  if (leader.time - log.at(commit + 1).time < config.electionTimeoutMs) return;
+  const index = peer.firstUnanswered;
+  const isInLog = index > log.startIndex && index <= log.lastIndex;
+  if (isInLog && peer.hasVote && !peer.silent) askForEntry(raft, leader, peer, index);
 }
 
 /** What the leader has sent to this peer is lost. A peer that is down counts only once. */

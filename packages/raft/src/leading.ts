@@ -1,6 +1,6 @@
 /** How a leader handles answers and timers (paper §5.3; thesis §6.2, §10.2.1). */
 
-import { blocksMajority, hearsMajority, noteLoss } from "./check-quorum.ts";
+import { askIfStalled, blocksMajority, hearsMajority, noteLoss } from "./check-quorum.ts";
 import { advanceCommit } from "./commit.ts";
 import { NO_NODE, type NodeId } from "./entry.ts";
 import type { AppendResponse } from "./message.ts";
@@ -41,6 +41,8 @@ function onAccepted(raft: Raft, leader: Leader, peer: Progress, response: Append
     if (peer.flow === "snapshot") sometimes("leading: an append makes a snapshot unnecessary");
     peer.stream();
     note(raft, { kind: "peer-state", peer: peer.id, flow: "stream" });
+    // The question must go before the entries, which may hold up this connection again.
+    if (!isNew) askIfStalled(raft, leader, peer);
   }
   noteRound(raft, peer);
   // The peer has caught up after its snapshot, so the log needn't be kept for it.
@@ -54,6 +56,8 @@ function canStream(raft: Raft, peer: Progress): boolean {
 }
 
 function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendResponse): void {
+  const agree = raft.log.lastIndexUpTo(response.index, response.hintTerm);
+  if (agree + 1 === peer.firstUnanswered) noteLoss(raft, peer);
   const isAwaited = peer.flow === "probe" || peer.windowSeq.includes(response.seq);
   if (response.seq < peer.floorSeq || !isAwaited || peer.flow === "snapshot") return;
   if (response.index < peer.match) {
@@ -63,11 +67,7 @@ function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendR
     peer.lost(leader.seq + 1);
     return;
   }
-  const agree = raft.log.lastIndexUpTo(response.index, response.hintTerm);
   if (agree + 2 < peer.next) sometimes("leading: one refusal skips several entries");
-  // The peer lacks even the oldest entry in flight, and no earlier one waits for its disk.
-  const hasStoredAll = peer.match === 0 || peer.match === agree;
-  if (hasStoredAll && agree + 1 === peer.windowFirst[0]) noteLoss(raft, peer);
   peer.refused(Math.max(agree, peer.match) + 1, leader.seq + 1);
 }
 
@@ -75,7 +75,8 @@ function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendR
 export function onPeerUnreachable(raft: Raft, leader: Leader, id: NodeId): void {
   const peer = peerOf(leader, id);
   if (peer === undefined) return;
-  noteLoss(raft, peer);
+  // A peer that needs a snapshot can't be asked for an entry, so the broken connection must do.
+  if (peer.flow === "snapshot") noteLoss(raft, peer);
   if (peer.silent) return;
   if (peer.messagesInWindow > 1)
     sometimes("leading: a connection breaks with several appends in flight");
@@ -120,6 +121,7 @@ export function onLeaderTick(raft: Raft, leader: Leader): void {
       becomeFollower(raft, raft.term, NO_NODE, "slow-disk");
       return;
     }
+    for (const peer of leader.peers) askIfStalled(raft, leader, peer);
     leader.quorumCheckAt = raft.now + raft.config.electionTimeoutMs;
   }
   dropRemovedPeers(raft, leader);

@@ -110,6 +110,11 @@ export class Progress {
     return this.windowSeq.length;
   }
 
+  /** The first entry that the peer hasn't acknowledged, whether it is in flight or not. */
+  get firstUnanswered(): Index {
+    return Math.max(this.match + 1, this.windowFirst[0] ?? this.next);
+  }
+
   /** Whether the window allows another append-request with entries. */
   canSendEntries(windowMessages: number, windowBytes: number): boolean {
     if (this.flow === "snapshot" || this.overdueSeq !== 0) return false;
@@ -174,7 +179,7 @@ export class Progress {
 
   /** All requests in flight count as lost: continue from the first entry they carried. */
   lost(floorSeq: number): void {
-    this.next = Math.max(this.match + 1, this.windowFirst[0] ?? this.next);
+    this.next = this.firstUnanswered;
     this.probe(floorSeq);
   }
 

@@ -142,6 +142,11 @@ export function askForReceipt(raft: Raft, peer: Progress): void {
   peer.windowMovedAt = raft.now;
 }
 
+/** An empty append-request that the peer refuses unless it has this entry, at least in memory. */
+export function askForEntry(raft: Raft, leader: Leader, peer: Progress, index: Index): void {
+  emit(raft, appendRequest(raft, peer, ++leader.seq, index, NO_ENTRIES));
+}
+
 function appendRequest(
   raft: Raft,
   peer: Progress,

@@ -92,7 +92,7 @@ export const REPLICATION_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "raft/progress.js",
-        find: `this.next = Math.max(this.match + 1, this.windowFirst[0] ?? this.next);
+        find: `this.next = this.firstUnanswered;
         this.probe(floorSeq);`,
         put: `const { flow } = this;
         this.probe(floorSeq);
