@@ -285,9 +285,9 @@ test("a watch whose history is gone elsewhere doesn't tie its client to a stuck 
     await kv.put("large", "");
     await kv.compact();
 
-    await stage.clock.sleep(5000);
+    await stage.clock.sleep(25_000);
     assert.equal(scene.client.member, scene.follower);
-    await stage.clock.sleep(15_000);
+    await stage.clock.sleep(25_000);
 
     assert.notEqual(scene.client.member, scene.follower);
     await ended;
@@ -314,4 +314,34 @@ test("a client whose calls time out at every member goes to the leader, and stay
     await stream(stage, 30, 1000, () => assert.rejects(client.store.range({ key: KEY })));
 
     assert.deepEqual([client.member, stage.dialed.length], [leader(), 2]);
+  }));
+
+test("calls with short deadlines take their client to the leader too", () =>
+  withClients(15, async (stage) => {
+    const { members, leader, follower, client } = await atFollower(stage);
+    const { store } = members[ADDRESSES.indexOf(follower)]?.port ?? assert.fail();
+    store.range = () => new Promise(() => {});
+
+    await stream(stage, 6, 250, () =>
+      client.store.range({ key: KEY }, { timeoutMs: 400 }).catch(String),
+    );
+
+    assert.equal(client.member, leader());
+  }));
+
+test("a member that is behind for a moment doesn't make a slow upload start again", () =>
+  withClients(16, async (stage) => {
+    const scene = await atFollower(stage);
+    await add(scene.client);
+    scene.connection.msPerMb = 7000;
+    let uploads = 0;
+    stage.onSend = ({ length }) => {
+      if (length > 5e5) uploads++;
+    };
+    await strand(stage, scene);
+    stage.clock.setTimer(3000, () => Object.assign(stage.network, { filter: undefined }));
+
+    await scene.client.store.execute({ kind: "put", key: KEY, value: new Uint8Array(5e5) });
+
+    assert.equal(uploads, 1);
   }));

@@ -13,8 +13,9 @@ import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
 import { Hedges } from "./hedges.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
-import { Move, type Urgency } from "./move.ts";
+import { Move } from "./move.ts";
 import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
+import { ServiceRecord } from "./service-record.ts";
 
 export type Call = readonly [word: string, ...args: unknown[]];
 
@@ -85,8 +86,6 @@ const RETRY_MS = 50;
 const RETRY_MS_MAX = 800;
 /** An answer that took longer has waited at the member, for example for an election. */
 const ROUND_TRIP_MS_MAX = 250;
-/** A call that runs out of time sooner says more about its deadline than about the member. */
-const OVERDUE_MS = 1000;
 /** Minimum time between two looks at the deadlines. */
 const LOOK_MS = 10;
 
@@ -95,6 +94,7 @@ export class Calls {
   readonly clock: Clock;
   readonly #alarm: Alarm;
   readonly #hedges: Hedges;
+  readonly #record: ServiceRecord;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
   /** The calls that may fill the connection, oldest first. */
@@ -110,13 +110,14 @@ export class Calls {
 
   constructor(options: MemberLinkOptions) {
     this.clock = options.clock;
+    this.#record = new ServiceRecord(options.clock);
     this.#alarm = new Alarm(options.clock, () => this.#look());
     this.link = new MemberLink(options, {
       connected: () => this.#sendAll(),
       received: (packet) => this.#onPacket(packet),
       isWaiting: () => this.#single > 0,
       isInUse: () => this.#waiting.size > 0,
-      offered: (urgency) => this.#beginMove(urgency),
+      offered: (isUrgent) => this.#onOffer(isUrgent),
       receivedFromOffer: (packet) => this.#move?.heard(packet),
       withdrawn: () => this.#move?.giveUp(),
     });
@@ -173,6 +174,7 @@ export class Calls {
       if (accept(value as T)) arrivals.add(value as T);
       else this.link.send(encodePacket(id, "more"));
       waiting.delays = 0;
+      this.#record.noteItem();
     };
     this.#add(id, waiting);
     const release = (): void => {
@@ -287,20 +289,26 @@ export class Calls {
     this.#onPacket(packet);
   }
 
-  #beginMove(urgency: Urgency): void {
-    if (urgency === "forced") {
+  #onOffer(isUrgent: boolean): void {
+    const [all, now] = [[...this.#waiting.values()], this.clock.now()];
+    const oldest = all.find(({ isSent, item }) => isSent && item === undefined);
+    if (this.#record.mustLeave(this.link.behindMs, oldest?.sentAt ?? now)) {
       this.link.move();
       this.#sendAll();
-      return;
-    }
-    // A call that was put off may wait for an upgrade that the leader lacks, and be refused there.
-    if ([...this.#waiting.values()].some(({ delays }) => delays > 0)) {
+    } else if (all.some(({ delays }) => delays > 0)) {
+      // A call that was put off may wait for an upgrade that the leader lacks, and be refused there.
       this.link.stay();
-      return;
+    } else {
+      // A large call may be halfway through a thin link, and have no time to start again.
+      const mayBeUploading = now - this.#queuedSince > ROUND_TRIP_MS_MAX;
+      this.#beginMove(isUrgent && (!mayBeUploading || this.#record.areCallsFailing));
     }
+  }
+
+  #beginMove(isUrgent: boolean): void {
     const awaited = new Set<number>();
     for (const [id, { isSent, item, request, tries }] of this.#waiting) {
-      if (!isSent || (urgency === "urgent" && item === undefined)) continue;
+      if (!isSent || (isUrgent && item === undefined)) continue;
       awaited.add(id);
       const watch = item && request(tries);
       if (watch !== undefined) this.link.sendToOffer(encodePacket(id, ...watch));
@@ -391,11 +399,10 @@ export class Calls {
     if (waiting === undefined) return;
     this.#drop(id);
     waiting.failed(new CallEnded(reason, message, waiting.tries));
-  }
-
-  #expire(id: number, { isSent, sentAt, deadline }: Waiting): void {
-    this.#giveUp(id, "no-answer", this.whyLate);
-    if (isSent && deadline - sentAt >= OVERDUE_MS) this.link.noteTimeout();
+    // A call that waits for its next try has had an answer.
+    if (!waiting.isSent || waiting.retryAt > 0 || this.#isClosed) return;
+    this.#record.noteAbandoned(waiting.sentAt);
+    if (this.#record.areCallsFailing) this.link.noteTimeouts();
   }
 
   /** Looks for deadlines that have passed, and for calls to send again. */
@@ -404,7 +411,7 @@ export class Calls {
     let next = Number.POSITIVE_INFINITY;
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadline <= now) {
-        this.#expire(id, waiting);
+        this.#giveUp(id, "no-answer", this.whyLate);
         continue;
       }
       if (waiting.retryAt > 0 && waiting.retryAt <= now) {

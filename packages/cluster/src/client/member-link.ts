@@ -9,7 +9,6 @@ import { backoffMs } from "@holdfast/replica/internal";
 import { type Attempt, attemptAt, isBetter } from "./attempt.ts";
 import { EscapeSchedule } from "./escape-schedule.ts";
 import type { Dialer } from "./line.ts";
-import type { Urgency } from "./move.ts";
 import { MoveSchedule } from "./move-schedule.ts";
 import {
   CLIENT_PROTOCOL,
@@ -51,7 +50,7 @@ export interface LinkEvents {
   /** Whether any call or watch is open. */
   isInUse(): boolean;
   /** A better member is ready for calls as well. `move` or `stay` must follow. */
-  offered(urgency: Urgency): void;
+  offered(isUrgent: boolean): void;
   receivedFromOffer(packet: Packet): void;
   /** One of the two connections has ended, so there is no move. */
   withdrawn(): void;
@@ -76,8 +75,6 @@ const FOREIGN =
  */
 const LOST_CHECKS = 2;
 const SILENT = "it doesn't answer any more";
-/** Once its member has been behind for this long, a client leaves even if that ends a watch. */
-const BEHIND_MS_MAX = 5000;
 
 export class MemberLink {
   readonly #options: MemberLinkOptions;
@@ -91,8 +88,8 @@ export class MemberLink {
   #current: Attempt | undefined;
   /** To a member that may be better, while the current connection is to a follower. */
   #offer: Attempt | undefined;
-  /** Of the move to `#offer`. */
-  #urgency: Urgency = "planned";
+  /** Whether `#offer` was dialed because the current member doesn't get calls done. */
+  #isUrgent = false;
   readonly #moves: MoveSchedule;
   readonly #escapes: EscapeSchedule;
   /** Why each member can't be used: for people, and as a reason if there is one. */
@@ -141,6 +138,12 @@ export class MemberLink {
     return this.#shuffled().filter((address) => address !== this.member);
   }
 
+  /** For how long the member that serves this client has said that it is behind. */
+  get behindMs(): number {
+    const now = this.#options.clock.now();
+    return now - (this.#current?.behindSince ?? now);
+  }
+
   get clusterId(): number {
     return this.#clusterId;
   }
@@ -165,19 +168,19 @@ export class MemberLink {
   noteCall(): void {
     const leader = this.#current?.leader;
     if (this.#current?.behindSince !== undefined) this.#escapeIfBehind();
-    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), "planned");
+    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), false);
   }
 
   /**
-   * A call has run out of time. The whole cluster may be slow, so the client tries only the leader,
+   * Calls run out of time. The whole cluster may be slow, so the client tries only the leader,
    * which no follower can beat. That keeps it from going round.
    */
-  noteTimeout(): void {
+  noteTimeouts(): void {
     const leader = this.#current?.leader;
     if (this.#maySeek && typeof leader === "string")
       this.#seek(
         this.#escapes.next(() => [leader]),
-        "urgent",
+        true,
       );
   }
 
@@ -222,19 +225,19 @@ export class MemberLink {
 
   #escapeIfBehind(): void {
     if (this.#current?.behindSince === undefined || !this.#maySeek) return;
-    const { leader, address, behindSince } = this.#current;
+    const { leader, address } = this.#current;
     const first = typeof leader === "string" ? [leader] : [];
     // The current address comes last, as it may be that of a load balancer.
     const next = this.#escapes.next(() => [...first, ...this.others, address]);
-    this.#seek(next, this.#options.clock.now() - behindSince < BEHIND_MS_MAX ? "urgent" : "forced");
+    this.#seek(next, true);
   }
 
   /** The dial waits for a timer, so that it doesn't delay the call that has caused it. */
-  #seek(address: string | undefined, urgency: Urgency): void {
+  #seek(address: string | undefined, isUrgent: boolean): void {
     if (address === undefined) return;
     const offer = attemptAt(address);
     this.#offer = offer;
-    this.#urgency = urgency;
+    this.#isUrgent = isUrgent;
     this.#attempts.add(offer);
     offer.patience = this.#options.clock.setTimer(0, () => this.#dial(offer));
   }
@@ -351,7 +354,7 @@ export class MemberLink {
       this.#adopt(attempt);
       this.#events.connected();
     } else if (attempt === this.#offer && isBetter(attempt, this.#current)) {
-      this.#events.offered(this.#urgency);
+      this.#events.offered(this.#isUrgent);
     } else {
       // A load balancer may have chosen another member, or the news was old.
       this.#end(attempt, "it doesn't lead");

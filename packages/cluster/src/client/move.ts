@@ -2,6 +2,9 @@
  * A client's move to a better member, usually the leader, from that member's welcome on. New calls
  * wait meanwhile, so none overtakes another. Watches begin at the new member before they end at the
  * old one, as the new member may lack the history to resume one.
+ *
+ * A move also waits for the old member's answers to the open calls, so that none is sent twice. An
+ * urgent move doesn't: it sends those calls again, and their session applies them once.
  */
 
 import type { Clock } from "@holdfast/replica";
@@ -12,14 +15,6 @@ import type { Packet } from "./packets.ts";
 const MOVE_MS = 500;
 /** A new call waits for a move at most this share of its time. */
 const HOLD_SHARE = 0.25;
-
-/**
- * What a move waits for.
- * - `planned`: the watches, and the old member's answers to the open calls, so none is sent twice.
- * - `urgent`: only the watches. Open calls are sent again, and their session applies them once.
- * - `forced`: nothing, as after a lost connection.
- */
-export type Urgency = "planned" | "urgent" | "forced";
 
 /** `items` are for the watches, from the member that serves the client from now on. */
 export type MoveEnd = (hasMoved: boolean, items: readonly Packet[]) => void;
