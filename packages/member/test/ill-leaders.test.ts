@@ -179,3 +179,24 @@ test("transfer-1 a leader whose disk hangs chooses its successor like any other"
     });
   }
 });
+
+test("voters that pause take over from a busy leader, but not from one that pauses too", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock }) => {
+    const { leader = 0, term } = cluster;
+    let usualMs = 0;
+    for (const id of IDS) {
+      let pausedAt = 0;
+      slowDown(cluster, id, () => {
+        if (clock.now() < pausedAt + 2000) return id === leader ? usualMs : 0;
+        pausedAt = clock.now();
+        return 700;
+      });
+    }
+    await clock.sleep(40_000);
+    assert.equal(cluster.term, term);
+
+    usualMs = 90;
+    await clock.sleep(40_000);
+
+    assert.equal(cluster.term, term + 1);
+  }));

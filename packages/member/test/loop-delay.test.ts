@@ -26,7 +26,8 @@ for (const timerMs of [500, 50]) {
   test(`frequent pauses make a process slow until they end, with a timer of ${timerMs} ms`, () => {
     for (const [ms, everyMs] of [
       [700, 2000],
-      [500, 1500],
+      [300, 1000],
+      [400, 2000],
       [900, 4000],
     ] as const) {
       const times = slowTimes(timerMs, forAMinute(ms, everyMs));

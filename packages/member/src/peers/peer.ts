@@ -71,7 +71,7 @@ export interface Answer {
   readonly mayVoteSince: number;
   /** Why it shouldn't lead: a flaw, a slow event loop, or slow applying. */
   readonly objection: string | undefined;
-  /** Since when it has been polled without a gap, lag, an objection or an unreached member. */
+  /** Since when every poll has found it caught up, fit and connected to all members. */
   readonly mayLeadSince: number;
 }
 
@@ -167,8 +167,9 @@ export function reportOf(
 export interface Successor<P extends Peer = Peer> {
   readonly peer: P;
   readonly priority: number;
-  /** Nothing is known against its process, its disk or its state. */
+  /** Nothing is known against its process, its disk or its state, except that it may pause. */
   readonly isHealthy: boolean;
+  readonly pauses: boolean;
   /** The members that have a leader now, and would have none if this peer took over. */
   readonly cutsOff: readonly NodeId[];
 }
@@ -184,15 +185,15 @@ export interface Ranking extends Pick<Moment, "now" | "timeoutMs"> {
 }
 
 /**
- * The voters that keep up, the best first: by health, by the members that they reach, by priority,
- * and then by length of log. Every hand-over without a named target goes by this list.
+ * The voters that keep up, the best first: by health, by the members that they reach, by pauses, by
+ * priority, and then by length of log. Every hand-over without a named target goes by this list.
  */
 export function successors<P extends Peer>(
   voters: readonly P[],
   ranking: Ranking,
 ): readonly Successor<P>[] {
   const isHealthy = (peer: Peer): boolean =>
-    (reportOf(peer)?.leadership ?? "fit") === "fit" &&
+    ["fit", "pauses"].includes(reportOf(peer)?.leadership ?? "fit") &&
     ranking.canStore(peer.id) &&
     !isClosing(peer) &&
     recentAnswer(peer, ranking)?.objection === undefined &&
@@ -204,12 +205,14 @@ export function successors<P extends Peer>(
       peer,
       priority: ranking.priorityOf(peer.id),
       isHealthy: isHealthy(peer),
+      pauses: reportOf(peer)?.leadership === "pauses",
       cutsOff: cutOffBy(peer, ranking.served, recentAnswer(peer, ranking)?.report),
     }))
     .sort(
       (a, b) =>
         Number(b.isHealthy) - Number(a.isHealthy) ||
         a.cutsOff.length - b.cutsOff.length ||
+        Number(a.pauses) - Number(b.pauses) ||
         b.priority - a.priority ||
         matchOf(b) - matchOf(a),
     );

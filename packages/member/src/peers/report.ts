@@ -2,8 +2,11 @@
 
 import type { NodeId } from "@holdfast/raft";
 
-/** The worst that a member's conditions say about its leading: see `health.ts`. */
-export type Leadership = "fit" | "unfit" | "resigns";
+/**
+ * The worst that a member's conditions say about its leading: see `health.ts`. A member that
+ * `pauses` is fit between its pauses. Version 0.7 takes that word for `unfit`.
+ */
+export type Leadership = "fit" | "pauses" | "unfit" | "resigns";
 
 export interface OwnReport {
   readonly leadership: Leadership;

@@ -69,8 +69,8 @@ export class Reports {
   }
 
   /**
-   * Silence can't stand for an empty list, because versions up to 0.7 are silent too. So a leader
-   * also sends an empty one as soon as a lack of disk space makes its peers depend on `isPresent`.
+   * A missing list means unknown, because versions up to 0.7 send none. While a voter lacks disk
+   * space, `isPresent` needs the leader's list, so the leader then sends it even if it is empty.
    */
   noteUnreached(unreached: readonly NodeId[], isLeader: boolean): void {
     const { voters } = this.#parts.replica.members;

@@ -5,7 +5,7 @@ import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
 import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
 import type { Leadership } from "../peers/report.ts";
-import type { LoopDelay } from "./loop-delay.ts";
+import { type LoopDelay, NOTICEABLE_MS } from "./loop-delay.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {
@@ -108,7 +108,7 @@ export class Fitness {
     if (flaws.some((one) => leadershipWith(one) === "resigns")) this.leadership = "resigns";
     else if (lasting !== undefined || this.loop.isNoticeable || this.#health.disk.isNoticeable)
       this.leadership = "unfit";
-    else this.leadership = "fit";
+    else this.leadership = this.loop.typicalMs < NOTICEABLE_MS ? "fit" : "pauses";
     const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
     if (lasting === undefined && !wasPaused) return flaws[0]?.text;
     this.#fitSince = now;

@@ -14,6 +14,8 @@ import { RecentDelay } from "./recent-delay.ts";
 export const NOTICEABLE_MS = 16;
 /** From this delay on, a member is slow, until its delay is no longer noticeable. */
 const SLOW_MS = 24;
+/** The longest timer after a pause. */
+const WATCHFUL_MS = 200;
 /** Multiples of the golden ratio spread evenly, and never repeat. */
 const PHASE_STEP = 0.618;
 
@@ -38,6 +40,8 @@ export class LoopDelay extends RecentDelay {
   /** A delay near `ms`. With a fixed one, the timer could always be due between two steps. */
   vary(ms: number): number {
     this.#phase = (this.#phase + PHASE_STEP) % 1;
+    // A long timer would miss most of the pauses that follow the first one.
+    if (this.#pauses.isExpected && ms > WATCHFUL_MS) return Math.ceil(WATCHFUL_MS * this.#phase);
     return Math.round(ms * (0.8 + 0.4 * this.#phase));
   }
 }

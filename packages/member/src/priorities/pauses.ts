@@ -23,6 +23,11 @@ export class Pauses {
   #series: readonly Pause[] = [];
   #notedAt: number | undefined;
 
+  /** Whether another pause would continue a series. */
+  get isExpected(): boolean {
+    return this.#series.length > 0;
+  }
+
   /**
    * Takes the lateness of each timer in turn. Returns the mean time for which the current series of
    * pauses delays a call, or 0 if there is no such series.

@@ -189,11 +189,12 @@ export class PreferredLeader {
    * seconds for a poll, so it goes by the reports of its peers.
    */
   #fasterVoters(now: number): readonly NodeId[] {
-    const { handicap } = this.#fitness;
+    const { handicap, leadership } = this.#fitness;
     if (handicap === undefined || this.#transfer !== undefined) return [];
     if (!this.#slowLeader.isDue(handicap.since, now)) return [];
     return this.#successors()
       .filter(({ priority, isHealthy }) => isHealthy && priority > 0)
+      .filter(({ pauses }) => !pauses || leadership !== "pauses")
       .filter(({ cutsOff }) => cutsOff.length === 0 || handicap.stopsWrites)
       .flatMap(({ peer }) => (now - peer.upSince >= this.#stableMs ? peer.id : []));
   }

@@ -7,12 +7,14 @@ const SAMPLES = 11;
 const SAMPLE_GAP_MS_MIN = 250;
 
 export class RecentDelay {
+  /** The median, but at least the `leastMs` of the last sample. */
   typicalMs = 0;
   /** Undefined unless the member is slow. */
   slowSince: number | undefined;
   readonly #noticeableMs: number;
   readonly #slowMs: number;
   readonly #samples: number[] = Array.from({ length: SAMPLES }, () => 0);
+  #medianMs = 0;
   #sampledAt = Number.NEGATIVE_INFINITY;
 
   /** From `slowMs` on the member is slow, until the delay is below `noticeableMs` again. */
@@ -21,20 +23,20 @@ export class RecentDelay {
     this.#slowMs = slowMs;
   }
 
-  /** Whether other members would be better leaders. */
+  /** Whether the median is so high that other members would be better leaders. */
   get isNoticeable(): boolean {
-    return this.typicalMs >= this.#noticeableMs;
+    return this.#medianMs >= this.#noticeableMs;
   }
 
-  /** A timer that was due at `dueAt` has measured this delay. `leastMs` replaces a lower median. */
+  /** A timer that was due at `dueAt` has measured this delay. */
   note(delayMs: number, dueAt: number, now: number, leastMs = 0): void {
     if (dueAt - this.#sampledAt < SAMPLE_GAP_MS_MIN) return;
     this.#sampledAt = now;
     this.#samples.shift();
     this.#samples.push(delayMs);
-    const medianMs = this.#samples.toSorted((a, b) => a - b)[SAMPLES >> 1] ?? 0;
-    this.typicalMs = Math.max(medianMs, leastMs);
+    this.#medianMs = this.#samples.toSorted((a, b) => a - b)[SAMPLES >> 1] ?? 0;
+    this.typicalMs = Math.max(this.#medianMs, leastMs);
     if (this.typicalMs >= this.#slowMs) this.slowSince ??= now;
-    else if (!this.isNoticeable) this.slowSince = undefined;
+    else if (this.typicalMs < this.#noticeableMs) this.slowSince = undefined;
   }
 }

@@ -60,7 +60,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "pause-counts-once",
     "A long pause counts as one late timer",
-    ["member/priorities/recent-delay", "Math.max(medianMs, leastMs)", "medianMs"],
+    ["member/priorities/recent-delay", "Math.max(this.#medianMs, leastMs)", "this.#medianMs"],
     "a slow leader hands over",
     "calls are as fast",
   ),
