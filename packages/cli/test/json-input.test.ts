@@ -33,4 +33,5 @@ test("the error for wrong JSON has the line and the column, and not the whole in
   ] as const) {
     assert.throws(() => parseInput(json), new RegExp(`^.{0,100}${place}.{0,100}$`));
   }
+  assert.throws(() => parseInput('{"a":\n [1,]}'), /^[^;]*$/);
 });

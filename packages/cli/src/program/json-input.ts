@@ -1,7 +1,7 @@
 /** Decodes and parses the input of a command or query, and says where it is wrong. */
 
 import { escaped, textIn } from "holdfast/internal";
-import { lineOf, UsageError } from "./cli-error.ts";
+import { UsageError } from "./cli-error.ts";
 
 const RULE = `The input must be JSON, like 7, '"ann"' or '{"id":7}'`;
 /** V8's message for an unexpected character, which quotes some text instead of a position. */
@@ -26,7 +26,7 @@ export function parseInput(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch (cause) {
-    const message = lineOf(cause);
+    const { message } = cause as SyntaxError;
     const offset = offsetOf(message, json);
     const place = offset === undefined ? "" : ` at ${placeOf(json, offset)}`;
     const reason = escaped(message.replace(PLACED, ""));
@@ -55,7 +55,7 @@ function hasUnexpectedCharacter(json: string): boolean {
     JSON.parse(json);
     return false;
   } catch (error) {
-    return UNPLACED.test(lineOf(error));
+    return UNPLACED.test((error as SyntaxError).message);
   }
 }
 

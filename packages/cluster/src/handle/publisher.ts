@@ -97,7 +97,7 @@ export class Publisher {
     return this.#jobs === undefined ? terms : this.#published(name, terms);
   }
 
-  /** `bind` runs within the call, whose span is then the parent of the spans of what is bound. */
+  /** `bind` runs inside the call's span, so the spans of the task or validator become its children. */
   #callWith<B, T>(
     operation: string,
     name: string,

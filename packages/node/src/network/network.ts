@@ -189,7 +189,7 @@ class RealNetwork implements TcpNetwork {
     return this.peers.get(peer)?.acknowledgedMsAgo ?? Number.POSITIVE_INFINITY;
   }
 
-  /** @internal The limit is five times the interval at which a receiver acknowledges bytes. */
+  /** @internal True if the peer has acknowledged bytes within five acknowledgment intervals. */
   isDelivering(to: NodeId, lane: Lane): boolean {
     const outgoing = this.peers.get(to)?.lanes.get(lane);
     return outgoing !== undefined && outgoing.acknowledgedMsAgo <= this.limits.peerTimeoutMs / 4;
