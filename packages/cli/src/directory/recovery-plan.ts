@@ -90,11 +90,16 @@ function checkNeed(best: Survivor, found: readonly Survivor[], before: Index | u
   const isLost = (id: NodeId): boolean => !able.includes(id);
   if (before === undefined && isMajority(best.members, (id) => !isLost(id))) {
     const [defeat] = defeatsIn(found);
-    if (defeat !== undefined) throw new CliError(`A recovery doesn't help, because ${defeat}`);
+    const starting = able.filter((id) => !found.some((one) => one.nodeId === id && one.defeat));
+    if (!isMajority(best.members, (id) => starting.includes(id)))
+      throw new CliError(`A recovery doesn't help, because ${defeat}`);
     const rest = best.isSetAside
       ? `. But ${nameOf(best)} has a newer log: to use that, run holdfast recover ${best.dir} --lost`
       : ", and has everything";
-    throw new CliError(`No recovery is needed: a majority can start (${listed(able)})${rest}`);
+    const but = defeat === undefined ? "" : `. But ${defeat}`;
+    throw new CliError(
+      `No recovery is needed: a majority can start (${listed(starting)})${rest}${but}`,
+    );
   }
 }
 

@@ -43,13 +43,13 @@ export function isFinal(defeat: Defeat | undefined): defeat is Defeat & { readon
   return defeat?.to === "rival";
 }
 
-/** What a start would do, as the predicate of a sentence about a directory that has given way. */
+/** Why a start would be refused, if the member has given way. The directory's name goes first. */
 export async function describeDefeat(disk: Disk): Promise<string | undefined> {
   const defeat = await readDefeat(disk);
   if (defeat === undefined) return undefined;
   const to = isFinal(defeat)
     ? "another restored cluster, so a start would be refused"
-    : "the old cluster, so a start would be refused if this is still true";
+    : "the old cluster, so a start would be refused while that cluster runs";
   return `has given way to ${to}: ${errorOf(defeat).message}`;
 }
 
