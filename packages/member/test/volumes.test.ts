@@ -97,8 +97,12 @@ test("space-9 a restarted member knows the raised quotas before any report arriv
     assert.equal(await all.quotaAfterRestart(2), 4e6);
   }));
 
-for (const hasPacks of [false, true]) {
-  test(`space-10 a lone member ${hasPacks ? "with" : "without"} packs never fills a crowded volume`, () =>
+for (const [hasPacks, writers] of [
+  [false, 1],
+  [true, 1],
+  [true, 32],
+] as const) {
+  test(`space-10 a lone member ${hasPacks ? "with" : "without"} packs never fills a crowded volume (writers: ${writers})`, () =>
     withMembers(async (stage) => {
       const availableBytes = 4 << 20;
       const budget = budgetFor({ memoryBytes: 4e9, volumeBytes: () => 1e9, availableBytes });
@@ -107,7 +111,7 @@ for (const hasPacks of [false, true]) {
       stage.memory = { ...budget, budget };
       stage.options = { segmentBytes, snapshotEveryBytes };
       stage.config = { trailingEntries: 0 };
-      if (hasPacks) stage.packSizes = { thresholdBytes: 1, packBytes: 200e3 };
+      if (!hasPacks) stage.packSizes = { thresholdBytes: 1e9, packBytes: 200e3 };
       const { cluster } = await stage.start(1, counter);
       const disk = stage.disks.get(1) ?? assert.fail();
       disk.faults.capacityBytes = availableBytes;
@@ -119,11 +123,15 @@ for (const hasPacks of [false, true]) {
         return remove(name);
       };
       const put = (key: string) => cluster.kv.put(key, zeros(10_000), { timeoutMs: 20_000 });
+      let puts = 0;
       const fill = async (): Promise<void> => {
-        for (let nth = 0; ; nth++) await put(`${nth % 2}/${nth}`);
+        for (;;) await put(`${puts % 2}/${puts++}`);
       };
 
-      await assert.rejects(fill(), { reason: "no-space" });
+      await Promise.all(
+        Array.from({ length: writers }, () => assert.rejects(fill(), { reason: "no-space" })),
+      );
+      assert.equal(puts * 10_000 > availableBytes / 2, hasPacks);
       for (let nth = 0; nth < 50; nth++) await cluster.do.take(zeros(10_000));
       await cluster.lock("name", () => cluster.kv.delete({ prefix: "0/" }));
       await put("again");

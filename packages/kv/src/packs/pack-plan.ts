@@ -19,8 +19,8 @@ export interface PlanInputs {
   readonly compactedTo: number;
   readonly packBytes: number;
   /**
-   * Cleaning copies at most this much, or one pack, and leaves the rest to later checkpoints. One
-   * that doesn't fit on the disk would free nothing. Default: no limit.
+   * Cleaning copies at most this much, or one pack, and leaves the rest to later checkpoints. A
+   * checkpoint that runs out of space frees nothing. Default: no limit.
    */
   readonly spareBytes?: number | undefined;
   /** Leave almost no garbage, however much that copies. */

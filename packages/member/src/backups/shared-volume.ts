@@ -76,6 +76,9 @@ export class SharedVolume {
   /** Throws `DiskError` if a backup of this size would stop the writes of the store. */
   checkFits(bytes: number): void {
     if (!this.isShared || this.#spareBytes - bytes >= this.#stepBytes) return;
+    // A backup that replaces another one may borrow the space that is otherwise left free.
+    const { files, replica } = this.#parts;
+    if (files.count > 0 && replica.space.reserve.spareBytes - bytes >= this.#stepBytes) return;
     const size = `${Math.ceil(bytes / 1e5) / 10} MB`;
     throw new DiskError("no-space", `The data needs the space for a backup of ${size}; ${REMEDY}`);
   }

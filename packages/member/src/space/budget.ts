@@ -37,7 +37,9 @@ const INTERVAL_BYTES_MAX = 64 << 20;
 const SEGMENT_SHARE = 1 / 64;
 const SEGMENT_BYTES_MIN = 64 << 10;
 const SEGMENT_BYTES_MAX = 8 << 20;
-/** Of the available space. On a small volume, the log may vary by nearly that much. */
+/** The share of the available space for a store without packs, of which there are three copies. */
+const UNPACKED_SHARE = 1 / 6;
+/** The share of the available space that stays free. It covers the log's growth until a snapshot. */
 const LEFT_FREE_SHARE = 1 / 8;
 const LEFT_FREE_BYTES_MAX = 16 << 20;
 
@@ -67,6 +69,8 @@ export interface Budget {
   readonly segmentBytes: number;
   /** Puts and backups leave up to this much disk space to commands and other programs. */
   readonly leftFreeBytes: number;
+  /** The largest store whose snapshots fit the available space without packs. */
+  readonly unpackedBytesMax: number;
   /** The quota that a start would get now. */
   readonly measureQuota: () => number;
 }
@@ -96,6 +100,7 @@ export function budgetFor(resources: Resources, given: MemberSettings = {}): Bud
     snapshotEveryBytes: within(interval, 2 * SEGMENT_BYTES_MIN, INTERVAL_BYTES_MAX),
     segmentBytes: within(segment, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX),
     leftFreeBytes: Math.min(availableBytes * LEFT_FREE_SHARE, LEFT_FREE_BYTES_MAX),
+    unpackedBytesMax: Math.max(availableBytes * UNPACKED_SHARE, 2 * SEGMENT_BYTES_MIN),
     measureQuota: () => given.quotaBytes ?? quotaOn(resources.volumeBytes()),
   };
 }

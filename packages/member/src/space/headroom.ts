@@ -57,10 +57,10 @@ export function usableDiskBytes(
   budget: Pick<Budget, "leftFreeBytes"> | undefined,
 ): number {
   const { spareBytes, hasFallback } = replica.space.reserve;
-  // An older snapshot that was given up returns with the next one. If data took its space, each
-  // later snapshot would fill the volume before it failed. Checkpoints share their packs instead.
+  // After the next snapshot, the current one stays as the fallback, so that needs space even if
+  // there is no fallback now. Checkpoints share their packs instead.
   const fallbackBytes = hasFallback || store.hasPacks ? 0 : store.snapshotBytes;
-  // Other files may have crowded the volume since the start. A small store must still take writes.
+  // The cap of half the store keeps a small store writable when other files fill the volume.
   const leftFreeBytes = Math.min(budget?.leftFreeBytes ?? 0, store.snapshotBytes / 2);
   return spareBytes - fallbackBytes - leftFreeBytes;
 }

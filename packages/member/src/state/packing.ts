@@ -12,14 +12,21 @@ const PACKS_FORMAT = 4;
 /**
  * Values count against the quota for memory until they are in packs. So on a small host, a store
  * that may grow beyond that quota must get its packs well before it.
+ *
+ * A store without packs is on the disk three times while it takes a snapshot. So it also gets its
+ * packs early on a crowded volume, where the quota allows more than that would leave space for.
  */
 export function packSizesFor(
-  { memoryQuotaBytes }: Pick<MemberMachineOptions, "memoryQuotaBytes">,
+  { memoryQuotaBytes, budget }: Pick<MemberMachineOptions, "memoryQuotaBytes" | "budget">,
   quotaBytes: number,
 ): PackSizes {
-  if (memoryQuotaBytes === undefined || memoryQuotaBytes >= quotaBytes) return PACK_SIZES;
-  const thresholdBytes = Math.min(PACK_SIZES.thresholdBytes, memoryQuotaBytes / 4);
-  return { ...PACK_SIZES, thresholdBytes };
+  const belowQuota = (bytes: number = quotaBytes): number =>
+    bytes < quotaBytes ? bytes : Number.POSITIVE_INFINITY;
+  const onDisk = belowQuota(budget?.unpackedBytesMax);
+  return {
+    thresholdBytes: Math.min(PACK_SIZES.thresholdBytes, belowQuota(memoryQuotaBytes) / 4, onDisk),
+    packBytes: Math.min(PACK_SIZES.packBytes, Math.ceil(onDisk / 2)),
+  };
 }
 
 /** `replica` is undefined while a start replays the log. */

@@ -85,7 +85,7 @@ export function isNeeded(id: NodeId, order: NodeId[], members: Members, outlook:
     followers.every((one) => one.id !== other || test(one));
   const works = (one: Follower): boolean =>
     one.following.lag === undefined && recentAnswer(one, outlook)?.report.fitForMs !== undefined;
-  // A voter that can store needs others that can. A later voter counts even with a full disk, or
+  // A full voter can't stand in for a healthy one, unless it has asked to close later. Otherwise
   // the two would wait for each other, and then leave together.
   const isEnough = (other: NodeId): boolean =>
     canStore(other) || !canStore(id) || later.includes(other);
