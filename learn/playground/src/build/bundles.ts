@@ -28,6 +28,10 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
   [/store.packs.(keep-damaged|patches)\.js$/, []],
   [/store.wal.salvage\.js$/, ["isSegmentError"]],
+  // Each replica constructs a backlog, but only a member with leases uses it.
+  [/replica.dist.src.requests.backlog\.js$/, ["Backlog"]],
+  // The playground names the links that it cuts, so it needs no shapes of partitions.
+  [/virtual.dist.src.network.shapes\.js$/, []],
 ];
 
 const WITHOUT_UNUSED: Plugin = {
