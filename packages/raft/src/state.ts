@@ -106,7 +106,7 @@ interface Loss {
 export interface Transfer {
   readonly to: NodeId;
   /** When the leader gives up, in ms. */
-  readonly until: number;
+  until: number;
   /** When `to` was last told to take over, in ms. -Infinity before that. */
   sentAt: number;
 }

@@ -62,6 +62,10 @@ export function advanceTransfer(raft: Raft, leader: Leader): void {
   const { transfer, peers } = leader;
   if (transfer === undefined) return;
   const { now, log, config, term } = raft;
+  const hasCaughtUp = peers.find(({ id }) => id === transfer.to)?.match === log.lastIndex;
+  // A busy leader may need the whole timeout for one round trip, and would then never hand over.
+  if (hasCaughtUp && transfer.sentAt === NEVER)
+    transfer.until = Math.max(transfer.until, now + config.heartbeatMs);
   if (now >= transfer.until) {
     sometimes("transfer: takes too long");
     leader.transfer = undefined;
@@ -69,8 +73,7 @@ export function advanceTransfer(raft: Raft, leader: Leader): void {
     note(raft, { kind: "transfer-failed", to: transfer.to });
     return;
   }
-  const target = peers.find(({ id }) => id === transfer.to);
-  if (target?.match !== log.lastIndex || now < transfer.sentAt + config.heartbeatMs) return;
+  if (!hasCaughtUp || now < transfer.sentAt + config.heartbeatMs) return;
   transfer.sentAt = now;
   const { lastIndex, lastTerm } = log;
   const from = config.id;
