@@ -148,11 +148,14 @@ export class RenewalRelay {
 
   #poll(): void {
     const { replica, clock } = this.#calls;
-    const { state, leader } = replica.status();
+    const { state, leader, trouble } = replica.status();
     if (state !== "running") return;
     this.#timer = clock.setTimer(PATIENCE_MS, () => this.#poll());
     const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.lagMs >= LAG_MS;
-    const isHeldUp = lags || this.#calls.isBackingOff || replica.backlog.isCongested;
+    // A former leader that can't follow its successor backs off forever. It could neither use nor
+    // release its locks, so their leases must be able to expire.
+    const isBackingOff = this.#calls.isBackingOff && !(replica.isDeposed && trouble !== undefined);
+    const isHeldUp = lags || isBackingOff || replica.backlog.isCongested;
     if (!isHeldUp || leader === NO_NODE) return;
     const now = clock.now();
     if (leader !== this.#leader) {
