@@ -207,6 +207,7 @@ export class Progress {
     windowMovedAt: number;
     constructor(id: NodeId, next: Index, now: number);
     get messagesInWindow(): number;
+    get firstUnanswered(): Index;
     canSendEntries(windowMessages: number, windowBytes: number): boolean;
     sent(seq: number, last: Index, bytes: number, now: number): void;
     oldestSentAt(): number;
@@ -706,7 +707,7 @@ interface Suspicion {
 
 interface Transfer {
     readonly to: NodeId;
-    readonly until: number;
+    until: number;
     sentAt: number;
 }
 

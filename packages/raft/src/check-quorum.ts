@@ -37,7 +37,7 @@ export function blocksMajority(raft: Raft, leader: Leader): boolean {
   return isMajority(members, (id) => isHeard(raft, peerOf(leader, id)));
 }
 
-/** If an entry has waited an election timeout for its commit, asks whether this peer gets entries. */
+/** Once a commit has been pending for an election timeout, asks whether this peer gets entries. */
 export function askIfStalled(raft: Raft, leader: Leader, peer: Progress): void {
   const { log, commit, config } = raft;
   if (!config.checkQuorum || commit >= log.lastIndex || commit < log.inMemoryAfter) return;

@@ -296,7 +296,7 @@ export class Calls {
       this.link.move();
       this.#sendAll();
     } else if (all.some(({ delays }) => delays > 0)) {
-      // A call that was put off may wait for an upgrade that the leader lacks, and be refused there.
+      // A postponed call may wait for an upgrade that the leader lacks, and be refused there.
       this.link.stay();
     } else {
       // A large call may be halfway through a thin link, and have no time to start again.

@@ -97,7 +97,7 @@ export class Publisher {
     return this.#jobs === undefined ? terms : this.#published(name, terms);
   }
 
-  /** `bind` runs inside the call's span, so the spans of the task or validator become its children. */
+  /** `bind` runs inside the call's span, so spans of the task or validator are its children. */
   #callWith<B, T>(
     operation: string,
     name: string,

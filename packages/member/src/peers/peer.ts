@@ -220,7 +220,7 @@ export function successors<P extends Peer>(
 
 /**
  * Those of the `served` members that this peer couldn't lead, because a connection is missing in
- * either direction. Versions up to 0.7 say whom they reach only in `polled`, their answer to a poll.
+ * either direction. Versions up to 0.7 say whom they reach only in `polled`, their last answer.
  */
 export function cutOffBy(
   peer: Peer,

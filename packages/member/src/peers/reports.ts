@@ -79,7 +79,7 @@ export class Reports {
     if (unreached.join() !== told?.join()) this.change({ unreached });
   }
 
-  /** Whether this peer can be part of a quorum. For that, it is enough that the leader reaches it. */
+  /** Whether this peer can be part of a quorum. It is enough that the leader reaches it. */
   isPresent(id: NodeId): boolean {
     const { replica } = this.#parts;
     if (replica.reaches(id)) return true;

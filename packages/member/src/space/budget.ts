@@ -39,7 +39,7 @@ const SEGMENT_BYTES_MIN = 64 << 10;
 const SEGMENT_BYTES_MAX = 8 << 20;
 /** The share of the available space for a store without packs, of which there are three copies. */
 const UNPACKED_SHARE = 1 / 6;
-/** The share of the available space that stays free. It covers the log's growth until a snapshot. */
+/** The share of the available space that stays free. It must cover the log's growth. */
 const LEFT_FREE_SHARE = 1 / 8;
 const LEFT_FREE_BYTES_MAX = 16 << 20;
 
