@@ -315,7 +315,22 @@ export const UNSIMULATED_LIMITS = {
     condition:
       "callers write more than the leader's link carries, and another voter has a wider one",
     page: "reference/guarantees.md",
-    sentence: "A leader on a thin link goes on leading",
+    sentence: "A leader on a thin, slow or lossy link stays",
+  },
+  "election-ignores-reach": {
+    condition: "an election replaces the leader while two members can't reach each other",
+    page: "reference/guarantees.md",
+    sentence: "may choose a leader that some member can't reach",
+  },
+  "follower-cannot-forward": {
+    condition: "a follower keeps up but can't forward, and its client can't reach the leader",
+    page: "reference/client-protocol.md",
+    sentence: "the client tries only the leader",
+  },
+  "zfs-without-quota": {
+    condition: "a ZFS dataset has a fixed size, and the quota is the default",
+    page: "reference/limits.md",
+    sentence: "That also holds for a dataset with a `refquota`",
   },
   "bulk-load-beside-slow-disk": {
     condition: "writes fill the memory of one member faster than its snapshots empty it",
