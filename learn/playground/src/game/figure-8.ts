@@ -65,8 +65,12 @@ export const FIGURE_8: Rule = {
       ...step(
         "Members 3 and 2 will confirm A, one after the other. The network will drop every copy of entry 3.",
         cues("cut-off", [2, 4], confirmedA(3)),
-        // By then, the leader has given up its first request, and asks with an empty one.
         cues("cut-off", [3], pause(500)),
+        // Member 2 must answer a heartbeat, or the leader would step down. It must then miss the
+        // leader's question about entry 3, whose answer would bring it that entry.
+        cues("reconnect", [2], pause(300)),
+        cues("cut-off", [2], pause(160)),
+        // By now, the leader has given up its first request, and asks with an empty one.
         cues("reconnect", [2], confirmedA(2)),
       ),
     },
