@@ -6,19 +6,19 @@
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
-import type { Repairs } from "./consistency/repairs.ts";
-import type { Health } from "./health.ts";
+import type { Health } from "./health/health.ts";
+import { type PeerParts, PreferredLeader } from "./leadership/preferred-leader.ts";
 import { Membership, type MembershipParts } from "./membership/membership.ts";
-import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
+import { ClientGuard, type GuardParts } from "./peers/client-guard.ts";
+import { Exchange, type ExchangeParts } from "./peers/exchange.ts";
+import { Fitness } from "./peers/fitness.ts";
 import { PeerTable } from "./peers/peer-table.ts";
+import { Priorities } from "./peers/priorities.ts";
 import { canStore } from "./peers/report.ts";
 import { Reports } from "./peers/reports.ts";
-import { Exchange, type ExchangeParts } from "./priorities/exchange.ts";
-import { Fitness } from "./priorities/fitness.ts";
-import { type PeerParts, PreferredLeader } from "./priorities/preferred-leader.ts";
-import { Priorities } from "./priorities/priorities.ts";
 import type { MemberMachine } from "./state/member-machine.ts";
 import type { MemberStore } from "./store/member-store.ts";
+import type { Repairs } from "./upkeep/repairs.ts";
 
 /** What a node needs of its host to call other members. `call` sends a request as it is. */
 export interface PeerAccess

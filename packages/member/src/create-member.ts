@@ -12,19 +12,19 @@ import { Releases } from "./application/releases.ts";
 import type { HostedBackups } from "./backups/backup-options.ts";
 import { Backups } from "./backups/backups.ts";
 import type { Restorer } from "./backups/restorer.ts";
-import type { Repairs } from "./consistency/repairs.ts";
-import { Upkeep } from "./consistency/upkeep.ts";
+import { MemberCalls } from "./calls/member-calls.ts";
+import { isPaced } from "./calls/paced-proposals.ts";
 import type { Discovery } from "./discovery/discovery.ts";
-import { Health } from "./health.ts";
-import { MemberCalls } from "./member-calls.ts";
+import { Health } from "./health/health.ts";
 import { Meetings } from "./origin/meetings.ts";
-import { isPaced } from "./paced-proposals.ts";
-import type { PeerCalls } from "./peer-calls.ts";
-import { Headroom } from "./space/headroom.ts";
+import type { PeerCalls } from "./peers/peer-calls.ts";
+import { othersOf, valueSourcesOf } from "./peers/value-sources.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
-import { othersOf, valueSourcesOf } from "./value-sources.ts";
+import { Headroom } from "./upkeep/headroom.ts";
+import type { Repairs } from "./upkeep/repairs.ts";
+import { Upkeep } from "./upkeep/upkeep.ts";
 
 /** What a member needs of its platform. */
 export interface MemberHost {

@@ -15,25 +15,6 @@ export {
 } from "./backups/backup-options.ts";
 export { Catalog } from "./backups/catalog.ts";
 export { Restorer } from "./backups/restorer.ts";
-export type { CallContext } from "./call-context.ts";
-export { closeHosted } from "./close-hosted.ts";
-export type { CopyFolder } from "./consistency/copy-files.ts";
-export { DIFFERS } from "./consistency/quarantine.ts";
-export { digestSlice } from "./consistency/state-digest.ts";
-export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
-export { Discovery } from "./discovery/discovery.ts";
-export { DRAWN_MIN, drawNumber } from "./discovery/numbers.ts";
-export {
-  CONDITIONS,
-  type Condition,
-  Health,
-  isDifference,
-  isMachineProblem,
-  raise,
-  troubleIn,
-  warningsIn,
-} from "./health.ts";
-export { MemberCalls, type MemberReplica } from "./member-calls.ts";
 export {
   type Address,
   AddressError,
@@ -43,7 +24,36 @@ export {
   isHidden,
   parseAddress,
   trimmed,
-} from "./membership/address.ts";
+} from "./basics/address.ts";
+export { type Budget, budgetFor, quotaBytesFor } from "./basics/budget.ts";
+export type { MemberReplica } from "./basics/member-replica.ts";
+export {
+  isPriority,
+  MEMBER_OPTIONS,
+  type MemberSettings,
+  type NumberFlag,
+  type NumberOption,
+  PRIORITY_DEFAULT,
+  PRIORITY_RULE,
+} from "./basics/settings.ts";
+export type { CallContext } from "./calls/call-context.ts";
+export { MemberCalls } from "./calls/member-calls.ts";
+export { closeHosted } from "./close-hosted.ts";
+export type { CopyFolder } from "./consistency/copy-files.ts";
+export { DIFFERS } from "./consistency/quarantine.ts";
+export { digestSlice } from "./consistency/state-digest.ts";
+export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
+export { Discovery } from "./discovery/discovery.ts";
+export {
+  CONDITIONS,
+  type Condition,
+  Health,
+  isDifference,
+  isMachineProblem,
+  raise,
+  troubleIn,
+  warningsIn,
+} from "./health/health.ts";
 export {
   type MemberChange,
   type MemberInfo,
@@ -55,11 +65,10 @@ export { MembersError, type MembersReason, unknownOutcome } from "./membership/m
 export { Membership, type MembershipParts } from "./membership/membership.ts";
 export { describeDefeat } from "./origin/defeat.ts";
 export { Meetings } from "./origin/meetings.ts";
-export type { Credentials, Guard } from "./peer-port/client-guard.ts";
 export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
-export { packPatcher, salvageTools } from "./salvage/patch-packs.ts";
+export type { Credentials, Guard } from "./peers/client-guard.ts";
 export {
   type Loss,
   type Salvaged,
@@ -67,23 +76,15 @@ export {
   type SalvageSource,
   salvage,
 } from "./salvage/salvage.ts";
-export {
-  isPriority,
-  MEMBER_OPTIONS,
-  type MemberSettings,
-  type NumberFlag,
-  type NumberOption,
-  PRIORITY_DEFAULT,
-  PRIORITY_RULE,
-} from "./settings.ts";
-export { type Budget, budgetFor, quotaBytesFor } from "./space/budget.ts";
+export { collect, type Paced, rejectUnreadable, UNREADABLE } from "./state/disk-values.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
 export type { MemberMachineOptions } from "./state/machine-options.ts";
 export { MemberMachine } from "./state/member-machine.ts";
-export { collect, type Paced, rejectUnreadable, UNREADABLE } from "./store/disk-values.ts";
+export { packPatcher, salvageTools } from "./state/patch-packs.ts";
 export { freeFormerLeases } from "./store/former-leases.ts";
-export type { SizeLimit, StreamedRange } from "./store/long-range.ts";
 export { MemberStore } from "./store/member-store.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
+export type { SizeLimit, StreamedRange } from "./store/ranges/long-range.ts";
 export { StoreRefused } from "./store/store-refused.ts";
 export { type Revisions, WatchReader } from "./store/watch-reader.ts";
+export { DRAWN_MIN, drawNumber } from "./survey/numbers.ts";

@@ -6,7 +6,7 @@ import { type At, machine } from "@holdfast/cluster";
 import { readImage } from "@holdfast/replica/internal";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
-import { budgetFor } from "../src/space/budget.ts";
+import { budgetFor } from "../src/basics/budget.ts";
 import { type MemberScene, type SimulatedMember, withMembers } from "./member-scene.ts";
 
 const EVERY_MS = 30_000;

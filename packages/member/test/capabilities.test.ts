@@ -5,7 +5,11 @@ import { test } from "node:test";
 import { encodeRelease } from "@holdfast/cluster/internal";
 import { type Command, Store } from "@holdfast/kv";
 import { encodeCommand, encodeSpaceReport } from "@holdfast/kv/internal";
-import { type Capabilities, decodeCapabilities, encodeCapabilities } from "../src/capabilities.ts";
+import {
+  type Capabilities,
+  decodeCapabilities,
+  encodeCapabilities,
+} from "../src/basics/capabilities.ts";
 
 const PLAIN: Capabilities = {
   version: 7,

@@ -15,8 +15,8 @@ import {
   splitCommand,
 } from "@holdfast/replica/internal";
 import { Random, SimDisk } from "@holdfast/virtual";
-import { packPatcher } from "../src/salvage/patch-packs.ts";
 import { type Salvaged, type SalvageSource, salvage } from "../src/salvage/salvage.ts";
+import { packPatcher } from "../src/state/patch-packs.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const counter = machine({

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EarlyAnswers } from "../src/store/early-answers.ts";
+import { EarlyAnswers } from "../src/store/renewals/early-answers.ts";
 
 function answersOfStalledLeader(hasMajority: boolean): Promise<readonly unknown[]> {
   let now = 0;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { raise } from "../src/health.ts";
+import { raise } from "../src/health/health.ts";
 import { IDS, type Ranked, withPriorities } from "./ranked-scene.ts";
 
 /** Makes the member measure this delay of its event loop, whenever it takes a sample. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberReplica } from "../src/member-calls.ts";
+import type { MemberReplica } from "../src/basics/member-replica.ts";
 import { inFormat } from "../src/store/admission.ts";
 import { withKeys } from "./keys-scene.ts";
 

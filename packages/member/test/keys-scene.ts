@@ -2,7 +2,7 @@
 
 import { bytesOf, type ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
 import type { Command, KeyValue, Store } from "@holdfast/kv";
-import type { MemberReplica } from "../src/member-calls.ts";
+import type { MemberReplica } from "../src/basics/member-replica.ts";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 export type Handle = ClusterHandle<object, object, object>;

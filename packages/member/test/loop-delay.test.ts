@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LoopDelay } from "../src/priorities/loop-delay.ts";
+import { LoopDelay } from "../src/health/loop-delay.ts";
 
 /** The times within two minutes at which the process counts as slow. A pause is [start, length]. */
 function slowTimes(timerMs: number, pauses: readonly (readonly [number, number])[]): number[] {

@@ -6,7 +6,7 @@ import { makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { NotCommittedError, openReplica, type Replica } from "@holdfast/replica";
 import { hostPump, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
-import { MemberCalls } from "../src/member-calls.ts";
+import { MemberCalls } from "../src/calls/member-calls.ts";
 
 const COMMAND = Uint8Array.of(1);
 

@@ -7,7 +7,8 @@ import { JoinedSignal, readAnswer } from "@holdfast/cluster/internal";
 import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
 import { MemberApplication } from "../src/application/member-application.ts";
 import type { Releases } from "../src/application/releases.ts";
-import { MemberCalls, type MemberReplica } from "../src/member-calls.ts";
+import type { MemberReplica } from "../src/basics/member-replica.ts";
+import { MemberCalls } from "../src/calls/member-calls.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 import { MemberStore } from "../src/store/member-store.ts";
 

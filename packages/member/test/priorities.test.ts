@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { DiskError } from "@holdfast/replica";
-import { raise } from "../src/health.ts";
+import { raise } from "../src/health/health.ts";
 import { IDS, withPriorities } from "./ranked-scene.ts";
 
 const TIMEOUT_NOW = 0x0b;

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, type Operation, Store } from "@holdfast/kv";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
-import { bytesByKind, isLockKey } from "../src/store/growth.ts";
-import { Quota, RESERVE_BYTES } from "../src/store/quota.ts";
+import { Quota, RESERVE_BYTES } from "../src/space/quota.ts";
+import { bytesByKind, isLockKey } from "../src/state/growth.ts";
 import { withMembers } from "./member-scene.ts";
 
 const QUOTA_BYTES = 1e6;

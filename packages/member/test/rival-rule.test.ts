@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { LastWrite } from "../src/consistency/last-write.ts";
 import { errorOf } from "../src/origin/defeat.ts";
-import { LastWrite } from "../src/origin/last-write.ts";
 import { type Claim, winnerOver } from "../src/origin/rival-rule.ts";
 
 function claim(clusterId: number, fields: Partial<Claim>): Claim {

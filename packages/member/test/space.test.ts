@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
+import { HistoryLimit } from "../src/space/history-limit.ts";
 import { DataLogLimit, LOG_BYTES_MIN, PACKED_LOG_BYTES } from "../src/state/log-limit.ts";
-import { HistoryLimit } from "../src/store/history-limit.ts";
 import { collect, withKeys } from "./keys-scene.ts";
 import { withMembers } from "./member-scene.ts";
 

@@ -18,7 +18,7 @@ import {
   withRequest,
 } from "@holdfast/raft/internal";
 import { joinedId, nameOf, numberOf, replacementsIn } from "@holdfast/replica/internal";
-import { DRAWN_MIN } from "../src/discovery/numbers.ts";
+import { DRAWN_MIN } from "../src/survey/numbers.ts";
 import {
   type ClusterView,
   type closesLast,

@@ -26,9 +26,9 @@ import {
   validated,
 } from "@holdfast/cluster/internal";
 import type { Signal } from "@holdfast/replica";
-import { guard } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import { PacedProposals } from "../paced-proposals.ts";
+import { guard } from "../basics/guard.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
+import { PacedProposals } from "../calls/paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { canRun, type Versions } from "./activation.ts";
 import { CommandOrder } from "./command-order.ts";

@@ -11,8 +11,8 @@
  */
 
 import { areEqual, encodeInput, latin1Text } from "@holdfast/cluster/internal";
-import { stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
+import { stopIfBug } from "../basics/guard.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { Sweep } from "./sweep.ts";
 import { TimeShare } from "./time-share.ts";

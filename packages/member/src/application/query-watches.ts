@@ -9,7 +9,7 @@
 
 import { noTimeout } from "@holdfast/cluster/internal";
 import type { Signal, Timer } from "@holdfast/replica";
-import type { MemberCalls } from "../member-calls.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type Feed, isSame, QueryFeeds } from "./query-feeds.ts";
 

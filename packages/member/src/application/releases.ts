@@ -22,13 +22,13 @@ import {
 } from "@holdfast/cluster/internal";
 import { assert } from "@holdfast/raft/internal";
 import { backoffMs, listed, numberOf } from "@holdfast/replica/internal";
-import { decodeCapabilities } from "../capabilities.ts";
+import { decodeCapabilities } from "../basics/capabilities.ts";
+import { ledgerAwaits, rolloutAwaits } from "../calls/awaited-members.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import { LEDGER_FORMAT, RELEASE_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
-import type { MemberCalls } from "../member-calls.ts";
 import { DATES_FORMAT } from "../state/calendar.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { checkActivation, type Versions } from "./activation.ts";
-import { ledgerAwaits, rolloutAwaits } from "./awaited-members.ts";
 
 /** In a new cluster, a member may learn of the leader before it has heard all other founders. */
 const FOUNDERS_MS = 1000;

@@ -4,7 +4,7 @@
  */
 
 import { type ImageHeader, isSameAddress } from "@holdfast/replica/internal";
-import { addressFlaw, isHidden } from "../membership/address.ts";
+import { addressFlaw, isHidden } from "../basics/address.ts";
 import { partsOfName } from "./backup-names.ts";
 
 /** The deployment that is about to restore a backup. */

@@ -3,11 +3,11 @@
 import { JoinedSignal, settles } from "@holdfast/cluster/internal";
 import { DiskError, type DiskErrorCode, type Replica } from "@holdfast/replica";
 import { type HeldSnapshot, isFull, messageOf, numberOf } from "@holdfast/replica/internal";
-import type { Upkeep } from "../consistency/upkeep.ts";
-import { stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import type { Budget } from "../space/budget.ts";
+import type { Budget } from "../basics/budget.ts";
+import { stopIfBug } from "../basics/guard.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import type { Upkeep } from "../upkeep/upkeep.ts";
 import { BackupFiles } from "./backup-files.ts";
 import { backupName, partsOfName, timeOf } from "./backup-names.ts";
 import { BACKUP_DEFAULTS, type BackupStatus, type HostedBackups } from "./backup-options.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Disk } from "@holdfast/replica";
-import { readChecked, writeChecked } from "../state/checked-file.ts";
+import { readChecked, writeChecked } from "../basics/checked-file.ts";
 import type { Content } from "./content.ts";
 
 /** It is listed before its file is created, so a crash leaves no file that isn't listed. */

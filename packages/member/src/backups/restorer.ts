@@ -20,8 +20,8 @@ import {
   type RestoringNode,
   restoreInPlace,
 } from "@holdfast/replica/internal";
-import { stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
+import { stopIfBug } from "../basics/guard.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { candidatesIn, clustersText, type Verified } from "./backup-choice.ts";
 import { BackupFolder, type FolderContent } from "./backup-folder.ts";

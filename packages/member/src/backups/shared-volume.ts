@@ -4,9 +4,9 @@
  */
 
 import { DiskError, type Replica } from "@holdfast/replica";
-import type { Budget } from "../space/budget.ts";
-import { usableDiskBytes } from "../space/headroom.ts";
+import type { Budget } from "../basics/budget.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import { usableDiskBytes } from "../upkeep/headroom.ts";
 import type { BackupFiles } from "./backup-files.ts";
 import type { TargetDisk } from "./backup-options.ts";
 

@@ -6,10 +6,10 @@
 import type { Index } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import { PARTS } from "../consistency/ledger-entries.ts";
-import type { Upkeep } from "../consistency/upkeep.ts";
-import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import type { Upkeep } from "../upkeep/upkeep.ts";
 
 interface Parts {
   readonly calls: MemberCalls;

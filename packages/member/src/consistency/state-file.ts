@@ -9,7 +9,7 @@ import type { Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import { combineMachines, DiskError } from "@holdfast/replica";
 import type { MachineStart } from "@holdfast/replica/internal";
-import { readChecked, writeChecked } from "../state/checked-file.ts";
+import { readChecked, writeChecked } from "../basics/checked-file.ts";
 import type { Results } from "./answer-record.ts";
 import type { Shadows } from "./shadows.ts";
 import { type Cursor, SLICES_WITH_REPEATS, type Slice, SliceReader } from "./state-digest.ts";

@@ -7,8 +7,8 @@
 import type { Members } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
-import { DRAWN_MIN, SEATS } from "./numbers.ts";
-import type { Who } from "./who.ts";
+import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
+import type { Who } from "../survey/who.ts";
 
 /** Member 1 may only be late, or be down with its data, so no other replica takes its place. */
 const WITHOUT_FIRST =

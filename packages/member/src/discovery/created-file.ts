@@ -5,7 +5,7 @@
  */
 
 import { DiskError, type Replica } from "@holdfast/replica";
-import { readChecked, writeChecked } from "../state/checked-file.ts";
+import { readChecked, writeChecked } from "../basics/checked-file.ts";
 
 const NAME = "created";
 const FORMAT = 1;

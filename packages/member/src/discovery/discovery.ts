@@ -15,10 +15,13 @@ import {
   numberOf,
 } from "@holdfast/replica/internal";
 import type { Restorer } from "../backups/restorer.ts";
-import { guardTask } from "../guard.ts";
-import { parseAddress } from "../membership/address.ts";
+import { parseAddress } from "../basics/address.ts";
+import { guardTask } from "../basics/guard.ts";
 import type { Meetings } from "../origin/meetings.ts";
 import { isClaim } from "../origin/rival-rule.ts";
+import { DRAWN_MIN, numberTaken, SEATS } from "../survey/numbers.ts";
+import { Survey, type SurveyOptions, type SurveyParts } from "../survey/survey.ts";
+import type { Who } from "../survey/who.ts";
 import { Votes, type VotesParts } from "../votes/votes.ts";
 import { foundingAdvice, missedVoters } from "./advice.ts";
 import { creationDateOf } from "./created-file.ts";
@@ -26,9 +29,6 @@ import { DnsFinder } from "./dns-finder.ts";
 import { heldAdvice } from "./held-advice.ts";
 import { giveHints } from "./hints.ts";
 import { initCluster } from "./init.ts";
-import { DRAWN_MIN, numberTaken, SEATS } from "./numbers.ts";
-import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
-import type { Who } from "./who.ts";
 
 export interface DiscoveryOptions extends SurveyOptions, Pick<VotesParts, "forgetAfterMs"> {
   /** The name that has an address for each replica, as `host:port`. */

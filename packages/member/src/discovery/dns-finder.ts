@@ -6,11 +6,11 @@
 import { receiversOf } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import type { DiscoveringNode, Finder, Finding } from "@holdfast/replica/internal";
+import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
+import type { Survey } from "../survey/survey.ts";
+import type { Who } from "../survey/who.ts";
 import { MEMBERS_MAX } from "../votes/policy.ts";
-import { DRAWN_MIN, SEATS } from "./numbers.ts";
 import { ANSWER_MS, type Obstacle, obstacleTo } from "./obstacles.ts";
-import type { Survey } from "./survey.ts";
-import type { Who } from "./who.ts";
 
 interface FinderParts {
   readonly name: string;

@@ -7,8 +7,8 @@
  * the later answer also finds the other. Only an answer that omits a replica can let both serve.
  */
 
+import type { Survey } from "../survey/survey.ts";
 import type { Obstacle } from "./obstacles.ts";
-import type { Survey } from "./survey.ts";
 
 /** What a replica that is held waits for, as the predicate of a sentence. */
 export function heldAdvice(survey: Survey, obstacle: Obstacle | undefined): string {

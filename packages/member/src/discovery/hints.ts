@@ -3,7 +3,7 @@
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { DiscoveringNode } from "@holdfast/replica/internal";
-import type { Survey } from "./survey.ts";
+import type { Survey } from "../survey/survey.ts";
 
 /** `starts` is undefined before the replica has heard any other node. */
 export function giveHints(

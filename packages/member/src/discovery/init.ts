@@ -4,9 +4,9 @@ import type { Clock, Replica } from "@holdfast/replica";
 import { acceptsInit, type DiscoveringNode } from "@holdfast/replica/internal";
 import type { Restorer } from "../backups/restorer.ts";
 import { MembersError, notYet } from "../membership/members-error.ts";
+import type { Survey } from "../survey/survey.ts";
 import { backupsElsewhere, ONLY_FIRST_FOUNDS } from "./advice.ts";
 import type { DnsFinder } from "./dns-finder.ts";
-import type { Survey } from "./survey.ts";
 
 interface InitParts {
   readonly clock: Clock;

@@ -4,10 +4,10 @@
  * forbid a founding, but never permits one.
  */
 
+import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
+import type { Survey } from "../survey/survey.ts";
+import type { Who } from "../survey/who.ts";
 import { MEMBERS_MAX } from "../votes/policy.ts";
-import { DRAWN_MIN, SEATS } from "./numbers.ts";
-import type { Survey } from "./survey.ts";
-import type { Who } from "./who.ts";
 
 export interface Obstacle {
   /** The predicate of a sentence about this replica. */

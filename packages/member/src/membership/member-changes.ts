@@ -20,7 +20,7 @@ import {
   numberOf,
   numbersOf,
 } from "@holdfast/replica/internal";
-import { addressFlaw, bareAddress, isHidden } from "./address.ts";
+import { addressFlaw, bareAddress, isHidden } from "../basics/address.ts";
 import { MembersError, notYet } from "./members-error.ts";
 
 /**

@@ -14,9 +14,9 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert, membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, PeerStatus, Replica } from "@holdfast/replica";
 import { Backoff, isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
-import type { Repairs } from "../consistency/repairs.ts";
-import type { PreferredLeader } from "../priorities/preferred-leader.ts";
-import { isPriority, PRIORITY_RULE } from "../settings.ts";
+import { isPriority, PRIORITY_RULE } from "../basics/settings.ts";
+import type { PreferredLeader } from "../leadership/preferred-leader.ts";
+import type { Repairs } from "../upkeep/repairs.ts";
 import {
   checkCaughtUp,
   hasVote,

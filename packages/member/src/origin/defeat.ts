@@ -5,7 +5,7 @@
 
 import { type Disk, OldClusterAliveError, RestoredTwiceError } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
-import { readChecked, writeChecked } from "../state/checked-file.ts";
+import { readChecked, writeChecked } from "../basics/checked-file.ts";
 
 /** Whether each side has writes since the two have parted; undefined if that isn't known. */
 interface Writes {

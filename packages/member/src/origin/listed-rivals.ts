@@ -10,7 +10,7 @@ import type { JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { isSameAddress, numberOf } from "@holdfast/replica/internal";
-import { addressFlaw } from "../membership/address.ts";
+import { addressFlaw } from "../basics/address.ts";
 import type { RestoredMember } from "./restored-member.ts";
 import { type Claim, isClaim } from "./rival-rule.ts";
 

@@ -7,7 +7,7 @@
 
 import { receiversOf } from "@holdfast/raft/internal";
 import { Backoff } from "@holdfast/replica/internal";
-import { addressFlaw, isHidden } from "../membership/address.ts";
+import { addressFlaw, isHidden } from "../basics/address.ts";
 import { type Asker, isRival, type Life, lifeIn, type View, verdictOn } from "./origin-rule.ts";
 import { catchesUp, REPLY_MS, type RestoredMember } from "./restored-member.ts";
 

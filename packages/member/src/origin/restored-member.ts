@@ -4,10 +4,10 @@ import { JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster/i
 import { NO_NODE } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { RestoredNode } from "@holdfast/replica/internal";
-import type { Survey } from "../discovery/survey.ts";
-import { addressFlaw, isHidden } from "../membership/address.ts";
+import { addressFlaw, isHidden } from "../basics/address.ts";
+import type { LastWrite, Point } from "../consistency/last-write.ts";
+import type { Survey } from "../survey/survey.ts";
 import { type Defeat, errorOf, isDefeat, writeDefeat } from "./defeat.ts";
-import type { LastWrite, Point } from "./last-write.ts";
 import { type Claim, hasWrites, winnerOver } from "./rival-rule.ts";
 
 export interface MeetingHost {

@@ -31,7 +31,7 @@ import {
   type Signal,
 } from "@holdfast/replica";
 import type { CommandOrder, Ticket } from "../application/command-order.ts";
-import type { Guard } from "./client-guard.ts";
+import type { Guard } from "../peers/client-guard.ts";
 import type { ClientHost, ServedCluster } from "./client-host.ts";
 import { inParts } from "./event-parts.ts";
 import type { OpenCall } from "./open-call.ts";

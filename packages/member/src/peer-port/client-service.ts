@@ -3,7 +3,7 @@
 import { encodePacket, type Line } from "@holdfast/cluster/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Clock, Timer } from "@holdfast/replica";
-import type { Guard } from "./client-guard.ts";
+import type { Guard } from "../peers/client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
 import { ServedClient, type View } from "./served-client.ts";
 

@@ -4,10 +4,10 @@ import { CallError, type Line, type OperatorRequest } from "@holdfast/cluster/in
 import { NO_NODE } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { Administration } from "../administration.ts";
-import { type HostAnswers, operatorCall } from "../calls.ts";
+import { addressFlaw, isHidden } from "../basics/address.ts";
 import type { Member } from "../create-member.ts";
-import { addressFlaw, isHidden } from "../membership/address.ts";
-import type { Certificate } from "./client-guard.ts";
+import type { Certificate } from "../peers/client-guard.ts";
+import { type HostAnswers, operatorCall } from "./calls.ts";
 import type { ClientHost } from "./client-host.ts";
 import { ClientService } from "./client-service.ts";
 

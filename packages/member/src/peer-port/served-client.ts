@@ -24,13 +24,13 @@ import type { WatchEvent } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
-import { operatorCall } from "../calls.ts";
-import { stopIfBug } from "../guard.ts";
+import { stopIfBug } from "../basics/guard.ts";
 import { MembersError } from "../membership/members-error.ts";
-import { keyCheckIn } from "../store/renewal-relay.ts";
+import type { Guard } from "../peers/client-guard.ts";
+import { keyCheckIn } from "../store/renewals/renewal-relay.ts";
 import { valueBytes } from "../store/watch-reader.ts";
+import { operatorCall } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
-import type { Guard } from "./client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
 import { OpenCall } from "./open-call.ts";
 

@@ -5,9 +5,9 @@
 
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
-import type { Candidacy, Exchange, ExchangeParts } from "../priorities/exchange.ts";
-import type { Fitness } from "../priorities/fitness.ts";
-import { NOTICEABLE_MS } from "../priorities/loop-delay.ts";
+import { NOTICEABLE_MS } from "../health/loop-delay.ts";
+import type { Candidacy, Exchange, ExchangeParts } from "./exchange.ts";
+import type { Fitness } from "./fitness.ts";
 import {
   type Answer,
   cutOffBy,

@@ -20,7 +20,7 @@
 import type { Release } from "@holdfast/cluster/internal";
 import type { NodeId, Term } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
-import type { Candidacy } from "../priorities/exchange.ts";
+import type { Candidacy } from "./exchange.ts";
 import type { PeerReport } from "./report.ts";
 
 export interface Peer {

@@ -11,7 +11,7 @@
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { Exchange, ExchangeParts } from "../priorities/exchange.ts";
+import type { Exchange, ExchangeParts } from "./exchange.ts";
 import type { PeerTable } from "./peer-table.ts";
 import type { Leadership, OwnReport, PeerReport } from "./report.ts";
 

@@ -23,7 +23,7 @@ import {
   snapshotIndexOf,
   streamImage,
 } from "@holdfast/replica/internal";
-import { salvageTools } from "./patch-packs.ts";
+import { salvageTools } from "../state/patch-packs.ts";
 import { replayStore, requestIn } from "./replay-store.ts";
 import { payloadWith, readSaved, type SavedMember } from "./saved-member.ts";
 

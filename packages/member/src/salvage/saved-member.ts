@@ -10,7 +10,7 @@ import {
   type SavedState,
   statesIn,
 } from "@holdfast/replica/internal";
-import { placed, salvageTools } from "./patch-packs.ts";
+import { placed, salvageTools } from "../state/patch-packs.ts";
 
 export interface SavedMember {
   readonly meta: SnapshotMeta;

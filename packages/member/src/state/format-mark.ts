@@ -6,7 +6,7 @@
 
 import { EMPTY, receiversOf } from "@holdfast/raft/internal";
 import { joinCommand, startsWith } from "@holdfast/replica/internal";
-import type { MemberReplica } from "../member-calls.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
 
 const MARKED_FORMAT = 6;
 const NAME = "format-6";

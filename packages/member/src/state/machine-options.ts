@@ -4,11 +4,11 @@ import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/c
 import type { Command } from "@holdfast/kv";
 import type { PackSizes } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
+import type { Budget } from "../basics/budget.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
+import type { MemberSettings } from "../basics/settings.ts";
 import type { CopyFolder } from "../consistency/copy-files.ts";
-import type { MemberReplica } from "../member-calls.ts";
-import type { MemberSettings } from "../settings.ts";
-import type { Budget } from "../space/budget.ts";
-import type { QuotaReports } from "../store/quota.ts";
+import type { QuotaReports } from "../space/quota.ts";
 
 export interface MemberMachineOptions extends MemberSettings {
   /** The machine in the user's options. */

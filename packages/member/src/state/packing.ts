@@ -3,7 +3,7 @@
 import type { StoreMachineOptions } from "@holdfast/kv";
 import { PACK_SIZES, type PackSizes } from "@holdfast/kv/internal";
 import { crc32 } from "@holdfast/replica/internal";
-import type { MemberReplica } from "../member-calls.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
 import type { MemberMachineOptions } from "./machine-options.ts";
 
 /** The cluster format from which on all members read packs. */

@@ -3,19 +3,19 @@
 import { compacted, compactedPastDamage, type Observe } from "@holdfast/cluster/internal";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { historyBytesFor, historyBytesWithin } from "../basics/budget.ts";
+import type { FilledSettings } from "../basics/settings.ts";
 import type { Copies } from "../consistency/copies.ts";
-import { changesData } from "../origin/changes-data.ts";
-import type { LastWrite } from "../origin/last-write.ts";
-import type { FilledSettings } from "../settings.ts";
-import { historyBytesFor, historyBytesWithin } from "../space/budget.ts";
-import { AuthChanges } from "../store/auth-changes.ts";
-import { isLockKey } from "../store/growth.ts";
-import { HistoryLimit } from "../store/history-limit.ts";
-import { Quota } from "../store/quota.ts";
+import type { LastWrite } from "../consistency/last-write.ts";
+import { OtherCopies, type ValueSources } from "../peers/other-copies.ts";
+import { HistoryLimit } from "../space/history-limit.ts";
+import { Quota } from "../space/quota.ts";
+import { AuthChanges } from "./auth-changes.ts";
+import { changesData } from "./changes-data.ts";
+import { isLockKey } from "./growth.ts";
 import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
-import { OtherCopies, type ValueSources } from "./other-copies.ts";
 import { packingOf, packSizesFor } from "./packing.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 

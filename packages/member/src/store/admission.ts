@@ -6,8 +6,8 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Caller, Command } from "@holdfast/kv";
 import { hasExtras, normalizeTxn, withoutExtras } from "@holdfast/kv/internal";
-import { ledgerAwaits } from "../application/awaited-members.ts";
-import type { MemberReplica } from "../member-calls.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
+import { ledgerAwaits } from "../calls/awaited-members.ts";
 import { readsMarked } from "../state/format-mark.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { storeRefused } from "./store-refused.ts";

@@ -19,21 +19,21 @@ import type { Command, CommandResponse, Store, WatchRequest } from "@holdfast/kv
 import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { SNAPSHOTS_KEPT } from "@holdfast/replica/internal";
-import { ledgerAwaits } from "../application/awaited-members.ts";
-import { CallContext, type Identity } from "../call-context.ts";
+import { guard, stopIfBug } from "../basics/guard.ts";
+import { ledgerAwaits } from "../calls/awaited-members.ts";
+import { CallContext, type Identity } from "../calls/call-context.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
+import { PACED, PacedProposals } from "../calls/paced-proposals.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import type { Quarantine } from "../consistency/quarantine.ts";
-import { guard, stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import { PACED, PacedProposals } from "../paced-proposals.ts";
-import type { PeerCalls } from "../peer-calls.ts";
+import type { PeerCalls } from "../peers/peer-calls.ts";
+import type { Quota } from "../space/quota.ts";
 import { WriteGate } from "../space/write-gate.ts";
+import { writesData } from "../state/growth.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding, inFormat } from "./admission.ts";
-import { writesData } from "./growth.ts";
-import type { Quota } from "./quota.ts";
 import { ReadAhead } from "./read-ahead.ts";
-import { RenewalRelay } from "./renewal-relay.ts";
+import { RenewalRelay } from "./renewals/renewal-relay.ts";
 import { StoreReads } from "./store-reads.ts";
 
 export interface WriteOptions extends Encoding {
@@ -59,7 +59,7 @@ export class MemberStore implements StorePort {
   readonly stopped: Signal;
   readonly reads: StoreReads;
   readonly renewals: RenewalRelay;
-  /** `space/headroom.ts` opens and closes it. */
+  /** `upkeep/headroom.ts` opens and closes it. */
   readonly gate: WriteGate;
   /** Writes that were proposed here and have failed, or whose outcome is unknown. */
   failedWrites = 0;

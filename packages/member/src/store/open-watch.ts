@@ -12,9 +12,9 @@ import type {
 } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
-import type { Identity } from "../call-context.ts";
-import type { AuthChanges } from "./auth-changes.ts";
-import { rejectUnreadable } from "./disk-values.ts";
+import type { Identity } from "../calls/call-context.ts";
+import type { AuthChanges } from "../state/auth-changes.ts";
+import { rejectUnreadable } from "../state/disk-values.ts";
 
 /** The history that the watch needs is compacted, or was lost in a restore. */
 export interface Overtaken {

@@ -11,8 +11,8 @@ import { gaveUp, settles } from "@holdfast/cluster/internal";
 import type { Command, StoreMachine } from "@holdfast/kv";
 import { ExcessiveRead } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
-import type { CallContext } from "../call-context.ts";
-import { rejectUnreadable } from "./disk-values.ts";
+import type { CallContext } from "../calls/call-context.ts";
+import { rejectUnreadable } from "../state/disk-values.ts";
 
 const LATE = "The disk hasn't delivered the values for this or an earlier write in time";
 

@@ -27,13 +27,15 @@ import type {
 } from "@holdfast/kv";
 import { memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
-import type { CallContext, Identity } from "../call-context.ts";
+import type { CallContext, Identity } from "../calls/call-context.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
 import { DIFFERS } from "../consistency/quarantine.ts";
-import type { MemberCalls } from "../member-calls.ts";
+import { rejectUnreadable } from "../state/disk-values.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { rejectUnreadable } from "./disk-values.ts";
-import { LargeReads, SMALL_READ_BYTES } from "./large-reads.ts";
-import { LocalFallback } from "./local-fallback.ts";
+import { OpenWatch } from "./open-watch.ts";
+import { Progress } from "./progress.ts";
+import { LargeReads, SMALL_READ_BYTES } from "./ranges/large-reads.ts";
+import { LocalFallback } from "./ranges/local-fallback.ts";
 import {
   beginRange,
   checkWaiter,
@@ -42,10 +44,8 @@ import {
   type SizeLimit,
   type StreamedRange,
   streamRange,
-} from "./long-range.ts";
-import { OpenWatch } from "./open-watch.ts";
-import { Progress } from "./progress.ts";
-import { BURST_BYTES_MAX, ReadBurst } from "./read-burst.ts";
+} from "./ranges/long-range.ts";
+import { BURST_BYTES_MAX, ReadBurst } from "./ranges/read-burst.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
 

@@ -8,7 +8,7 @@ import type { Refusal, WatchEvent } from "@holdfast/kv";
 import type { Clock, Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
 import type { Barrier } from "../consistency/quarantine.ts";
-import { type Paced, waitFor } from "./disk-values.ts";
+import { type Paced, waitFor } from "../state/disk-values.ts";
 import type { OpenWatch, Overtaken } from "./open-watch.ts";
 import { accepted, storeRefused } from "./store-refused.ts";
 

@@ -12,7 +12,7 @@
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
 import { isMajority, isVoter, type MembersRequest } from "@holdfast/raft/internal";
 import { numberOf, replacementsIn } from "@holdfast/replica/internal";
-import { SEATS } from "../discovery/numbers.ts";
+import { SEATS } from "../survey/numbers.ts";
 
 /**
  * How a member looks to the leader.

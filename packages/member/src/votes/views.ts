@@ -2,6 +2,8 @@
 
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority } from "@holdfast/raft/internal";
+import { STABLE_TIMEOUTS } from "../leadership/preferred-leader.ts";
+import { DIFFERING } from "../peers/fitness.ts";
 import {
   isClosing,
   isLost,
@@ -11,8 +13,6 @@ import {
   type Surroundings,
 } from "../peers/peer.ts";
 import type { Follower } from "../peers/peer-table.ts";
-import { DIFFERING } from "../priorities/fitness.ts";
-import { STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import type { Health, MemberView } from "./policy.ts";
 
 export interface Outlook extends Surroundings {

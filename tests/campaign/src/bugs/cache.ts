@@ -65,7 +65,7 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
   ),
   ofMembers(
     bug("replay-asks-no-member", "cache-6", "A replay asks no other member for a damaged value", {
-      file: "member/state/other-copies.js",
+      file: "member/peers/other-copies.js",
       find: "const others = sources?.others() ?? [];",
       put: "const others = (this.#parts.runtime() && sources?.others()) ?? [];",
     }),
@@ -97,7 +97,7 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
   ),
   ofMembers(
     bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
-      file: "member/store/renewal-relay.js",
+      file: "member/store/renewals/renewal-relay.js",
       find: "void this.#relay(id, batch);",
       put: ";",
     }),

@@ -288,7 +288,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "joined-grant-beyond-quota",
     title: "The quota overlooks the lease that a transaction grants",
     cites: ["locks-15"],
-    changes: [{ file: "member/store/quota.js", find: "? command.grant :", put: "? undefined :" }],
+    changes: [{ file: "member/space/quota.js", find: "? command.grant :", put: "? undefined :" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
       file: "packages/member/test/quota-kinds.test.ts",

@@ -4,7 +4,7 @@ import type { Change, PlantedBug } from "./bug.ts";
 
 const FINDER = "member/discovery/dns-finder.js";
 const OBSTACLES = "member/discovery/obstacles.js";
-const SURVEY = "member/discovery/survey.js";
+const SURVEY = "member/survey/survey.js";
 const POLICY = "member/votes/policy.js";
 const PEER = "member/peers/peer.js";
 const VIEWS = "member/votes/views.js";

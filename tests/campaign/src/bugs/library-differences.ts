@@ -79,7 +79,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "ready-before-the-check",
     title: "A member is ready before it has compared its replay with the others",
     cites: ["application-14"],
-    changes: [change("consistency/upkeep", "calls.replica.releases.size > 0", "false")],
+    changes: [change("upkeep/upkeep", "calls.replica.releases.size > 0", "false")],
     ...inLibrary("differences", [READY]),
     seedsMax: 2000,
     coveredBy: {
@@ -115,7 +115,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "outvoted-member-leads",
     title: "A leader that is outvoted doesn't hand over",
     cites: ["application-15"],
-    changes: [change("consistency/upkeep", "successors.some(", "[].some(")],
+    changes: [change("upkeep/upkeep", "successors.some(", "[].some(")],
     ...inLibrary("differences", ["members: an outvoted one stops leading"]),
   },
   {

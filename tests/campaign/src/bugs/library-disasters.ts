@@ -123,7 +123,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/limits.md"],
     changes: [
       {
-        file: "member/store/growth.js",
+        file: "member/state/growth.js",
         find: "<= LOCK_PART_BYTES_MAX && isOfRecipe({ key, lease })",
         put: "< 0",
       },

@@ -77,7 +77,7 @@ export const LIBRARY_LINKS_BUGS: readonly PlantedBug[] = [
     "renewals-wait-for-commit",
     "The leader confirms no renewal before a large entry is committed",
     "links-6",
-    ["member/store/early-answers", "backlog.isStalled", "false"],
+    ["member/store/renewals/early-answers", "backlog.isStalled", "false"],
     "locks stay",
   ),
   bug(

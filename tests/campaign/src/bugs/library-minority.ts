@@ -19,14 +19,14 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "quota-follows-free-space",
     "A member that starts on a crowded disk lowers the quota of all",
-    ["member/space/budget", "const isInMemory =", "bytes = availableBytes; const isInMemory ="],
+    ["member/basics/budget", "const isInMemory =", "bytes = availableBytes; const isInMemory ="],
     "each call succeeds",
     "the quota stays",
   ),
   bug(
     "slow-leader-stays",
     "A leader whose event loop is busy goes on leading",
-    ["member/priorities/preferred-leader", "this.#yieldIfSlow(now);", ""],
+    ["member/leadership/preferred-leader", "this.#yieldIfSlow(now);", ""],
     "calls are as fast",
     "a slow leader hands over",
   ),
@@ -60,14 +60,14 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "pause-counts-once",
     "A long pause counts as one late timer",
-    ["member/priorities/recent-delay", "Math.max(this.#medianMs, leastMs)", "this.#medianMs"],
+    ["member/health/recent-delay", "Math.max(this.#medianMs, leastMs)", "this.#medianMs"],
     "a slow leader hands over",
     "calls are as fast",
   ),
   bug(
     "successor-cuts-off-member",
     "Voters don't report whom they can't reach",
-    ["member/priorities/preferred-leader", "isVoter ? this.peers.unreached : []", "[]"],
+    ["member/leadership/preferred-leader", "isVoter ? this.peers.unreached : []", "[]"],
     "each call succeeds",
     "its clients are served",
   ),

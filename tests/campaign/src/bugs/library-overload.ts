@@ -27,7 +27,7 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
     "return true || this.#inFlight <",
   ]),
   bug("member-calls-unlimited", "Only clients limit their calls in flight", "overload-1", [
-    "member/paced-proposals",
+    "member/calls/paced-proposals",
     "this.#window.run(deadline, () => this.#calls.propose(bytes, deadline))",
     "this.#calls.propose(bytes, deadline)",
   ]),
@@ -37,7 +37,7 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
     "const BACKLOG_MS_MAX = 1e9;",
   ]),
   bug("renewals-wait-for-machine", "A renewal is answered only when it is applied", "overload-7", [
-    "member/store/renewal-relay",
+    "member/store/renewals/renewal-relay",
     "replica.backlog.lagMs >= LAG_MS",
     "false",
   ]),

@@ -39,20 +39,20 @@ export const LIBRARY_PRIORITY_BUGS: readonly PlantedBug[] = [
     expect: ["priority: all learn a change", "priority: the best member leads"],
   }),
   bug("priority-outlives-restart", "The others keep a changed priority after its member restarts", {
-    change: ["priorities", "one.start === other.start ?", "true ?"],
+    change: ["peers/priorities", "one.start === other.start ?", "true ?"],
     expect: ["priority:"],
   }),
 ];
 
 interface Mistake {
-  /** The file, by default in the folder `priorities`, the text to find, and what to put there. */
+  /** The file, by default in the folder `leadership`, the text to find, and what to put there. */
   readonly change: readonly [string, string, string];
   readonly expect: readonly string[];
 }
 
 function bug(name: string, title: string, { change, expect }: Mistake): PlantedBug {
   const [file, find, put] = change;
-  const path = file.includes("/") ? file : `priorities/${file}`;
+  const path = file.includes("/") ? file : `leadership/${file}`;
   const changes: Change[] = [{ file: `member/${path}.js`, find, put }];
   const cites = ["docs/reference/priorities.md"];
   return { name, title, cites, changes, ...inLibrary("priorities", expect) };

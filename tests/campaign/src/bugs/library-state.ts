@@ -108,7 +108,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/keys.md"],
     changes: [
       {
-        file: "member/store/local-fallback.js",
+        file: "member/store/ranges/local-fallback.js",
         find: "looks * LOOK_MS >= patienceMs && ",
         put: "",
       },

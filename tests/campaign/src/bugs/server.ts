@@ -70,7 +70,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     cites: SECURITY,
     changes: [
       {
-        file: "member/peer-port/client-guard.js",
+        file: "member/peers/client-guard.js",
         find: "this.#isRoot(certificate.commonName)",
         put: "certificate.commonName !== undefined",
       },
@@ -83,7 +83,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     cites: SECURITY,
     changes: [
       {
-        file: "member/calls.js",
+        file: "member/peer-port/calls.js",
         find: 'status: { access: "root"',
         put: 'status: { access: "anyone"',
       },
@@ -161,7 +161,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/limits.md"],
     changes: [
       {
-        file: "member/store/growth.js",
+        file: "member/state/growth.js",
         find: "Math.max(key.length, valueBytes) <= LOCK_PART_BYTES_MAX && ",
         put: "",
       },

@@ -13,11 +13,11 @@ import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv/internal";
 import type { Entry, Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
-import { decodeEntry } from "../consistency/ledger-entries.ts";
-import { stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import { unmarked } from "../state/format-mark.ts";
-import type { MemberMachine } from "../state/member-machine.ts";
+import { stopIfBug } from "../../basics/guard.ts";
+import type { MemberCalls } from "../../calls/member-calls.ts";
+import { decodeEntry } from "../../consistency/ledger-entries.ts";
+import { unmarked } from "../../state/format-mark.ts";
+import type { MemberMachine } from "../../state/member-machine.ts";
 
 /** A renewal with its entry, or the read with which a holder checks that it still has its key. */
 export type HolderRequest =

@@ -14,9 +14,9 @@ import type {
   Store,
 } from "@holdfast/kv";
 import { type LateValues, memoryOfPairs, OWNER, type Waiter } from "@holdfast/kv/internal";
-import { type Paced, rejectUnreadable, waitFor } from "./disk-values.ts";
+import { type Paced, rejectUnreadable, waitFor } from "../../state/disk-values.ts";
+import { accepted, StoreRefused } from "../store-refused.ts";
 import { SMALL_READ_BYTES } from "./large-reads.ts";
-import { accepted, StoreRefused } from "./store-refused.ts";
 
 /** A part ends with the key that exceeds this. */
 const PART_BYTES = 64 * 1024;

@@ -2,8 +2,8 @@
 
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { Replica } from "@holdfast/replica";
-import { operatorCall } from "../calls.ts";
-import { addressFlaw, parseAddress } from "../membership/address.ts";
+import { addressFlaw, parseAddress } from "../basics/address.ts";
+import { operatorCall } from "../peer-port/calls.ts";
 import type { MemberStore } from "../store/member-store.ts";
 
 /**

@@ -6,9 +6,9 @@
 import type { ApplicationMachine } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { FORMATS, listed } from "@holdfast/replica/internal";
-import { decodeCapabilities } from "../capabilities.ts";
+import { decodeCapabilities } from "../basics/capabilities.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
-import type { MemberReplica } from "../member-calls.ts";
 
 type Peers = Pick<MemberReplica, "releases" | "formatsFile">;
 

@@ -11,12 +11,12 @@ import {
 import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { backoffMs, listed } from "@holdfast/replica/internal";
-import { ledgerAwaits } from "../application/awaited-members.ts";
-import type { MemberCalls } from "../member-calls.ts";
+import { ledgerAwaits } from "../calls/awaited-members.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
+import type { Difference } from "../consistency/difference.ts";
+import { ALL, type CopyEntry, type LedgerEntry, PARTS } from "../consistency/ledger-entries.ts";
+import { machineOf } from "../consistency/shadows.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import type { Difference } from "./difference.ts";
-import { ALL, type CopyEntry, type LedgerEntry, PARTS } from "./ledger-entries.ts";
-import { machineOf } from "./shadows.ts";
 
 /** At most 6 MiB a second go through the log. */
 const CHUNK_BYTES = 32 << 10;

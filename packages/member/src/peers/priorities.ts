@@ -6,8 +6,8 @@
 import type { Observe } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import { decodeCapabilities } from "../capabilities.ts";
-import { isPriority, PRIORITY_DEFAULT } from "../settings.ts";
+import { decodeCapabilities } from "../basics/capabilities.ts";
+import { isPriority, PRIORITY_DEFAULT } from "../basics/settings.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
 /** A priority, and which of two is the later one: hellos and calls may overtake each other. */

@@ -5,7 +5,7 @@ import { shown } from "@holdfast/cluster/internal";
 import type { StoreMachine } from "@holdfast/kv";
 import { decodeUtf8, keyText, UnreadableValue } from "@holdfast/kv/internal";
 import { assert } from "@holdfast/raft/internal";
-import { type Condition, raise } from "../health.ts";
+import { type Condition, raise } from "../health/health.ts";
 
 /** The `reason` of a call that needs a value which can't be read. */
 export const UNREADABLE = "unreadable";

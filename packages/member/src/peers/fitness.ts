@@ -3,9 +3,9 @@
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
-import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
-import type { Leadership } from "../peers/report.ts";
-import { type LoopDelay, NOTICEABLE_MS } from "./loop-delay.ts";
+import { type Condition, type Health, isDifference, leadershipWith } from "../health/health.ts";
+import { type LoopDelay, NOTICEABLE_MS } from "../health/loop-delay.ts";
+import type { Leadership } from "./report.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {

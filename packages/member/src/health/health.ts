@@ -20,8 +20,8 @@
 
 import type { Replica, ReplicaStatus } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
-import { LoopDelay } from "./priorities/loop-delay.ts";
-import { RecentDelay } from "./priorities/recent-delay.ts";
+import { LoopDelay } from "./loop-delay.ts";
+import { RecentDelay } from "./recent-delay.ts";
 
 /** Readiness, leadership and remedy by code. The first unready condition becomes `trouble`. */
 export const CONDITIONS = {
@@ -106,7 +106,7 @@ const REMOVABLE =
 export class Health {
   /** The host sets this to add what only it can know, such as that the directory is lost. */
   ofHost: (status: CoreStatus) => readonly Condition[] = () => NONE;
-  /** `priorities/fitness.ts` feeds these two. */
+  /** `peers/fitness.ts` feeds these two. */
   readonly loop: LoopDelay = new LoopDelay();
   readonly disk: RecentDelay;
   readonly #sources: Sources;

@@ -6,8 +6,8 @@ import type { Command } from "@holdfast/kv";
 import { decodeKind } from "@holdfast/kv/internal";
 import { NO_NODE } from "@holdfast/raft";
 import { splitCommand } from "@holdfast/replica/internal";
+import { unmarked } from "../state/format-mark.ts";
 import type { MemberCalls } from "./member-calls.ts";
-import { unmarked } from "./state/format-mark.ts";
 
 /** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
 export const PACED: readonly Command["kind"][] = [

@@ -23,11 +23,11 @@ import {
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import { stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import type { PeerCalls } from "../peer-calls.ts";
-import type { MemberMachine } from "../state/member-machine.ts";
-import { admit } from "./admission.ts";
+import { stopIfBug } from "../../basics/guard.ts";
+import type { MemberCalls } from "../../calls/member-calls.ts";
+import type { PeerCalls } from "../../peers/peer-calls.ts";
+import type { MemberMachine } from "../../state/member-machine.ts";
+import { admit } from "../admission.ts";
 import { EarlyAnswers, type HolderRequest, rangeIn } from "./early-answers.ts";
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];

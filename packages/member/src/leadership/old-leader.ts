@@ -2,10 +2,10 @@
 
 import { NO_NODE } from "@holdfast/raft";
 import { type CoreStatus, numberOf } from "@holdfast/replica/internal";
+import { PRIORITY_DEFAULT } from "../basics/settings.ts";
 import { partOf } from "../membership/member-changes.ts";
-import { PRIORITY_DEFAULT } from "../settings.ts";
-import type { Exchange, ExchangeParts } from "./exchange.ts";
-import type { Fitness } from "./fitness.ts";
+import type { Exchange, ExchangeParts } from "../peers/exchange.ts";
+import type { Fitness } from "../peers/fitness.ts";
 
 /** Such a leader doesn't count setbacks, and a member that crashes forgets its own. */
 const WAIT_FACTOR = 3;

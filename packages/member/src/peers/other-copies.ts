@@ -8,7 +8,7 @@ import { type CacheOptions, UnreadableValue, type ValueName } from "@holdfast/kv
 import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { MemberReplica } from "../member-calls.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
 
 /** A member has these before it replays its log. */
 export interface ValueSources {

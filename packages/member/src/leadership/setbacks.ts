@@ -5,7 +5,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Priorities } from "./priorities.ts";
+import type { Priorities } from "../peers/priorities.ts";
 
 /** At 10 s, the longest wait is about ten minutes. */
 const DOUBLINGS_MAX = 6;

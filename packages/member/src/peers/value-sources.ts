@@ -3,10 +3,10 @@
 import { CallError, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import type { PeerAccess } from "./administration.ts";
-import { addressOf } from "./membership/membership.ts";
-import { passOf } from "./peer-port/client-guard.ts";
-import type { ValueSources } from "./state/other-copies.ts";
+import type { PeerAccess } from "../administration.ts";
+import { addressOf } from "../membership/membership.ts";
+import { passOf } from "./client-guard.ts";
+import type { ValueSources } from "./other-copies.ts";
 
 /** For a new connection, and for a read of the other member's disk. */
 const ANSWER_MS = 4000;

@@ -9,7 +9,7 @@
 import { isDeclaration, isOfJob } from "@holdfast/cluster/internal";
 import type { Command, Operation, Store, TxnRequest } from "@holdfast/kv";
 import { isSingleKey } from "@holdfast/kv/internal";
-import { isLockKey } from "../store/growth.ts";
+import { isLockKey } from "./growth.ts";
 
 /** `store` has the state before the command. */
 export function changesData(command: Command | Operation, store: Store): boolean {

@@ -2,7 +2,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import { isNumber } from "@holdfast/replica/internal";
-import { addressFlaw } from "../membership/address.ts";
+import { addressFlaw } from "../basics/address.ts";
 import type { Restored } from "../origin/rival-rule.ts";
 
 const STATES = ["starting", "empty", "founding", "member"] as const;

@@ -4,7 +4,7 @@
  * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
  *
  * There are two limits: one for all data, and one for the part that never leaves memory.
- * `space/headroom.ts` steps in if memory or disk space runs out before these limits.
+ * `upkeep/headroom.ts` steps in if memory or disk space runs out before these limits.
  */
 
 import { NotDone } from "@holdfast/cluster";
@@ -15,10 +15,10 @@ import type { NodeId } from "@holdfast/raft";
 import { assert, isCount } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
-import { type Capabilities, decodeCapabilities } from "../capabilities.ts";
-import type { MemberReplica } from "../member-calls.ts";
+import { type Capabilities, decodeCapabilities } from "../basics/capabilities.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
 import type { OwnReport } from "../peers/report.ts";
-import { bytesByKind, type Growth, growthBy, type Kind } from "./growth.ts";
+import { bytesByKind, type Growth, growthBy, type Kind } from "../state/growth.ts";
 
 /**
  * This much of each kind other than data doesn't count, and these kinds together may exceed the

@@ -9,24 +9,24 @@ import type { Index, NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { Alarm } from "@holdfast/replica/internal";
 import type { Releases } from "../application/releases.ts";
-import { guardTask, stopIfBug } from "../guard.ts";
-import type { MemberCalls } from "../member-calls.ts";
-import type { MemberMachine } from "../state/member-machine.ts";
-import { SpareSlabs } from "../store/spare-slabs.ts";
-import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
-import { isQuarantined } from "./effects.ts";
+import { guardTask, stopIfBug } from "../basics/guard.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
+import { type Check, differenceOf, type HashedSlice } from "../consistency/digests.ts";
+import { isQuarantined } from "../consistency/effects.ts";
 import {
   CHECKSUMS_FORMAT,
   type CheckEntry,
   type LedgerEntry,
   PARTS,
   type Part,
-} from "./ledger-entries.ts";
+} from "../consistency/ledger-entries.ts";
+import type { Cursor, Slice } from "../consistency/state-digest.ts";
+import type { Electorate } from "../consistency/tally.ts";
+import type { View } from "../consistency/verdicts.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
 import { Repairs } from "./repairs.ts";
-import type { Cursor, Slice } from "./state-digest.ts";
+import { SpareSlabs } from "./spare-slabs.ts";
 import { StateSaver } from "./state-saver.ts";
-import type { Electorate } from "./tally.ts";
-import type { View } from "./verdicts.ts";
 
 /** From a change to its check, and between two slices, at least. */
 const SLICE_MS = 200;

@@ -6,9 +6,9 @@
 import { settles, textOf } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import { DiskError } from "@holdfast/replica";
-import type { MemberCalls } from "../member-calls.ts";
+import type { MemberCalls } from "../calls/member-calls.ts";
+import { encodeState, hashState, writeStateFile } from "../consistency/state-file.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { encodeState, hashState, writeStateFile } from "./state-file.ts";
 
 /** Commands have stopped if there was none for this long. */
 const QUIET_MS = 200;

@@ -4,7 +4,7 @@
  */
 
 import { type Deadline, JoinedSignal, settles } from "@holdfast/cluster/internal";
-import type { MemberCalls } from "../member-calls.ts";
+import type { MemberCalls } from "../../calls/member-calls.ts";
 
 /** In election timeouts: enough for a start and two elections. */
 const PATIENCE = 4;

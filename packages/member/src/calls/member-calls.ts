@@ -10,46 +10,12 @@ import {
   JoinedSignal,
   noTimeout,
 } from "@holdfast/cluster/internal";
-import {
-  type Clock,
-  type Moment,
-  NotCommittedError,
-  type Replica,
-  type Signal,
-} from "@holdfast/replica";
+import { type Clock, type Moment, NotCommittedError, type Signal } from "@holdfast/replica";
 import { backoffMs, TIMEOUT_MS } from "@holdfast/replica/internal";
+import { stopIfBug } from "../basics/guard.ts";
+import type { MemberReplica } from "../basics/member-replica.ts";
+import { Barrier, DIFFERS } from "../consistency/quarantine.ts";
 import { Backoff } from "./backoff.ts";
-import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
-import { stopIfBug } from "./guard.ts";
-
-/** The part of a replica that members use. */
-export type MemberReplica = Pick<
-  Replica<unknown>,
-  | "propose"
-  | "successors"
-  | "outcome"
-  | "read"
-  | "peek"
-  | "isDeposed"
-  | "pause"
-  | "clients"
-  | "backlog"
-  | "releases"
-  | "reaches"
-  | "formatStatus"
-  | "formatsFile"
-  | "status"
-  | "coreStatus"
-  | "standing"
-  | "logTimeMs"
-  | "members"
-  | "snapshot"
-  | "space"
-  | "hasPacks"
-  | "request"
-  | "broken"
-  | "fail"
->;
 
 /** People may start the members one after the other, by hand. */
 const STARTING_MS = 60_000;

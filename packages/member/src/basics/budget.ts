@@ -10,7 +10,7 @@
  * the size of the volume and of the memory. Free space sizes only this member's own log (space-9).
  */
 
-import type { MemberSettings } from "../settings.ts";
+import type { MemberSettings } from "./settings.ts";
 
 /** For Node, garbage that isn't collected yet, and the application. */
 const RESERVED_BYTES = 256e6;

@@ -15,12 +15,12 @@ import { pause } from "@holdfast/cluster/internal";
 import type { Store } from "@holdfast/kv";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
+import { type Budget, historyBytesWithin } from "../basics/budget.ts";
+import type { PreferredLeader } from "../leadership/preferred-leader.ts";
 import type { Reports } from "../peers/reports.ts";
-import type { PreferredLeader } from "../priorities/preferred-leader.ts";
+import { bytesByKind } from "../state/growth.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { bytesByKind } from "../store/growth.ts";
 import type { MemberStore } from "../store/member-store.ts";
-import { type Budget, historyBytesWithin } from "./budget.ts";
 
 interface HeadroomParts {
   readonly replica: Replica<unknown>;

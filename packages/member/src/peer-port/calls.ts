@@ -3,14 +3,14 @@
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import type { Restorer } from "./backups/restorer.ts";
-import type { Discovery } from "./discovery/discovery.ts";
-import type { MemberChange } from "./membership/member-changes.ts";
-import type { Membership } from "./membership/membership.ts";
-import type { Meetings } from "./origin/meetings.ts";
-import type { PreferredLeader } from "./priorities/preferred-leader.ts";
-import { valueNamesIn } from "./state/other-copies.ts";
-import type { MemberStore } from "./store/member-store.ts";
+import type { Restorer } from "../backups/restorer.ts";
+import type { Discovery } from "../discovery/discovery.ts";
+import type { PreferredLeader } from "../leadership/preferred-leader.ts";
+import type { MemberChange } from "../membership/member-changes.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Meetings } from "../origin/meetings.ts";
+import { valueNamesIn } from "../peers/other-copies.ts";
+import type { MemberStore } from "../store/member-store.ts";
 
 /** What only the host knows. A call whose answer it lacks is unknown. */
 export interface HostAnswers {
