@@ -6,7 +6,7 @@
 import { type ClusterPort, JoinedSignal, ReadMemory } from "@holdfast/cluster/internal";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
 import type { ReplayHook, ReplicaHooks } from "@holdfast/replica/internal";
-import { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
+import type { Administration } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";
 import type { HostedBackups } from "./backups/backup-options.ts";
@@ -16,9 +16,13 @@ import { MemberCalls } from "./calls/member-calls.ts";
 import { isPaced } from "./calls/paced-proposals.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import { Health } from "./health/health.ts";
+import { PreferredLeader } from "./leadership/preferred-leader.ts";
+import { Membership } from "./membership/membership.ts";
 import { Meetings } from "./origin/meetings.ts";
-import type { PeerCalls } from "./peers/peer-calls.ts";
-import { othersOf, valueSourcesOf } from "./peers/value-sources.ts";
+import { ClientGuard } from "./peers/client-guard.ts";
+import { NO_PEERS, type PeerAccess } from "./peers/peer-calls.ts";
+import { createPeerParts, type PeerParts } from "./peers/peer-parts.ts";
+import { Priorities } from "./peers/priorities.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
@@ -56,7 +60,7 @@ export interface MemberOptions extends Omit<MemberMachineOptions, "clock" | "dat
   readonly backups?: HostedBackups | undefined;
 }
 
-export interface Member extends ClusterPort, Administration {
+export interface Member extends ClusterPort, Administration, Pick<PeerParts, "reports"> {
   readonly replica: Replica<unknown>;
   readonly machine: MemberMachine;
   readonly calls: MemberCalls;
@@ -75,76 +79,74 @@ export interface Member extends ClusterPort, Administration {
 
 /** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
-  const { clock, date, peers, discovery, restorer } = host;
-  const machine = new MemberMachine({ ...options, clock, date, hashSeed: host.random() });
-  const onReplay = (replica: Replica<unknown>): void => {
-    machine.valueSources = valueSourcesOf(replica, peers);
-  };
+  const { clock, date, random, peers, discovery, restorer } = host;
+  const { budget } = options;
+
+  // The replicated state comes first, because opening the replica replays the log into it.
+  const machine = new MemberMachine({ ...options, clock, date, hashSeed: random() });
   const { quarantine, lastWrite } = machine.agreement;
+  const onReplay = (replica: Replica<unknown>): void => {
+    machine.valueSources = { replica, peers };
+  };
   const meetings = peers && new Meetings({ clock, lastWrite, survey: discovery?.survey, ...peers });
   const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin: meetings };
   const own = { machine: machine.combined, release: machine.release, onReplay, ...hooks };
   const replica = await host.openReplica(own, machine);
+  const health = new Health({ replica, machine });
+
+  // These parts know the peers.
+  const access = peers ?? NO_PEERS;
+  const guard = new ClientGuard({ ...access, replica, machine: machine.store });
+  const priorities = new Priorities(replica, machine);
+  const peerParts = createPeerParts({ replica, clock, call: guard.call, priorities }, health);
+  const { exchange, reports } = peerParts;
+
+  // These serve callers. A call waits while the state or store that it needs is in quarantine.
   const calls = new MemberCalls(replica, clock);
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
+  const parts = { replica, machine, calls, releases, stopped, clock, date, random, budget };
+  const application = new MemberApplication({ ...parts, calls: calls.behind(quarantine.state) });
+  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, exchange);
+
+  // These run by themselves, and operators steer some of them through `membership`.
   const upkeep = new Upkeep(calls, machine, releases, stopped, () => discovery?.departed ?? []);
-  const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
-  const application = new MemberApplication(parts);
-  const others: PeerCalls = {
-    others: () => othersOf(replica),
-    ask: async (id, request, limitMs) =>
-      await administration.preferred?.exchange.call(id, request, limitMs),
-  };
-  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, others);
   const deployment = discovery?.deployment;
-  const backups =
-    options.backups &&
-    new Backups(
-      { replica, calls, machine, upkeep, random: host.random, deployment, budget: options.budget },
-      options.backups,
-    );
-  const member = { machine, store, repairs: upkeep.repairs };
-  const health = new Health({ replica, machine, backups });
-  const administration = createAdministration({ replica, health, clock, peers, member });
-  const { preferred, reports } = administration;
-  const { budget } = options;
+  const backups = options.backups && new Backups({ ...parts, upkeep, deployment }, options.backups);
+  const preferred = peers && new PreferredLeader(peerParts, machine.observe);
+  const headroom = budget && new Headroom({ ...parts, store, reports, preferred }, budget);
+  const { repairs } = upkeep;
+  const membership = new Membership({ ...peerParts, random: access.random, preferred, repairs });
+
+  // The health and the state were created before these services, so they get them only now.
+  health.backups = backups;
   machine.attach({
-    headroom:
-      budget &&
-      reports &&
-      new Headroom({ replica, machine, store, reports, preferred, clock, stopped }, budget),
     replica,
+    headroom,
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
     afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
   });
   if (peers && preferred) {
-    if (discovery)
-      await discovery.start({ replica, call: peers.call, machine, preferred, restorer, meetings });
-    if (restorer) await restorer.start({ replica, call: peers.call, machine, calls, deployment });
+    const { call } = peers;
+    if (discovery) await discovery.start({ replica, call, machine, preferred, restorer, meetings });
+    if (restorer) await restorer.start({ replica, call, machine, calls, deployment });
   }
   const votes = discovery?.votes;
-  const handOver = votes && ((graceMs: number) => votes.handOver(graceMs));
-  const close = async (): Promise<void> => {
-    discovery?.close();
-    if (restorer !== undefined) await restorer.close();
-    machine.authChanges.close();
-    store.renewals.close();
-    const closed = application.close().then(() => upkeep.close());
-    await Promise.all([backups?.close(), closed]);
-    preferred?.close();
-  };
   return {
-    replica,
-    calls,
-    application,
+    ...{ replica, machine, health, guard, reports, calls, application, store, membership },
+    ...{ repairs, backups, preferred, discovery, restorer, meetings },
     unsent: new ReadMemory(options.responseBytesMax),
-    ...{ backups, discovery, restorer, meetings },
-    handOver,
-    close,
-    ...member,
-    ...administration,
+    handOver: votes && ((graceMs) => votes.handOver(graceMs)),
+    async close() {
+      discovery?.close();
+      if (restorer !== undefined) await restorer.close();
+      machine.authChanges.close();
+      store.renewals.close();
+      const closed = application.close().then(() => upkeep.close());
+      await Promise.all([backups?.close(), closed]);
+      preferred?.close();
+    },
   };
 }

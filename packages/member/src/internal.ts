@@ -1,6 +1,6 @@
 /** The member, for the other packages of this repository. It may change in any release. */
 
-export { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
+export { type Administration, createAdministration } from "./administration.ts";
 export type { Versions } from "./application/activation.ts";
 export { candidatesIn, clustersText } from "./backups/backup-choice.ts";
 export { BackupFolder } from "./backups/backup-folder.ts";
@@ -69,6 +69,7 @@ export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
 export type { Credentials, Guard } from "./peers/client-guard.ts";
+export type { PeerAccess } from "./peers/peer-calls.ts";
 export {
   type Loss,
   type Salvaged,

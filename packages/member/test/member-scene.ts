@@ -10,7 +10,6 @@ import { membersOf } from "@holdfast/raft/internal";
 import { type Founding, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
-import type { PeerAccess } from "../src/administration.ts";
 import type { HostedBackups } from "../src/backups/backup-options.ts";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
 import {
@@ -19,6 +18,7 @@ import {
   type MemberHost,
   type MemberOptions,
 } from "../src/create-member.ts";
+import type { PeerAccess } from "../src/peers/peer-calls.ts";
 import type { MemberMachine } from "../src/state/member-machine.ts";
 
 const VOTERS = [1, 2, 3];

@@ -86,7 +86,6 @@ export interface Condition {
 interface Sources {
   readonly replica: Pick<Replica<unknown>, "space" | "standing" | "status">;
   readonly machine?: { problems: readonly Condition[]; quota: { warning: string | undefined } };
-  readonly backups?: { readonly status: { readonly failure?: string | undefined } } | undefined;
 }
 
 type Warnings = "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile";
@@ -106,6 +105,7 @@ const REMOVABLE =
 export class Health {
   /** The host sets this to add what only it can know, such as that the directory is lost. */
   ofHost: (status: CoreStatus) => readonly Condition[] = () => NONE;
+  backups: { readonly status: { readonly failure?: string | undefined } } | undefined;
   /** `peers/fitness.ts` feeds these two. */
   readonly loop: LoopDelay = new LoopDelay();
   readonly disk: RecentDelay;
@@ -122,13 +122,12 @@ export class Health {
 
   /** All present conditions, in the order of the table. */
   conditions(status: ReplicaStatus = this.#sources.replica.status()): readonly Condition[] {
-    const { machine, backups } = this.#sources;
     const all = [
       ...(status.troubleCode ? raise(status.troubleCode, status.trouble) : NONE),
       ...this.sample(status),
-      ...warningsIn(status, backups?.status.failure),
+      ...warningsIn(status, this.backups?.status.failure),
       ...raise("process-slow", this.loop.warning),
-      ...raise("quota", machine?.quota.warning),
+      ...raise("quota", this.#sources.machine?.quota.warning),
     ].sort((one, other) => CODES.indexOf(one.code) - CODES.indexOf(other.code));
     const disk = all.find(({ code }) => code.startsWith("disk-"));
     return all.filter((one) => one === disk || !one.code.startsWith("disk-"));

@@ -14,6 +14,7 @@ import { partOf } from "../membership/member-changes.ts";
 import type { Exchange, ExchangeParts } from "../peers/exchange.ts";
 import type { Fitness } from "../peers/fitness.ts";
 import { type Successor, successors } from "../peers/peer.ts";
+import type { PeerParts } from "../peers/peer-parts.ts";
 import type { Follower, PeerTable } from "../peers/peer-table.ts";
 import type { Priorities } from "../peers/priorities.ts";
 import type { Reports } from "../peers/reports.ts";
@@ -28,14 +29,6 @@ const TRANSFER_TIMEOUTS = 3;
 const UNANSWERED = "hasn't answered yet";
 
 type Ranked = readonly Successor<Follower>[];
-
-/** What a member knows of itself and its peers, and how they tell each other. */
-export interface PeerParts {
-  readonly fitness: Fitness;
-  readonly exchange: Exchange;
-  readonly table: PeerTable;
-  readonly reports: Reports;
-}
 
 export class PreferredLeader {
   readonly priorities: Priorities;
@@ -56,7 +49,7 @@ export class PreferredLeader {
   #transfer: { readonly to: NodeId; readonly until: number } | undefined;
   #isClosed = false;
 
-  constructor(parts: ExchangeParts & PeerParts, observe: Observe) {
+  constructor(parts: PeerParts, observe: Observe) {
     const { replica, priorities, clock } = parts;
     this.priorities = priorities;
     this.#parts = parts;

@@ -3,19 +3,14 @@
  * change on to the leader, where `requestOf` applies the rules to the latest configuration.
  */
 
-import {
-  CallError,
-  Deadline,
-  mayBeDone,
-  type OperatorRequest,
-  shown,
-} from "@holdfast/cluster/internal";
+import { CallError, Deadline, mayBeDone, shown } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert, membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, PeerStatus, Replica } from "@holdfast/replica";
 import { Backoff, isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
 import { isPriority, PRIORITY_RULE } from "../basics/settings.ts";
 import type { PreferredLeader } from "../leadership/preferred-leader.ts";
+import { addressOf, type PeerAccess } from "../peers/peer-calls.ts";
 import type { Repairs } from "../upkeep/repairs.ts";
 import {
   checkCaughtUp,
@@ -45,7 +40,7 @@ import {
 /** Throws once the caller has lost its permission. It is called before each attempt. */
 type Check = (() => void) | undefined;
 
-export interface MembershipParts {
+export interface MembershipParts extends Pick<PeerAccess, "random" | "call"> {
   readonly replica: Pick<
     Replica<unknown>,
     | "announcedBy"
@@ -59,10 +54,6 @@ export interface MembershipParts {
     | "termRuns"
   >;
   readonly clock: Clock;
-  /** Returns 32 random bits. */
-  readonly random: () => number;
-  /** Asks the member at this address, like `callMember`. Rejects with `CallError`. */
-  readonly call: (address: string, request: OperatorRequest) => Promise<unknown>;
   /** Not on a bare node. */
   readonly repairs?: Pick<Repairs, "adopt" | "adoptFile"> | undefined;
   /** Not on a bare node. */
@@ -166,7 +157,7 @@ export class Membership {
     if (source === this.#replica.status().id) return await repairs.adoptFile(file, check);
     check?.();
     // A call of its own, as version 0.3 would ignore `file` and adopt the member's present state.
-    await call(this.addressOf(source), { call: "adopt-file", id, file });
+    await call(addressOf(this.#replica, source), { call: "adopt-file", id, file });
   }
 
   /** See `ClusterMembers.setPriority`. It needs no leader. */
@@ -330,7 +321,7 @@ export class Membership {
     const { role, leader } = this.#replica.status();
     if (change.do === "lead" && leader !== NO_NODE && change.id === this.#leader) return undefined;
     if (role === "leader") return await this.#changeHere(change);
-    const address = this.addressOf(leader);
+    const address = addressOf(this.#replica, leader);
     if (address === "") return notYet("no-leader", "there is no leader");
     // A leader of version 0.3 would take the address. This node may be behind, so it catches up.
     const taken = (): Error | undefined => takenAddress(this.#replica.members, change);
@@ -427,17 +418,6 @@ export class Membership {
   }
 
   /** Empty if it isn't known. */
-  addressOf(id: NodeId): string {
-    return addressOf(this.#replica, id);
-  }
-}
-
-/** Where that member can be called. Empty if this one doesn't know. */
-export function addressOf(replica: MembershipParts["replica"], id: NodeId): string {
-  const { nodes } = replica.members;
-  const recorded = nodes.find((node) => numberOf(node.id) === numberOf(id))?.address ?? "";
-  // After `update`, the record has an address to which it has yet to move.
-  return replica.announcedBy(id) || recorded;
 }
 
 /** The error that the leader has thrown. */

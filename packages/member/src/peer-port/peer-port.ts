@@ -52,7 +52,10 @@ export class PeerPort implements ClientHost {
   /** See `ClientService.serve`. */
   serve(line: Line, { isOnThisMachine, certificate }: Remote): ReturnType<ClientService["serve"]> {
     const isTrusted = isOnThisMachine || certificate !== undefined;
-    return this.#clients.serve(line, isTrusted, this.#administration.guard.guardOf(certificate));
+    const whyRefused = this.#administration.guard.guardOf(certificate);
+    return this.#clients.serve(line, isTrusted, (request) =>
+      operatorCall(request).access === "anyone" ? undefined : whyRefused(request),
+    );
   }
 
   close(): void {

@@ -1,10 +1,10 @@
 /** Who is served on the port for peers while auth is enabled: members, and root by certificate. */
 
 import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { StoreMachine } from "@holdfast/kv";
 import type { Replica } from "@holdfast/replica";
 import { addressFlaw, parseAddress } from "../basics/address.ts";
-import { operatorCall } from "../peer-port/calls.ts";
-import type { MemberStore } from "../store/member-store.ts";
+import type { PeerAccess } from "./peer-calls.ts";
 
 /**
  * Why the other end of a connection isn't served now, if so. Without a request, that is about the
@@ -26,14 +26,10 @@ export interface Certificate {
   isOfMember(hosts: readonly string[]): boolean;
 }
 
-export interface GuardParts {
+interface GuardParts extends PeerAccess {
   readonly replica: Pick<Replica<unknown>, "members" | "secret">;
   /** A bare node has no store, and so no auth. */
-  readonly member?: { readonly store: Pick<MemberStore, "local"> } | undefined;
-  /** SHA-256 in hexadecimal digits. */
-  readonly hash: (text: string) => string;
-  /** The common name of a certificate is not a user, so only members are served. */
-  readonly ignoresCertificateNames?: boolean | undefined;
+  readonly machine?: StoreMachine;
 }
 
 const AS_ROOT = "a certificate whose common name is a user with the role root";
@@ -64,11 +60,15 @@ export class ClientGuard {
     return pass === undefined ? { isRelayed: true } : { pass };
   }
 
+  /** Calls another member of this cluster, with the credentials of this one. */
+  readonly call: PeerAccess["call"] = (address, request) =>
+    this.#parts.call(address, { ...request, ...this.credentials });
+
   /** `certificate` is undefined without TLS. */
   guardOf(certificate: Certificate | undefined): Guard {
     let isMember: boolean | undefined;
     return (request) => {
-      if (!this.#isEnabled || operatorCall(request).access === "anyone") return undefined;
+      if (!this.#isEnabled) return undefined;
       if (request?.["isRelayed"] === true) return RELAYED;
       if (certificate === undefined) return this.#isPass(request?.["pass"]) ? undefined : NO_TLS;
       if (this.#isRoot(certificate.commonName)) return undefined;
@@ -78,13 +78,13 @@ export class ClientGuard {
   }
 
   get #isEnabled(): boolean {
-    return this.#parts.member?.store.local.auth.isEnabled === true;
+    return this.#parts.machine?.store.auth.isEnabled === true;
   }
 
   #isRoot(user: string | undefined): boolean {
-    const { member, ignoresCertificateNames } = this.#parts;
+    const { machine, ignoresCertificateNames } = this.#parts;
     if (user === undefined || ignoresCertificateNames) return false;
-    return member?.store.local.auth.whyNotRoot({ user, authRevision: 0 }) === undefined;
+    return machine?.store.auth.whyNotRoot({ user, authRevision: 0 }) === undefined;
   }
 
   get #notRoot(): string {

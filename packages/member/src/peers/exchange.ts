@@ -7,14 +7,14 @@ import { CallError, JoinedSignal, type OperatorRequest } from "@holdfast/cluster
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { Fitness, FitnessReport } from "./fitness.ts";
+import { addressOf, type PeerAccess } from "./peer-calls.ts";
 import type { Claim, Priorities } from "./priorities.ts";
 
 export interface ExchangeParts {
   readonly replica: Replica<unknown>;
   readonly priorities: Priorities;
   readonly clock: Clock;
-  /** Asks this member. Rejects with `CallError`. */
-  readonly call: (id: NodeId, request: OperatorRequest) => Promise<unknown>;
+  readonly call: PeerAccess["call"];
 }
 
 /** What a member with discovery adds to its answer. */
@@ -75,12 +75,12 @@ export class Exchange {
    */
   async call(id: NodeId, request: OperatorRequest, limitMsMin = 0): Promise<unknown> {
     const signal = new JoinedSignal(this.#closed);
-    const { clock } = this.#parts;
+    const { replica, clock, call } = this.#parts;
     const askedAt = clock.now();
     const limitMs = (this.#slow.has(id) ? SLOW_FACTOR : 1) * this.limitMs;
     const limit = clock.setTimer(Math.max(limitMs, limitMsMin), () => signal.fire());
     try {
-      return await this.#parts.call(id, { ...request, to: id, signal });
+      return await call(addressOf(replica, id), { ...request, to: id, signal });
     } finally {
       if (signal.aborted || clock.now() - askedAt > this.limitMs) this.#slow.add(id);
       else this.#slow.delete(id);

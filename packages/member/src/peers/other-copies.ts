@@ -3,20 +3,18 @@
  * long a command waits for one (cache-3, cache-5).
  */
 
-import { isOfRecipe, KEPT_BYTES_MAX } from "@holdfast/cluster/internal";
+import { CallError, isOfRecipe, JoinedSignal, KEPT_BYTES_MAX } from "@holdfast/cluster/internal";
 import { type CacheOptions, UnreadableValue, type ValueName } from "@holdfast/kv/internal";
 import type { NodeId } from "@holdfast/raft";
-import type { Clock } from "@holdfast/replica";
+import type { Clock, Replica } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { MemberReplica } from "../basics/member-replica.ts";
+import { passOf } from "./client-guard.ts";
+import { addressOf, othersOf, type PeerAccess } from "./peer-calls.ts";
 
 /** A member has these before it replays its log. */
 export interface ValueSources {
-  readonly replica: Pick<MemberReplica, "pause" | "status">;
-  /** The other members, first those that are connected. */
-  others(): readonly NodeId[];
-  /** Resolves with undefined if that member doesn't answer. */
-  ask(id: NodeId, values: readonly ValueName[]): Promise<readonly unknown[] | undefined>;
+  readonly replica: Replica<unknown>;
+  readonly peers: PeerAccess | undefined;
 }
 
 export interface OtherCopiesParts {
@@ -30,6 +28,8 @@ export interface OtherCopiesParts {
   readonly giveUpHistory: CacheOptions["giveUpHistory"];
 }
 
+/** For a new connection, and for a read of the other member's disk. */
+const ANSWER_MS = 4000;
 /** The pauses between the attempts of a command add up to about half a minute. */
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 5000;
@@ -62,10 +62,10 @@ export class OtherCopies implements CacheOptions {
 
   async *askOthers(values: readonly ValueName[]): AsyncGenerator<readonly unknown[], void> {
     const sources = this.#parts.sources();
-    const others = sources?.others() ?? [];
+    const others = sources ? othersOf(sources.replica) : [];
     let answers = 0;
     for (const id of others) {
-      const answer = await sources?.ask(id, values);
+      const answer = sources && (await ask(sources, id, values));
       if (answer === undefined) continue;
       answers++;
       yield answer;
@@ -100,7 +100,31 @@ export class OtherCopies implements CacheOptions {
   }
 
   get #isAlone(): boolean {
-    return this.#parts.sources()?.others().length === 0;
+    const sources = this.#parts.sources();
+    return sources !== undefined && othersOf(sources.replica).length === 0;
+  }
+}
+
+/** Resolves with undefined if that member doesn't answer. */
+async function ask(
+  { replica, peers }: ValueSources,
+  id: NodeId,
+  values: readonly ValueName[],
+): Promise<readonly unknown[] | undefined> {
+  if (peers === undefined) return undefined;
+  const signal = new JoinedSignal();
+  void replica.pause(ANSWER_MS, signal).then(() => signal.fire());
+  // Always with the pass, because auth may have been enabled after the command that waits.
+  const pass = passOf({ ...peers, replica });
+  try {
+    const request = { call: "values", values, to: id, pass, signal };
+    const answer = await peers.call(addressOf(replica, id), request);
+    return Array.isArray(answer) ? answer : undefined;
+  } catch (error) {
+    // A member of version 0.4 will never give a value, so it counts as one that has none.
+    return error instanceof CallError && error.reason === "unknown-call" ? [] : undefined;
+  } finally {
+    signal.fire();
   }
 }
 

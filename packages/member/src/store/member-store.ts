@@ -26,7 +26,7 @@ import type { MemberCalls } from "../calls/member-calls.ts";
 import { PACED, PacedProposals } from "../calls/paced-proposals.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import type { Quarantine } from "../consistency/quarantine.ts";
-import type { PeerCalls } from "../peers/peer-calls.ts";
+import type { Exchange } from "../peers/exchange.ts";
 import type { Quota } from "../space/quota.ts";
 import { WriteGate } from "../space/write-gate.ts";
 import { writesData } from "../state/growth.ts";
@@ -73,7 +73,7 @@ export class MemberStore implements StorePort {
     calls: MemberCalls,
     machine: MemberMachine,
     stopped: Signal = new JoinedSignal(),
-    peers?: PeerCalls,
+    peers?: Exchange,
   ) {
     this.renewals = new RenewalRelay(calls, machine, peers);
     this.stopped = stopped;

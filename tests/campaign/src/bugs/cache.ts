@@ -66,8 +66,8 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
   ofMembers(
     bug("replay-asks-no-member", "cache-6", "A replay asks no other member for a damaged value", {
       file: "member/peers/other-copies.js",
-      find: "const others = sources?.others() ?? [];",
-      put: "const others = (this.#parts.runtime() && sources?.others()) ?? [];",
+      find: "const others = sources ?",
+      put: "const others = this.#parts.runtime() && sources ?",
     }),
     "members: none stops",
   ),

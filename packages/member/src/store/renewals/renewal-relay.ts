@@ -25,7 +25,8 @@ import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { stopIfBug } from "../../basics/guard.ts";
 import type { MemberCalls } from "../../calls/member-calls.ts";
-import type { PeerCalls } from "../../peers/peer-calls.ts";
+import type { Exchange } from "../../peers/exchange.ts";
+import { othersOf } from "../../peers/peer-calls.ts";
 import type { MemberMachine } from "../../state/member-machine.ts";
 import { admit } from "../admission.ts";
 import { EarlyAnswers, type HolderRequest, rangeIn } from "./early-answers.ts";
@@ -57,7 +58,7 @@ interface Waiting {
 export class RenewalRelay {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
-  readonly #peers: PeerCalls | undefined;
+  readonly #peers: Exchange | undefined;
   readonly #early: EarlyAnswers;
   readonly #pool: LinePool;
   readonly #waiting = new Set<Waiting>();
@@ -65,7 +66,7 @@ export class RenewalRelay {
   #timer: Timer | undefined;
   #leader: NodeId = NO_NODE;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, peers: PeerCalls | undefined) {
+  constructor(calls: MemberCalls, machine: MemberMachine, peers: Exchange | undefined) {
     this.#calls = calls;
     this.#machine = machine;
     this.#peers = peers;
@@ -164,7 +165,7 @@ export class RenewalRelay {
       this.#leader = leader;
     }
     const due = [...this.#waiting].filter(({ retryAt }) => retryAt <= now);
-    const ids = [leader, ...(this.#peers?.others() ?? []).filter((id) => id !== leader)];
+    const ids = [leader, ...othersOf(replica).filter((id) => id !== leader)];
     for (const [nth, id] of ids.entries()) {
       const batch = due.filter(({ tries }) => tries % ids.length === nth).slice(0, BATCH_MAX);
       if (batch.length > 0) void this.#relay(id, batch);
@@ -179,7 +180,7 @@ export class RenewalRelay {
       id === replica.status().id
         ? this.#early.to(requests.map((one) => this.#decode(one)))
         : this.#peers
-            ?.ask(id, { call: "renew", requests, pool: this.#pool }, CALL_MS)
+            ?.call(id, { call: "renew", requests, pool: this.#pool }, CALL_MS)
             .catch(() => []);
     const answers = Object(await asked);
     for (const [nth, waiting] of batch.entries()) {
