@@ -85,7 +85,7 @@ export { packPatcher, salvageTools } from "./state/patch-packs.ts";
 export { freeFormerLeases } from "./store/former-leases.ts";
 export { MemberStore } from "./store/member-store.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
-export type { SizeLimit, StreamedRange } from "./store/ranges/long-range.ts";
+export type { SizeLimit, StreamedRange } from "./store/ranges/streamed-range.ts";
 export { StoreRefused } from "./store/store-refused.ts";
 export { type Revisions, WatchReader } from "./store/watch-reader.ts";
 export { DRAWN_MIN, drawNumber } from "./survey/numbers.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Turns } from "@holdfast/cluster/internal";
 import { Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
-import { readRange } from "../src/store/ranges/long-range.ts";
+import { readRange } from "../src/store/ranges/whole-range.ts";
 
 const KEYS = 5000;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

@@ -36,16 +36,10 @@ import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import { LargeReads, SMALL_READ_BYTES } from "./ranges/large-reads.ts";
 import { LocalFallback } from "./ranges/local-fallback.ts";
-import {
-  beginRange,
-  checkWaiter,
-  NEEDS_TURN,
-  readRange,
-  type SizeLimit,
-  type StreamedRange,
-  streamRange,
-} from "./ranges/long-range.ts";
+import { beginRange, checkWaiter, NEEDS_TURN } from "./ranges/range-parts.ts";
 import { BURST_BYTES_MAX, ReadBurst } from "./ranges/read-burst.ts";
+import { type SizeLimit, type StreamedRange, streamRange } from "./ranges/streamed-range.ts";
+import { readRange } from "./ranges/whole-range.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
 
