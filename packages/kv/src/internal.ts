@@ -101,6 +101,7 @@ export { framesOf } from "./snapshot/read-frames.ts";
 export { decodeFrame, EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
+export type { PartialRenewal } from "./store/lease-forecast.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";
 export { memoryOfPairs, memoryOfResponse } from "./store/response-budget.ts";
 export { encodeSpaceReport } from "./store/space-report.ts";

@@ -1,7 +1,7 @@
 /** Keeps all leases of a process alive with one timer, and one command for many (locks-9). */
 
 import type { CommandResponse } from "@holdfast/kv";
-import { RENEWED_MAX } from "@holdfast/kv/internal";
+import { type PartialRenewal, RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
@@ -98,7 +98,7 @@ export class LeaseKeeper {
   }
 }
 
-function verdictOf(response: CommandResponse): Verdict {
+function verdictOf(response: CommandResponse | PartialRenewal): Verdict {
   // The answer of a member that lags (overload-7). An entry for each lease would add to its lag.
   if ("renewed" in response && Array.isArray(response.renewed)) {
     const renewed = new Set(response.renewed);

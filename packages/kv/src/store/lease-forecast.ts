@@ -27,6 +27,20 @@ export interface ComingCommand {
   readonly mayBeLost?: boolean;
 }
 
+/**
+ * The early answer to a batch of renewals that isn't certain in full. It travels as a refusal, so
+ * that a holder of an earlier release ignores the further fields, and renews each lease alone.
+ */
+export interface PartialRenewal {
+  readonly kind: "refused";
+  readonly error: "lease-not-found";
+  readonly revision: number;
+  /** The batch is committed, and these leases have their whole time to live. */
+  readonly renewed?: readonly bigint[];
+  /** The batch may be lost, and each of these leases has its time to live less its gap. */
+  readonly gapsMs?: readonly (readonly [id: bigint, gapMs: number])[];
+}
+
 /** After this many operations, renewals and comparisons it gives up, to free the event loop. */
 const STEPS_MAX = 200_000;
 
@@ -64,14 +78,12 @@ export class LeaseForecast {
   }
 
   /**
-   * The response to a renewal whose entry has this log time, if it certainly succeeds. A batch in
-   * which only some leases are certain is refused, and `renewed` lists those. Its holder renews the
-   * others alone. A holder of an earlier release ignores the list, and renews all of them alone.
-   *
-   * A batch that may be lost is refused too, and `gapsMs` has the gap of each lease. A single
-   * renewal gets no response then, because its holder may rely on the whole time to live.
+   * The response to a renewal whose entry has this log time, if it certainly succeeds. A single
+   * renewal that may be lost gets none, because its holder may rely on the whole time to live.
    */
-  responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined {
+  responseTo(
+    renewal: Omit<ComingCommand, "isCertain">,
+  ): CommandResponse | PartialRenewal | undefined {
     const { command, timeMs } = renewal;
     const revision = this.#commands.writer.revision - 1;
     const ids = this.#permitted(renewal);
@@ -80,15 +92,15 @@ export class LeaseForecast {
     const renewed = ids.filter(isRenewed);
     if (renewed.length === 0 || this.#stepsLeft < 0) return undefined;
     if (renewed.some((id) => this.#gapsMs.has(id))) {
-      const gapsMs = renewed.map((id) => [id, this.#gapsMs.get(id) ?? 0]);
-      const shortened = { kind: "refused", error: "lease-not-found", gapsMs, revision } as const;
-      return command.kind === "lease-renew" ? shortened : undefined;
+      const gapsMs = renewed.map((id) => [id, this.#gapsMs.get(id) ?? 0] as const);
+      if (command.kind !== "lease-renew") return undefined;
+      return { kind: "refused", error: "lease-not-found", gapsMs, revision };
     }
     if (command.kind === "lease-keep-alive") {
       return { kind: command.kind, id: command.id, ttl: this.#ttlOf(command.id), revision };
     }
-    const partial = { kind: "refused", error: "lease-not-found", renewed, revision } as const;
-    return renewed.length < ids.length ? partial : { kind: "lease-renew", ended: [], revision };
+    if (renewed.length === ids.length) return { kind: "lease-renew", ended: [], revision };
+    return { kind: "refused", error: "lease-not-found", renewed, revision };
   }
 
   #assumeHarm(request: Command | Operation): void {

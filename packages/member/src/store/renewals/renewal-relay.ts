@@ -2,11 +2,13 @@
  * Keeps slow commands, a slow disk and large entries on a thin link from delaying the renewal of
  * leases (overload-7, cache-8, links-5).
  *
- * A member applies entries in order, so a renewal waits for each earlier command. So does the read
- * with which a holder checks that it still has its key. The holder would give up its lock
- * meanwhile. So a member that lags also passes both to the leader, which can answer before it has
- * applied them, or else to another member. It answers with whichever result comes first. That is as
- * safe as a retry by the caller: a renewal may be applied twice, and the second attempt begins
+ * A renewal waits for each earlier command, and so does the read with which a holder checks its
+ * key. The holder would give up its lock meanwhile, so both get the first answer of three routes:
+ * 1. This member proposes the renewal and applies it, as it does with any write (`race`).
+ * 2. If this member lags, it also asks the leader, which answers before it applies (`#early`).
+ * 3. If that isn't possible, the member that was asked proposes and applies it (`#apply`).
+ *
+ * That is as safe as a retry by the caller: a renewal may be applied twice, and each attempt begins
  * after the call has begun.
  */
 
