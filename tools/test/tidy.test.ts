@@ -13,7 +13,9 @@ const TEST = "packages/raft/test/log.test.ts";
 const CLEAN: Readonly<Record<string, string>> = {
   "tools/layers.json": `{
     "mayDependOn": { "@x/raft": [], "x": ["@x/raft", "ws"] },
-    "raftLayers": [["entry"], ["log"]]
+    "raftLayers": [["entry"], ["log"]],
+    "memberFloors": [["state"], ["calls", "store"]],
+    "memberUpwardImports": { "state/part.ts -> store/quota.ts": "A reason." }
   }`,
   "docs/internals/bug-catalogue.md": "| id | bug |\n| --- | --- |\n| A1 | ... |\n| A2 | ... |\n",
   "docs/internals/faults.md": "| id | fault |\n| --- | --- |\n| `disk-full` | ... |\n",
@@ -23,6 +25,7 @@ const CLEAN: Readonly<Record<string, string>> = {
   [TEST]: `${HEADER}test("a", () => a);\n`,
   "packages/node/package.json": `{ "name": "x", "dependencies": { "@x/raft": "1", "ws": "1" } }`,
   [NODE]: HEADER,
+  "packages/member/src/state/part.ts": `${HEADER}import { a } from "../store/quota.ts";\n`,
   "packages/node/test/disk.test.ts": HEADER,
 };
 
@@ -62,8 +65,8 @@ describe("tidy", () => {
   });
 
   test("tidy fails if there are too few source files, or none for a rule", () => {
-    assert.deepEqual(check({}, 5), []);
-    assert.deepEqual(check({}, 6), ["found 5 source files, expected at least 6"]);
+    assert.deepEqual(check({}, 6), []);
+    assert.deepEqual(check({}, 7), ["found 6 source files, expected at least 7"]);
     const noCore = { "packages/raft/src/entry.ts": undefined, [CORE]: undefined };
     assert.deepEqual(check(noCore), ["core-layers covers no file"]);
   });
@@ -88,6 +91,25 @@ describe("tidy", () => {
     breaks("core-layers", "packages/raft/src/entry.ts", `${HEADER}import { a } from "./log.ts";\n`);
     breaks("core-layers", CORE, `${HEADER}export type { a } from "./log.ts";\n`);
     breaks("core-layers", "packages/raft/src/extra.ts", HEADER, 1);
+  });
+
+  test("member-floors: a folder imports only from those before it, except as listed", () => {
+    const importing = (path: string) => `${HEADER}import type { A } from "${path}";\n`;
+    breaks("member-floors", "packages/member/src/state/a.ts", importing("../store/quota.ts"));
+    breaks("member-floors", "packages/member/src/calls/deep/a.ts", importing("../../store/a.ts"));
+    breaks("member-floors", "packages/member/src/states/a.ts", HEADER, 1);
+    passes("packages/member/src/store/a.ts", importing("../calls/a.ts"));
+    passes("packages/member/src/store/deep/a.ts", importing("../a.ts"));
+  });
+
+  test("member-exceptions: the list has at most ten imports, and none that is gone", () => {
+    assert.match(
+      check({ "packages/member/src/state/part.ts": HEADER }).join(),
+      /is no upward import$/,
+    );
+    const layers = JSON.parse(CLEAN["tools/layers.json"] ?? "");
+    for (let nth = 0; nth < 10; nth++) layers.memberUpwardImports[nth] = "A reason.";
+    breaks("member-exceptions", "tools/layers.json", JSON.stringify(layers), 1);
   });
 
   test("line-width: comments end at column 100, except for URLs", () => {

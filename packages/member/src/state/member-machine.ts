@@ -32,7 +32,6 @@ import { encodeEntry, type LedgerEntry } from "../consistency/ledger-entries.ts"
 import { type Condition, raise } from "../health/health.ts";
 import { SERVER_DATA } from "../legacy/server-data.ts";
 import type { ValueSources } from "../peers/other-copies.ts";
-import type { HistoryLimit } from "../space/history-limit.ts";
 import type { Quota } from "../space/quota.ts";
 import { ApplicationPart } from "./application-part.ts";
 import type { AuthChanges } from "./auth-changes.ts";
@@ -59,7 +58,6 @@ export class MemberMachine {
   /** The wall clock, in ms since 1970. */
   readonly date: () => number;
   readonly calendar: Calendar;
-  readonly historyLimit: HistoryLimit;
   readonly quota: Quota;
   readonly digests: Digests;
   readonly agreement: Agreement;
@@ -128,7 +126,6 @@ export class MemberMachine {
     const { store } = part;
     this.#storePart = part;
     this.store = store;
-    this.historyLimit = part.historyLimit;
     this.quota = part.quota;
     this.authChanges = part.authChanges;
     this.localReads = part.localReads;

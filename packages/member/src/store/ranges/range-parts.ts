@@ -137,7 +137,7 @@ export function readPart(
   request: PinnedRequest,
   left: number,
   late: LateValues,
-  partBytes = PART_BYTES,
+  partBytes: number = PART_BYTES,
 ): Part {
   const kvs: KeyValue[] = [];
   let bytes = 0;
