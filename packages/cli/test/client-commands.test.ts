@@ -8,6 +8,7 @@ import { after, test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { openServer } from "@holdfast/server";
 import { CLI, type Ended, eventually, freeBasePort, Program, startCli } from "@holdfast/testkit";
+import { unzipSync } from "fflate";
 import { machine, open, Refused } from "holdfast";
 import { RunningMember } from "holdfast/internal";
 import { addressesOf, unreached } from "../src/remote/cluster-flags.ts";
@@ -182,8 +183,9 @@ test("serve says where a machine file fails, also if it never finishes loading",
 
 test("wal inspect says that a start converts a directory of fc882c7, and leaves it", async () => {
   const [old, name] = [mkdtempSync(join(dir, "old-")), "wal-0000000000000001.log"];
-  const fixture = `../../../../tests/compatibility/testdata/fc882c7f/stored/server/1/${name}.br`;
-  const bytes = brotliDecompressSync(readFileSync(new URL(fixture, import.meta.url)));
+  const fixture = "../../../../tests/compatibility/testdata/fc882c7f/stored/server.zip";
+  const files = unzipSync(readFileSync(new URL(fixture, import.meta.url)));
+  const bytes = brotliDecompressSync(files[`1/${name}.br`] ?? assert.fail());
   writeFileSync(join(old, name), bytes);
   const { code, out } = await outcomeOf("wal inspect", old);
   assert.match(out, /can't be examined yet:\n.*Holdfast 0\.1: start its member once/);

@@ -28,7 +28,8 @@ after(() => rmSync(root, { recursive: true, force: true }));
 /** A new copy of a stored folder. */
 function copyOf(name: string): string {
   const dir = mkdtempSync(join(root, "copy-"));
-  expandFolder(join(FIXTURES, FIRST_RELEASE, "stored", name), dir);
+  const [set, ...folder] = name.split("/");
+  expandFolder(join(FIXTURES, FIRST_RELEASE, "stored", `${set}.zip`), dir, folder.join("/"));
   return dir;
 }
 

@@ -47,10 +47,11 @@ async function checkPrograms(t: TestContext, folder: string, countMin: number = 
 for (const release of pinnedReleases()) {
   const pinned = join(FIXTURES, release);
 
-  for (const name of readdirSync(join(pinned, "stored"))) {
+  for (const archive of readdirSync(join(pinned, "stored"))) {
+    const name = archive.replace(/\.zip$/, "");
     test(`the ${name} data of ${release} opens whole`, async (t) => {
       const dir = stagedReaders(t, pinned);
-      expandFolder(join(pinned, "stored", name), join(dir, name));
+      expandFolder(join(pinned, "stored", archive), join(dir, name));
       const reader = `read-${name}.js`;
       // These readers may exit, or fake DNS or the memory limit, so each needs its own process.
       const isAlone = release === FIRST_RELEASE || name === "large" || name === "discovery";

@@ -12,7 +12,7 @@ const PINNED = join(FIXTURES, "17fdeedd");
 
 test("the data of an application that ran on a release opens whole", async (t) => {
   const dir = stagedReaders(t, PINNED);
-  expandFolder(join(PINNED, "stored/application"), join(dir, "application"));
+  expandFolder(join(PINNED, "stored/application.zip"), join(dir, "application"));
   const expected = readFileSync(join(dir, "read-application.txt"), "utf8");
   assert.equal(await outputOf(dir, "read-application.js"), expected);
 });

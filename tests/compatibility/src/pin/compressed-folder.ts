@@ -1,4 +1,7 @@
-/** Copies folders with each file compressed. A log is mostly preallocated zeros. */
+/**
+ * Keeps a folder as one ZIP archive. A log is mostly preallocated zeros, which Brotli shrinks far
+ * more than ZIP's own method does, so each file in the archive is compressed with Brotli.
+ */
 
 import {
   mkdirSync,
@@ -8,25 +11,30 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
+import { unzipSync, zipSync } from "fflate";
 
 const ENDING = ".br";
 /** The highest quality takes minutes for large files, and saves little. */
 const QUALITY = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
 /** Leaves out what isn't a regular file, such as the sockets that lock a directory. */
-export function compressFolder(from: string, to: string): void {
-  for (const name of filesIn(from)) {
-    write(join(to, name + ENDING), brotliCompressSync(readFileSync(join(from, name)), QUALITY));
-  }
+export function compressFolder(from: string, archive: string): void {
+  const files = filesIn(from).map((name) => [
+    name.replaceAll(sep, "/") + ENDING,
+    brotliCompressSync(readFileSync(join(from, name)), QUALITY),
+  ]);
+  write(archive, zipSync(Object.fromEntries(files), { level: 0 }));
 }
 
-/** Reverses {@link compressFolder}. */
-export function expandFolder(from: string, to: string): void {
-  for (const name of filesIn(from)) {
-    const bytes = brotliDecompressSync(readFileSync(join(from, name)), { chunkSize: 1 << 20 });
-    const path = join(to, name.slice(0, -ENDING.length));
+/** Reverses {@link compressFolder}, or expands only one `folder` of the archive. */
+export function expandFolder(archive: string, to: string, folder = ""): void {
+  const prefix = folder && `${folder}/`;
+  for (const [name, compressed] of Object.entries(unzipSync(readFileSync(archive)))) {
+    if (!name.startsWith(prefix)) continue;
+    const bytes = brotliDecompressSync(compressed, { chunkSize: 1 << 20 });
+    const path = join(to, name.slice(prefix.length, -ENDING.length));
     // A hole reads as zeros, and needs no writing.
     write(path, withoutLastZeros(bytes));
     truncateSync(path, bytes.length);

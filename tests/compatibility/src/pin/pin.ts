@@ -44,7 +44,7 @@ export const pin: Command = {
 async function pinData(dir: string, to: string): Promise<void> {
   for (const name of readdirSync(PROGRAMS).flatMap((file) => WRITER.exec(file)?.[1] ?? [])) {
     await outputOf(dir, `write-${name}.js`);
-    compressFolder(join(dir, name), join(to, "stored", name));
+    compressFolder(join(dir, name), join(to, "stored", `${name}.zip`));
     write(join(to, "readers", `read-${name}.txt`), await outputOf(dir, `read-${name}.js`));
   }
   write(join(to, "names.txt"), await outputOf(dir, "list-names.js"));

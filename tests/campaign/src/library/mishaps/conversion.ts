@@ -3,16 +3,18 @@
  * directories are those that this release has written, and the model is what it has read in them.
  */
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import type { Store } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
 import { MemberMachine } from "@holdfast/member/internal";
 import { oldClusterOf } from "@holdfast/replica/internal";
+import { unzipSync } from "fflate";
 import { PATIENT } from "../checks/checker.ts";
 import type { BareReplicas, Host } from "./bare-replicas.ts";
 
 const RELEASE = new URL("../../../../../compatibility/testdata/fc882c7f/", import.meta.url);
+const USED_FOLDERS = /^(server|application\/snapshots)\/\d\//;
 /** The rest of each log is preallocated zeros. */
 const FILE_BYTES_MAX = 4096;
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -24,14 +26,14 @@ let answer = "";
 /** Call it before the run, which may not read files. */
 export function loadFirstRelease(): void {
   if (answer !== "") return;
-  for (const folder of [1, 2, 3].flatMap((id) => [`server/${id}`, `application/snapshots/${id}`])) {
-    for (const name of readdirSync(new URL(`stored/${folder}`, RELEASE)).sort()) {
-      const bytes = brotliDecompressSync(
-        readFileSync(new URL(`stored/${folder}/${name}`, RELEASE)),
-      );
+  for (const set of ["server", "application"]) {
+    const files = unzipSync(readFileSync(new URL(`stored/${set}.zip`, RELEASE)));
+    for (const [name, compressed] of Object.entries(files)) {
+      const path = `${set}/${name.replace(/\.br$/, "")}`;
+      if (!USED_FOLDERS.test(path)) continue;
       stored.set(
-        `${folder}/${name.replace(/\.br$/, "")}`,
-        new Uint8Array(bytes.subarray(0, FILE_BYTES_MAX)),
+        path,
+        new Uint8Array(brotliDecompressSync(compressed).subarray(0, FILE_BYTES_MAX)),
       );
     }
   }
