@@ -11,7 +11,8 @@ function bug(
   [file, find, put]: readonly [file: string, find: string, put: string],
   ...expect: readonly string[]
 ): PlantedBug {
-  const changes = [{ file: `member/consistency/${file}.js`, find, put }];
+  const path = file.includes("/") ? file : `consistency/${file}`;
+  const changes = [{ file: `member/${path}.js`, find, put }];
   return { name, title, cites: [rule], changes, ...inLibrary("deploys", expect) };
 }
 
@@ -92,7 +93,7 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     ["close-saves-nothing", "Only a member that is idle saves its state", "application-20"],
-    ["state-saver", "maySave && this.#isDue", "false"],
+    ["upkeep/state-saver", "maySave && this.#isDue", "false"],
     WORKS,
   ),
   bug(

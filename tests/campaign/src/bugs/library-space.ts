@@ -16,17 +16,17 @@ function bug(
 
 export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
   bug("space-quota-ignores-volume", "A small volume doesn't lower the default quota", "space-9", [
-    "budget",
+    "../basics/budget",
     "within(share, DISK_QUOTA_BYTES_MIN,",
     "within(share, fittingBytes,",
   ]),
   bug("space-disk-unwatched", "Writes go on when other files have taken the volume", "space-10", [
-    "headroom",
+    "../upkeep/headroom",
     "diskBytes < gate.wantedBytes",
     "false",
   ]),
   bug("space-memory-assumed", "Values count as on disk as soon as they may go there", "space-10", [
-    "headroom",
+    "../upkeep/headroom",
     "(liveBytes - onDiskBytes)",
     "(dataBytes - movableBytes)",
   ]),
@@ -39,10 +39,10 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     "stuck-disk-stops-all",
     "One member that can't save its values stops all writes",
     "space-10",
-    ["headroom", "&& this.#isDispensable", "&& false"],
+    ["../upkeep/headroom", "&& this.#isDispensable", "&& false"],
   ),
   bug("space-history-kept", "Deleted values keep their space during a shortage", "space-10", [
-    "headroom",
+    "../upkeep/headroom",
     "keepsHistory ||",
     "true ||",
   ]),
