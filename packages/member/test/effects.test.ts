@@ -76,3 +76,23 @@ for (const [kind, [cause, code, backup, serves]] of Object.entries(ROWS)) {
       assert.equal(quarantine.state.why === undefined, serves);
     }));
 }
+
+for (const [kind, [, , , serves]] of Object.entries(ROWS)) {
+  test(`a leader with a difference of the kind ${kind} ${serves ? "stays" : "hands over"}`, () =>
+    withMembers(async (stage) => {
+      const all = await Promise.all([1, 2, 3].map((id) => stage.start(id, plain(1))));
+      await all[0]?.cluster.do.store();
+      const leader = all.find(({ replica }) => replica.status().role === "leader") ?? assert.fail();
+      // A real difference turns into another kind or is repaired, so this one is held in place.
+      const value = [{ kind, part: "state", text: "differs", others: [1, 2, 3] }];
+      Object.defineProperty(leader.parts.agreement.verdicts, "differences", {
+        get: () => value,
+        set() {},
+      });
+
+      await leader.cluster.do.show().catch(() => {});
+      await stage.clock.sleep(3000);
+
+      assert.equal(leader.replica.status().role === "leader", serves);
+    }));
+}
