@@ -112,6 +112,13 @@ describe("tidy", () => {
     breaks("member-exceptions", "tools/layers.json", JSON.stringify(layers), 1);
   });
 
+  test("property-seeds: each run of fast-check has a seed of its own", () => {
+    const seeded = "fc.assert(\n  property,\n  { numRuns: 9, seed: 1 },\n);\n";
+    passes(TEST, HEADER + seeded);
+    breaks("property-seeds", TEST, `${HEADER}fc.assert(property);\n${seeded}`);
+    breaks("property-seeds", TEST, `${HEADER}await fc.assert(\n  of((seed) => {}),\n);\n${seeded}`);
+  });
+
   test("line-width: comments end at column 100, except for URLs", () => {
     const comment = (length: number): string => `${HEADER}//${"x".repeat(length - 2)}\n`;
     passes(NODE, comment(100));

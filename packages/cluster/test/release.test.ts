@@ -49,7 +49,7 @@ test("members exchange their releases as bytes, and ignore those that make no se
       const read = decodeRelease(Uint8Array.of(0x81, 11, ...bytes));
       if (read !== undefined) assert.deepEqual(decodeRelease(encodeRelease(read)), read);
     }),
-    { numRuns: 10_000 },
+    { numRuns: 10_000, seed: 1 },
   );
   for (const bytes of [new Uint8Array(), Uint8Array.of(0x82, 0), Uint8Array.of(0x81, 1)]) {
     assert.equal(decodeRelease(bytes), undefined);

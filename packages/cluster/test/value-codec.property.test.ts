@@ -32,7 +32,7 @@ test("any value is decoded unchanged, and its bytes match the documented format"
       assert.equal(describe(back), describe(one));
       assert.deepEqual(encode(back), bytes);
     }),
-    { numRuns: 3000 },
+    { numRuns: 3000, seed: 1 },
   );
 });
 
@@ -47,7 +47,7 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
       assert.deepEqual(encodeListUpTo(bytes.length, items, wrapped), bytes);
       assert.equal(encodeListUpTo(bytes.length - 1, items, wrapped), undefined);
     }),
-    { numRuns: 500 },
+    { numRuns: 500, seed: 1 },
   );
   const twice = Uint8Array.of(1, 2);
   assert.deepEqual([...encodeList([twice, twice], wrapped)], simpleBytes([twice, twice]));
@@ -77,7 +77,7 @@ test("a small value is read as the general reader reads it, also if it is cut or
         }
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1 },
   );
 });
 
@@ -137,7 +137,7 @@ test("chunks together are the bytes of the value, and can be split anywhere", as
       assert.equal(describe(await decodeChunks(cut(bytes, sizes))), describe(one));
       assert.equal(describe(await decodeChunks(cut(bytes, [1]))), describe(one));
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });
 

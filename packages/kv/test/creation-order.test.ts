@@ -70,6 +70,6 @@ test("the index by creation gives what a scan gives, through deletions and compa
         if (draw(2) === 0) check(store, drawRange(store, draw));
       }
     }),
-    { numRuns: 4 },
+    { numRuns: 4, seed: 1 },
   );
 });

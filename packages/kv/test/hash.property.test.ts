@@ -56,7 +56,7 @@ test("members have the same hash of each revision, however they got there", asyn
       assert.equal(new Set(numbers).size, numbers.length);
       compared += numbers.length;
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
   assert.ok(compared > 100, `${compared} revisions`);
 });

@@ -22,6 +22,6 @@ test("keys with long common prefixes, zeros and 255 are sorted by their bytes", 
       const sorted = Array.from(step.value, (nth) => keys[nth]);
       assert.deepEqual(sorted, keys.toSorted(Buffer.compare));
     }),
-    { numRuns: 100 },
+    { numRuns: 100, seed: 1 },
   );
 });

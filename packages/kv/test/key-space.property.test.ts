@@ -126,7 +126,7 @@ test("KeySpace: every revision that isn't compacted reads as it was", () => {
       scene.check(Math.max(compactedTo, 1), from, undefined);
       scene.check(scene.revision, "", end);
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
 });
 

@@ -40,7 +40,7 @@ test("packs-3 a checkpoint opens to the store at its index, whatever was cleaned
         if (kind === "restart") [machine, at] = [opened, before];
       }
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
 });
 

@@ -46,7 +46,7 @@ export function testAgainstPeer(modules: readonly object[], deviations: Deviatio
   test("random messages have the bytes and the JSON of @bufbuild/protobuf, both ways", () => {
     for (const message of all) {
       const property = fc.property(valuesOf(message), (value) => checkValue(message, value));
-      fc.assert(property, { numRuns: RUNS });
+      fc.assert(property, { numRuns: RUNS, seed: 1 });
     }
   });
 
@@ -61,7 +61,7 @@ export function testAgainstPeer(modules: readonly object[], deviations: Deviatio
         outcomes[checkBytes(message, bytes)]++;
       }
     });
-    fc.assert(property, { numRuns: Math.ceil((RUNS * all.length) / 2) });
+    fc.assert(property, { numRuns: Math.ceil((RUNS * all.length) / 2), seed: 1 });
     for (const message of all) {
       // Seed 344970438: an unknown field whose tag is padded to six bytes.
       const padded = Uint8Array.of(0xc8, 0xf3, 0x9d, 0xbb, 0x80, 0, 1);

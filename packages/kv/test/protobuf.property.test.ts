@@ -43,7 +43,7 @@ test("random bytes are decoded or refused", () => {
       decodeCommand(bytes);
       for (const message of MESSAGES) message.decode(bytes);
     }),
-    { numRuns: 2000 },
+    { numRuns: 2000, seed: 1 },
   );
 });
 

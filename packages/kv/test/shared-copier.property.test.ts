@@ -19,7 +19,7 @@ test("shared copies keep their bytes, and large values between keys waste no blo
       const held = buffers.reduce((sum, { byteLength }) => sum + byteLength, 0);
       assert(held <= (all.reduce((sum, length) => sum + length, 0) * 4) / 3 + 16_384);
     }),
-    { numRuns: 30 },
+    { numRuns: 30, seed: 1 },
   );
 });
 

@@ -65,7 +65,7 @@ test("Store: a restored one has the same history, and goes on in the same way", 
       apply(copy, count, commands.length, () => {});
       assert.deepEqual(contentOf(copy), contentOf(store));
     }),
-    { numRuns: 100 },
+    { numRuns: 100, seed: 1 },
   );
 });
 

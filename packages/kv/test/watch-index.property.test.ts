@@ -44,6 +44,6 @@ test("WatchIndex: it finds the watches that a look at all of them finds", () => 
         );
       }
     }),
-    { numRuns: 50 },
+    { numRuns: 50, seed: 1 },
   );
 });

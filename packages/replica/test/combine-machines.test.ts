@@ -72,6 +72,7 @@ test("each command reaches its machine, and a snapshot restores all of them from
 
       assert.deepEqual([others.lines, stores.lines], [orders.lines, store.lines]);
     }),
+    { seed: 1 },
   );
 });
 

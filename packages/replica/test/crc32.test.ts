@@ -33,6 +33,7 @@ describe("crc32", () => {
       fc.property(fc.uint8Array({ maxLength: 70 }), (bytes) => {
         assert.equal(crc32(bytes), crc32Bitwise(bytes));
       }),
+      { seed: 1 },
     );
   });
 
@@ -43,6 +44,7 @@ describe("crc32", () => {
         const seed = crc32(bytes, 0, 0, from);
         assert.equal(crc32(bytes, seed, from, end), crc32Bitwise(bytes.subarray(0, end)));
       }),
+      { seed: 1 },
     );
   });
 
@@ -79,6 +81,7 @@ describe("crc32", () => {
         assert(rest >= 0 && rest < 16, `${rest} bytes are left of ${bytes}`);
         assert(whole >= from);
       }),
+      { seed: 1 },
     );
   });
 
@@ -88,6 +91,7 @@ describe("crc32", () => {
         const bytes = Uint8Array.of(word, word >>> 8, word >>> 16, word >>> 24);
         assert.equal(crc32OfWord(word), crc32Bitwise(bytes));
       }),
+      { seed: 1 },
     );
   });
 });

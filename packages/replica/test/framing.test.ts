@@ -46,7 +46,7 @@ test("FrameReader: the payloads are the same however the stream is cut", () => {
         sent.map((one) => Buffer.from(one)),
       );
     }),
-    { numRuns: 1000 },
+    { numRuns: 1000, seed: 1 },
   );
 });
 
@@ -123,6 +123,7 @@ test("frames are the same with the platform's checksum, and can be read with it"
       new FrameReader(LIMIT, (one) => seen.push(one), crc32).push(frame);
       assert.deepEqual(seen, [payload]);
     }),
+    { seed: 1 },
   );
 });
 

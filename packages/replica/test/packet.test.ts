@@ -75,7 +75,7 @@ test("encodePacket and decodePacket: any packet is decoded as it was encoded", (
       const bytes = encodePacket(sent);
       assert.deepStrictEqual(decodePacket(bytes, FROM, TO), sent);
     }),
-    { numRuns: 2000 },
+    { numRuns: 2000, seed: 1 },
   );
 });
 
@@ -89,7 +89,7 @@ test("encodePacket: outputs share no memory with each other or with the input", 
       const again = packets.map((one) => hex(encodePacket(one)));
       assert.deepEqual(again, before);
     }),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1 },
   );
 });
 
@@ -175,7 +175,7 @@ test("decodePacket: random bytes are refused, or are the only encoding of the pa
       assertWellTyped(decoded);
       assert.equal(hex(encodePacket(decoded)), hex(bytes));
     }),
-    { numRuns: 20_000 },
+    { numRuns: 20_000, seed: 1 },
   );
 });
 

@@ -431,6 +431,6 @@ test("I4 property: whatever happens, each proposal settles and nothing is left o
       proposals.end("closed", "closed");
       await assert.rejects(last.outcome, { reason: "closed" });
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });

@@ -198,7 +198,7 @@ describe("wal against a model", () => {
           histories += 1;
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: 1000, seed: 1 },
     );
     assert.ok(histories >= 1000);
   });

@@ -47,6 +47,7 @@ test("partsOf yields the same text as JSON.stringify, for keys and values of any
       assert.equal(parts.join(""), `${JSON.stringify(whole)}\n`);
       assert.ok(parts.every((part) => String(part).length <= PART_LENGTH_MAX));
     }),
+    { seed: 1 },
   );
   assert.equal([...partsOf({ reason: undefined })].join(""), "{}\n");
 });

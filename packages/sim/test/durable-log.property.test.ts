@@ -242,7 +242,7 @@ describe("durable log against the production log", () => {
           crashes += subject.crashes;
         },
       ),
-      { numRuns: 300 },
+      { numRuns: 300, seed: 1 },
     );
     t.diagnostic(`${crashes} crashes`);
     assert.ok(crashes > 500, `only ${crashes} crashes`);

@@ -90,6 +90,7 @@ test("a machine restored from chunks of any size continues like the original", a
         }
       },
     ),
+    { seed: 1 },
   );
 });
 

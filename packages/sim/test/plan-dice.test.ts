@@ -35,6 +35,7 @@ test("draws stay in their range, also if it is empty or narrow", () => {
         assert.equal(dice.spread(high, low), high);
       },
     ),
+    { seed: 1 },
   );
 });
 
@@ -64,5 +65,6 @@ test("some and shuffled take each element once", () => {
       assert.equal(some.length, Math.min(count, list.length));
       assert.deepEqual([...new Set(some)].sort(byPlace), some);
     }),
+    { seed: 1 },
   );
 });

@@ -56,7 +56,7 @@ test("a plan survives conversion to text and back", () => {
       const plan = drawPlan(seed);
       assert.deepEqual(planFromJson(planToJson(plan)), plan);
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });
 

@@ -114,7 +114,7 @@ test("a shrunk plan still fails, and has only what the failure needs", async () 
       assert.equal(plan.clocks.length, plan.nodes);
       assert.equal(plan.safetyMs, need.atMs);
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
 });
 
@@ -166,7 +166,7 @@ test("no single fault, option or maybe point can be removed, whatever the failur
         assert.ok(!isBad({ ...plan, maybe }), `${point} can be spared`);
       }
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
 });
 

@@ -25,6 +25,7 @@ test("canonical: equal content gives equal text, whatever the order it was built
       const items = entries.map(([, item]) => item);
       assert.equal(canonical(new Set(items.toReversed())), canonical(new Set(items)));
     }),
+    { seed: 1 },
   );
 });
 
@@ -34,6 +35,7 @@ test("canonical: different content gives different text", () => {
       const isSame = JSON.stringify(sorted(one)) === JSON.stringify(sorted(other));
       assert.equal(canonical(one) === canonical(other), isSame);
     }),
+    { seed: 1 },
   );
   const others = [
     undefined,
@@ -102,5 +104,6 @@ test("printable bytes are shown as text, others as numbers, and latin keeps them
     fc.property(fc.uint8Array(), fc.uint8Array(), (one, other) => {
       assert.equal(latin(one) === latin(other), Buffer.compare(one, other) === 0);
     }),
+    { seed: 1 },
   );
 });

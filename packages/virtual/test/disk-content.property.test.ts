@@ -248,7 +248,7 @@ describe("content of simulated files, compared with a model", () => {
         fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 25 }), async (steps) => {
           await new Run(after).run(steps);
         }),
-        { numRuns: 500 },
+        { numRuns: 500, seed: 1 },
       );
     });
   }

@@ -57,7 +57,7 @@ test("a reader of damaged frames delivers only what was sent, and buffers no mor
         }
       },
     ),
-    { numRuns: 1000 },
+    { numRuns: 1000, seed: 1 },
   );
   assert.ok(refused > 600, `${refused} refused`);
 });

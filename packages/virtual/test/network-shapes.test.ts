@@ -41,6 +41,7 @@ test("`isolate`, `deaf` and `mute` cut the links of one node: all, incoming, out
       compare({ kind: "deaf", who }, nodes, (_from, to) => exists && to === who);
       compare({ kind: "mute", who }, nodes, (from) => exists && from === who);
     }),
+    { seed: 1 },
   );
 });
 
@@ -62,6 +63,7 @@ test("`split` cuts all links except those within a group", () => {
         });
       },
     ),
+    { seed: 1 },
   );
 });
 
@@ -77,6 +79,7 @@ test("`bridge` leaves one node that both halves reach", () => {
         return first.includes(from) !== first.includes(to);
       });
     }),
+    { seed: 1 },
   );
 });
 
@@ -104,6 +107,7 @@ test("on a `ring` each node hears a different majority, made of its neighbors", 
         assert.equal(distinct.size, order.length > 2 ? order.length : 1, "all different");
       },
     ),
+    { seed: 1 },
   );
 });
 

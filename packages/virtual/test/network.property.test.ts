@@ -205,7 +205,7 @@ test("nothing is delivered on a cut lane, whatever other faults its link has", a
         assert.equal(scene.network.isCut(from, to, [lane]), isCut);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });
 
@@ -233,7 +233,7 @@ test("each packet ends once and arrives unchanged, and the counters agree", asyn
       const hasDied = steps.some(({ kind }) => kind === "restart");
       assert.ok(hasDied || fates.every(({ end }) => end !== undefined));
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });
 
@@ -257,7 +257,7 @@ test("connections between two processes deliver in order, without repeats", asyn
         }
       }
     }),
-    { numRuns: 300 },
+    { numRuns: 300, seed: 1 },
   );
 });
 
@@ -284,7 +284,7 @@ test("after `heal` all nodes reach each other again", async () => {
         }
       }
     }),
-    { numRuns: 100 },
+    { numRuns: 100, seed: 1 },
   );
 });
 
@@ -304,7 +304,7 @@ test("the same seed and steps give the same run, another seed gives another", as
       assert.equal(await run(seed), first);
       if (first !== (await run(seed + 1))) hashes.add(first);
     }),
-    { numRuns: 60 },
+    { numRuns: 60, seed: 1 },
   );
   assert.ok(hashes.size > 10, `${hashes.size} runs depend on the seed`);
 });

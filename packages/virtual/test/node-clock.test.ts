@@ -191,7 +191,7 @@ test("`now` never goes back, whatever happens to the clock", async () => {
         last = clock.now();
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1 },
   );
 });
 
@@ -247,7 +247,7 @@ test("timers fire once in order of time, or never if cancelled", async () => {
         );
       },
     ),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1 },
   );
 });
 

@@ -56,7 +56,7 @@ test("after a pause timers run first, then I/O, then `soon`, even if events are 
       assert.deepEqual(seen, expected);
       assert.ok(!process.isQueueing && process.queuedCalls === 0);
     }),
-    { numRuns: 100 },
+    { numRuns: 100, seed: 1 },
   );
 });
 

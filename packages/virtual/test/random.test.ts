@@ -34,6 +34,7 @@ test("numbers are in their range", () => {
         assert.ok(fraction >= 0 && fraction < 1);
       }
     }),
+    { seed: 1 },
   );
 });
 

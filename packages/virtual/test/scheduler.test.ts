@@ -38,7 +38,7 @@ test("events run in order of time, and in order of insertion at the same time", 
         assert.deepEqual(seen, expected);
       },
     ),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1 },
   );
 });
 
@@ -75,7 +75,7 @@ test("waiting for the rest of a delay takes at most two timers, whatever the fra
         assert.ok(times.length <= 2, times.join(" "));
       },
     ),
-    { numRuns: 500 },
+    { numRuns: 500, seed: 1 },
   );
 });
 
@@ -166,7 +166,7 @@ test("cancelled events don't accumulate, and the others keep their order", async
       assert.equal(queue.take(), undefined);
       assert.equal(queue.places, 0);
     }),
-    { numRuns: 20 },
+    { numRuns: 20, seed: 1 },
   );
 });
 

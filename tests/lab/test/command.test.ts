@@ -17,6 +17,7 @@ test("every command is decoded as it was encoded", () => {
     fc.property(anyCommand, (command) =>
       assert.equal(decodeCommand(encodeCommand(command)), command),
     ),
+    { seed: 1 },
   );
 });
 
@@ -45,6 +46,6 @@ test("a snapshot is decoded as it was encoded, and an incomplete one is refused"
         assert.equal(decodeCourseSnapshot(bytes.subarray(0, length)), undefined);
       }
     }),
-    { numRuns: 50 },
+    { numRuns: 50, seed: 1 },
   );
 });

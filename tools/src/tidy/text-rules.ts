@@ -59,6 +59,21 @@ const machineTraces: Rule = {
   ],
 };
 
+/** Without a seed, fast-check draws one, and the same commit may pass once and fail later. */
+const propertySeeds: Rule = {
+  id: "property-seeds",
+  covers: (file) => isCode(file) && !file.path.startsWith("tools/"),
+  // The formatter ends a call on its first line, or else on the next line with the same indent.
+  check: ({ text }) =>
+    [
+      ...text.matchAll(
+        /^( *)(?! ).*\bfc\.(?:assert|check|sample)\((?:.*(?:;|\) \{)$|[\s\S]*?^\1\S.*)/gm,
+      ),
+    ]
+      .filter(([call]) => !/[{,]\s+seed\b[^{}]*\}/.test(call))
+      .map(({ index }) => ({ offset: index, message: "give fast-check a seed: { seed: 1 }" })),
+};
+
 /** Biome finds `test.skip` and `test.only`. This finds `test.todo` and constant options. */
 const testMarks: Rule = {
   id: "test-marks",
@@ -91,5 +106,6 @@ export const textRules: readonly Rule[] = [
   fileName,
   leftovers,
   machineTraces,
+  propertySeeds,
   testMarks,
 ];
