@@ -41,6 +41,8 @@ export interface PartialRenewal {
   readonly gapsMs?: readonly (readonly [id: bigint, gapMs: number])[];
 }
 
+const NOT_FOUND = { kind: "refused", error: "lease-not-found" } as const;
+
 /** After this many operations, renewals and comparisons it gives up, to free the event loop. */
 const STEPS_MAX = 200_000;
 
@@ -83,7 +85,7 @@ export class LeaseForecast {
    */
   responseTo(
     renewal: Omit<ComingCommand, "isCertain">,
-  ): CommandResponse | PartialRenewal | undefined {
+  ): CommandResponse | undefined {
     const { command, timeMs } = renewal;
     const revision = this.#commands.writer.revision - 1;
     const ids = this.#permitted(renewal);
@@ -93,14 +95,14 @@ export class LeaseForecast {
     if (renewed.length === 0 || this.#stepsLeft < 0) return undefined;
     if (renewed.some((id) => this.#gapsMs.has(id))) {
       const gapsMs = renewed.map((id) => [id, this.#gapsMs.get(id) ?? 0] as const);
-      if (command.kind !== "lease-renew") return undefined;
-      return { kind: "refused", error: "lease-not-found", gapsMs, revision };
+      const shortened: PartialRenewal = { ...NOT_FOUND, gapsMs, revision };
+      return command.kind === "lease-renew" ? shortened : undefined;
     }
     if (command.kind === "lease-keep-alive") {
       return { kind: command.kind, id: command.id, ttl: this.#ttlOf(command.id), revision };
     }
-    if (renewed.length === ids.length) return { kind: "lease-renew", ended: [], revision };
-    return { kind: "refused", error: "lease-not-found", renewed, revision };
+    const partial: PartialRenewal = { ...NOT_FOUND, renewed, revision };
+    return renewed.length < ids.length ? partial : { kind: "lease-renew", ended: [], revision };
   }
 
   #assumeHarm(request: Command | Operation): void {
