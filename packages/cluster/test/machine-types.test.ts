@@ -7,6 +7,7 @@ import {
   type Calls,
   type Machine,
   machine,
+  nextVersion,
   Refused,
   type TimerOptions,
 } from "@holdfast/cluster";
@@ -186,4 +187,18 @@ test("computed names of timers, and functions that take any At, compile", () => 
     },
   });
   assert.equal(second.upgrade?.(new Set(["a1"]), 1).size, 1);
+});
+
+test("a machine and its next version may be generic in their items", () => {
+  function queueOf<T>() {
+    const first = machine({
+      state: () => ({ items: [] as T[] }),
+      commands: { pop: (state) => state.items.pop(), drain: (state) => state.items.splice(0) },
+    });
+    return nextVersion(first, { commands: { copy: (state): T[] => state.items.slice() } });
+  }
+
+  const copy: number[] = queueOf<number>().commands.copy({ items: [1] });
+
+  assert.deepEqual(copy, [1]);
 });

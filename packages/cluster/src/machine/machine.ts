@@ -211,9 +211,17 @@ export type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown
 /** Shows common mistakes where the command is written. */
 export type Sound<C> = {
   readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R
-    ? C[Name] & Problem<[R]>
+    ? C[Name] & ProblemOf<ResultFields<C[Name]>, [R]>
     : C[Name];
 };
+/**
+ * TypeScript can't decide `Problem` for a type parameter, and then refuses the command. It can see
+ * that the parameter's constraint has neither the `then` of a promise nor the `has` of a map.
+ */
+type ProblemOf<Fields, Result> = Fields extends readonly [{ then?: never; has?: never }]
+  ? unknown
+  : Problem<Result>;
+type ResultFields<F> = F extends (...all: never[]) => infer R ? [Partial<NonNullable<R>>] : never;
 /** `any` is assignable to a promise, and without `strictNullChecks` so are null and undefined. */
 type Problem<Result> = Result extends readonly [null | undefined]
   ? unknown

@@ -175,17 +175,22 @@ type Misfits<S, Kept, I> = {
  */
 type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5
   ? false
-  : [Old, New] extends [object, object]
-    ? [Old, New] extends [Items<infer A>, Items<infer B>]
-      ? LosesField<A, B, [...Depth, 0]>
-      : {
-          [Key in keyof Old & string]: Key extends keyof New
-            ? LosesField<NonNullable<Old[Key]>, NonNullable<New[Key]>, [...Depth, 0]>
-            : string extends Key
-              ? false
-              : true;
-        }[keyof Old & string]
-    : false;
+  : IsSame<Old, New> extends true
+    ? false
+    : [Old, New] extends [object, object]
+      ? [Old, New] extends [Items<infer A>, Items<infer B>]
+        ? LosesField<A, B, [...Depth, 0]>
+        : {
+            [Key in keyof Old & string]: Key extends keyof New
+              ? LosesField<NonNullable<Old[Key]>, NonNullable<New[Key]>, [...Depth, 0]>
+              : string extends Key
+                ? false
+                : true;
+          }[keyof Old & string]
+      : false;
+/** Unlike other conditions, the compiler can decide this one for a type parameter. */
+type IsSame<A, B> =
+  (<X>() => X extends A ? 1 : 2) extends <X>() => X extends B ? 1 : 2 ? true : false;
 type Items<T> = { values(): Iterable<T> };
 
 /** The compiler reports a missing property, so the name of that property is the message. */
