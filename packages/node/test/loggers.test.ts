@@ -45,6 +45,16 @@ for (const [name, logTo, pattern] of [
   });
 }
 
+test("winston with the levels of syslog gets warnings", async (t) => {
+  const { stream, matching } = output();
+  const transports = new winston.transports.Stream({ stream });
+  const log = winston.createLogger({ levels: winston.config.syslog.levels, transports });
+
+  await (await open({ id: 1, dir: tmpDir(t), log })).close();
+
+  await eventually("the warning", () => matching(/"level":"warning".*has founded/).length > 0);
+});
+
 test("a data directory in a build's output gets a warning", async (t) => {
   const root = tmpDir(t);
   const { stream, matching } = output();

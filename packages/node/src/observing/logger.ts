@@ -33,7 +33,9 @@ export type AnyLogger = Logger | TextLogger;
 export type Level = keyof Logger;
 
 export function isLogger(given: unknown): boolean {
-  const { debug, info, log, warn, error } = Object(given);
+  const logger = Object(given);
+  const { debug, info, log, error } = logger;
+  const warn = logger[isWinston(logger) ? winstonLevel(logger, "warn") : "warn"];
   const methods = info === undefined ? [log, warn, error] : [debug, info, warn, error];
   return methods.every((method) => typeof method === "function");
 }
@@ -51,7 +53,7 @@ export function writeLog(
     // NestJS would take a second argument for the name of the logger, or print it as another line.
     if (log.info === undefined) Object(log)[level === "info" ? "log" : level]?.(message);
     // After a text, winston would drop the fields if the text contained a placeholder such as %s.
-    else if (isWinston(log)) Object(log)[level]({ message, ...fields });
+    else if (isWinston(log)) Object(log)[winstonLevel(log, level)]({ message, ...fields });
     else log[level](fields, message);
   });
 }
@@ -74,6 +76,11 @@ export function standardErrorLog(): Logger {
     writeStandardError(`holdfast: ${whose}${text}\n`);
   };
   return { debug: () => {}, info: () => {}, warn: print, error: print };
+}
+
+/** The levels of syslog have `warning` in place of `warn`. */
+function winstonLevel(log: Logger, level: Level): string {
+  return level === "warn" && typeof log.warn !== "function" ? "warning" : level;
 }
 
 /** This fits winston's loggers, their children, and the module itself. */
