@@ -63,7 +63,7 @@ export type Keys = Text | {
 
 export class Kv {
     #private;
-    constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease">, publisher: Publisher);
+    constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease" | "log">, publisher: Publisher);
     get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined>;
     list(...args: [
         keys: Keys,
@@ -209,7 +209,7 @@ export type NoCalls = Readonly<Record<never, never>>;
 export class NotDone extends Error {
     readonly code = "NOT_DONE";
     readonly statusCode = 503;
-    readonly reason: string;
+    readonly reason: (typeof REASONS)[number] | (string & {});
     constructor(reason: string, message: string, options?: {
         readonly cause: unknown;
     });
@@ -360,6 +360,8 @@ export function simulated<S extends object, C extends object, Q extends object>(
 
 // Used above, but not exported:
 
+const REASONS: readonly ["no-leader", "no-answer", "overloaded", "busy", "aborted", "closed", "failed", "superseded", "old-members", "unknown-name", "unknown-call", "no-machine", "malformed", "too-large", "no-space", "unreadable", "compacted", "lease-ended", "differs", "lost", "forbidden", "bad-file", "refused", "failed-call"];
+
 const UNSET: unique symbol;
 
 interface Issue {
@@ -460,6 +462,8 @@ type IsAny<T> = 0 extends 1 & T ? true : false;
 
 type IsNull<T> = IsAny<T> extends true ? (null extends 0 ? true : false) : T extends null ? true : false;
 
+type IsSame<A, B> = (<X>() => X extends A ? 1 : 2) extends <X>() => (X extends B ? 1 : 2) ? true : false;
+
 type IsUnknown<T> = IsAny<T> extends true ? false : unknown extends T ? true : false;
 
 type IsUnset<U> = typeof UNSET extends keyof U ? true : false;
@@ -482,7 +486,7 @@ type LeaseSignal = typeof globalThis extends {
     readonly reason: unknown;
 };
 
-type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5 ? false : [Old, New] extends [object, object] ? [Old, New] extends [Items<infer A>, Items<infer B>] ? LosesField<A, B, [...Depth, 0]> : {
+type LosesField<Old, New, Depth extends 0[] = []> = Depth["length"] extends 5 ? false : IsSame<Old, New> extends true ? false : [Old, New] extends [object, object] ? [Old, New] extends [Items<infer A>, Items<infer B>] ? LosesField<A, B, [...Depth, 0]> : {
     [Key in keyof Old & string]: Key extends keyof New ? LosesField<NonNullable<Old[Key]>, NonNullable<New[Key]>, [...Depth, 0]> : string extends Key ? false : true;
 }[keyof Old & string] : false;
 
@@ -511,6 +515,11 @@ type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["outp
 
 type Problem<Result> = Result extends readonly [null | undefined] ? unknown : Result extends readonly [PromiseLike<unknown>] ? "A command can't wait: wait before you call it, and pass the result as its input" : Result extends readonly [ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>] ? "A command returns what its caller needs, not a whole Map or Set" : unknown;
 
+type ProblemOf<Fields, Result> = Fields extends readonly [{
+    then?: never;
+    has?: never;
+}] ? unknown : Problem<Result>;
+
 type Queries<S> = Readonly<Record<string, (state: S, input: never) => unknown>>;
 
 type QueriesOf<C> = C extends {
@@ -520,12 +529,14 @@ type QueriesOf<C> = C extends {
 
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 
+type ResultFields<F> = F extends (...all: never[]) => infer R ? [Partial<NonNullable<R>>] : never;
+
 type Revalidated<F, V> = V extends [infer In, infer Out] ? Checked<F, In, Out, RestOf<F>> : V extends "removed" ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F> : F;
 
 type Schemas = Readonly<Record<string, Schema>>;
 
 type Sound<C> = {
-    readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R ? C[Name] & Problem<[R]> : C[Name];
+    readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R ? C[Name] & ProblemOf<ResultFields<C[Name]>, [R]> : C[Name];
 };
 
 type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : never;

@@ -273,6 +273,7 @@ export class Store {
     readonly operations: Operations;
     readonly reads: StoreReads;
     awaited: LateValues | undefined;
+    onExpire: ((id: bigint) => void) | undefined;
     constructor(options?: StoreOptions);
     get revision(): number;
     get compactedRevision(): number;
@@ -311,6 +312,8 @@ export class Store {
     forecast(coming: readonly ComingCommand[]): LeaseForecast;
     get leaseCount(): number;
     leaseIds(): readonly bigint[];
+    eachLeaseId(): Iterable<bigint>;
+    keysOnLease(id: bigint, limit?: number): Uint8Array[];
     get auth(): Readonly<Omit<Auth, "apply">>;
     hash(revision?: number): Generator<undefined, HistoryHash | Refusal>;
     snapshot(): Generator<Uint8Array, void>;

@@ -385,6 +385,7 @@ class EventLog {
 class Inspector {
     #private;
     readonly watchers: Map<OpenWatch, string>;
+    readonly locks: LockMonitor;
     constructor(parts: InspectorParts);
     status(): Promise<StatusPage>;
     look(after: string | undefined, isTrusted: boolean): Promise<Look>;
@@ -393,8 +394,21 @@ class Inspector {
     state(request: OperatorRequest): AsyncIterable<StateChunk>;
     names(request: OperatorRequest): Promise<MachineNames>;
     schedules(): readonly ScheduleStatus[];
+    problems(schedules?: readonly ScheduleStatus[]): readonly WorkProblem[];
+    lockAges(prefix: string): LockAges;
     keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage>;
     history(key: Uint8Array): Promise<HistoryPage>;
+}
+
+class LockMonitor {
+    #private;
+    constructor(store: MemberStore["local"], clock: Clock, observe: Observe);
+    check(isReady: boolean): void;
+    noteLoss(id: bigint, name: string, holder: string): void;
+    counts(): LockCounts;
+    problems(): readonly WorkProblem[];
+    ages(prefix: string): LockAges;
+    page(turns: Turns): Promise<ListPage<LockPage>>;
 }
 
 class Roster {
@@ -419,7 +433,7 @@ interface ChangePage {
 
 interface ClusterEvent {
     readonly at: number;
-    readonly kind: string;
+    readonly kind: EventKind;
     readonly text: string;
     readonly isTrouble?: boolean;
 }
@@ -473,6 +487,13 @@ interface ListPage<T> {
     readonly first: readonly T[];
     readonly count: number;
     readonly isWhole: boolean;
+}
+
+interface LockCounts {
+    readonly held: number;
+    readonly waiters: number;
+    readonly longestWaitMs: number;
+    readonly lostLeases: number;
 }
 
 interface LockPage extends HeldName {
@@ -551,9 +572,13 @@ interface RosterEntry {
 }
 
 interface SchedulesPage {
-    readonly first: readonly ScheduleStatus[];
+    readonly first: readonly ShownSchedule[];
     readonly count: number;
     readonly at: number;
+}
+
+interface ShownSchedule extends ScheduleStatus {
+    readonly failedOn?: string;
 }
 
 interface SnapshotProgress {
@@ -622,6 +647,7 @@ interface StorePage {
     readonly locks?: ListPage<LockPage>;
     readonly maps?: ListPage<MapSize>;
     readonly schedules?: SchedulesPage;
+    readonly problems?: readonly WorkProblem[];
     readonly machines?: readonly MachinePage[];
 }
 
@@ -646,11 +672,22 @@ interface WatcherPage {
     readonly behind: number;
 }
 
+interface WorkProblem {
+    readonly kind: "job" | "lock";
+    readonly name: string;
+    readonly state: "stuck" | "overdue" | "failing" | "blocked" | "lost";
+    readonly text: string;
+}
+
+type EventKind = MachineEvent["kind"] | "connected" | "disconnected" | "slow" | "trouble" | "certificate" | "became-leader" | "leader-known" | "became-follower" | "became-candidate" | "stepped-down" | "transfer-began" | "transfer-failed" | "members-changed" | "listening" | "truncated" | "snapshot-taken" | "snapshot-installed" | "recovered" | "progress" | "open-directory" | "build-output" | "data-lost" | "rejected" | "bad-frame" | "refused-message" | "dropped" | "stalled" | "failed" | "missed" | "host" | "started" | (string & {});
+
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
 type InputUse = "none" | "optional" | "required";
 
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
+
+type LockAges = readonly (readonly [token: number, holds: boolean, ageMs: number])[];
 
 type MachineNames = Readonly<Record<"commands" | "queries", readonly {
     name: string;

@@ -12,6 +12,34 @@ import {
 } from "@holdfast/replica";
 import { shown } from "./known-options.ts";
 
+/** The reasons that programs meet in a `NotDone`, whose comment explains them. */
+export const REASONS = [
+  "no-leader",
+  "no-answer",
+  "overloaded",
+  "busy",
+  "aborted",
+  "closed",
+  "failed",
+  "superseded",
+  "old-members",
+  "unknown-name",
+  "unknown-call",
+  "no-machine",
+  "malformed",
+  "too-large",
+  "no-space",
+  "unreadable",
+  "compacted",
+  "lease-ended",
+  "differs",
+  "lost",
+  "forbidden",
+  "bad-file",
+  "refused",
+  "failed-call",
+] as const;
+
 /**
  * Your machine has refused the command, for the reason in the message. Every member gives the same
  * answer, so correct the request instead of sending it again.
@@ -115,7 +143,7 @@ export class NotDone extends Error {
    * - `refused`, `failed-call`: A member has refused a client's call, or has failed at it, for a
    *   cause that only the message names.
    */
-  readonly reason: string;
+  readonly reason: (typeof REASONS)[number] | (string & {});
 
   constructor(reason: string, message: string, options?: { readonly cause: unknown }) {
     super(message, options);

@@ -8,7 +8,7 @@ export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export { LinePool } from "./client/line-pool.ts";
-export type { LinkEvent } from "./client/member-link.ts";
+export type { LinkEvent } from "./client/link-events.ts";
 export {
   CLIENT_PROTOCOL,
   decodePacket,
@@ -30,9 +30,11 @@ export {
   type HandlePlatform,
 } from "./handle/cluster-handle.ts";
 export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./handle/contexts.ts";
+export { FailureCounts } from "./handle/failed-calls.ts";
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
 export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
-export { heldNamesOf, type MapSize, mapsOf } from "./keyspace/overview.ts";
+export { LockCensus, type SeenName } from "./keyspace/lock-census.ts";
+export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
 export {
@@ -75,11 +77,13 @@ export { STATE } from "./machine/version.ts";
 export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { bytesOf } from "./recipes/keys.ts";
-export { HeldLease, type Platform, type StandIn } from "./recipes/lease.ts";
+export { HeldLease } from "./recipes/lease.ts";
 export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
+export type { Platform, StandIn } from "./recipes/platform.ts";
 export { ReadMemory, SMALL_BYTES } from "./recipes/read-memory.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";
+export { WorkLog } from "./recipes/work-log.ts";
 export {
   decodeRecord,
   holderKey,
@@ -88,6 +92,7 @@ export {
   type ScheduleRecord,
   scheduleName,
 } from "./schedules/record.ts";
+export { cancelRun, requestRun } from "./schedules/run-control.ts";
 export { scheduleStatus } from "./schedules/status.ts";
 export type {
   KeysRequest,

@@ -1,6 +1,7 @@
 /** The way from a program to its cluster: through a member in the same process, or as a client. */
 
 import type { Signal } from "@holdfast/replica";
+import type { FailureCounts } from "./handle/failed-calls.ts";
 import type { StorePort } from "./store-port.ts";
 import type { CallOptions } from "./waiting/deadline.ts";
 
@@ -8,6 +9,8 @@ import type { CallOptions } from "./waiting/deadline.ts";
 export interface ClusterPort {
   readonly application: ApplicationPort;
   readonly store: StorePort;
+  /** The handle counts its failed calls here. */
+  readonly failedCalls?: FailureCounts | undefined;
   /** Passes on what the cluster needs of this process, within `graceMs`. Never rejects. */
   readonly handOver?: ((graceMs: number) => Promise<void>) | undefined;
 }

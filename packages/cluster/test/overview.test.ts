@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
-import { heldNamesOf, mapsOf } from "../src/keyspace/overview.ts";
+import { LockCensus } from "../src/keyspace/lock-census.ts";
+import { mapsOf } from "../src/keyspace/overview.ts";
 import { bytesOf, isTermLease, leaseIdFor } from "../src/recipes/keys.ts";
 import { Turns } from "../src/waiting/turns.ts";
 
@@ -24,7 +25,7 @@ function scene() {
   return { store, put, enqueue };
 }
 
-test("locks-8 a key holds a name if all keys before it permit that, whatever its lease", async () => {
+test("locks-8 a key holds a name if all keys before it permit that, whatever its lease", () => {
   const { store, put, enqueue } = scene();
   enqueue("pool", 9n, "a permits=3");
   enqueue("pool", 8n, "b permits=2");
@@ -34,7 +35,9 @@ test("locks-8 a key holds a name if all keys before it permit that, whatever its
   enqueue("cron", 4n, "f permits=2");
   put("pool/10", "not in the queue", 9n);
 
-  const { found, isWhole } = await heldNamesOf(store, turns);
+  const census = new LockCensus(store, () => 0);
+  const isWhole = census.advance(1);
+  const found = census.last.names;
 
   const letters = (claims: readonly { holder: string }[]) =>
     claims.map((one) => one.holder).join("");
@@ -71,7 +74,13 @@ test("maps are found next to large ones, and the search says when it has given u
   for (let at = 0; at < 10_000; at++) put(`z${at}`, "1", 1n);
   enqueue("late", 2n, "x");
   assert.deepEqual(await mapsOf(store, turns), { found, isWhole: false });
-  const names = await heldNamesOf(store, turns);
-  assert.equal(names.isWhole, false);
-  assert.equal(names.found[0]?.holders[0]?.holder, "holder", "although its lease ends last");
+  let now = 0;
+  const census = new LockCensus(store, () => now++);
+  assert.equal(census.advance(10), false);
+  while (!census.advance(10));
+  assert.deepEqual(
+    census.last.names.map(({ name }) => name),
+    ["busy", "late", "shop"],
+  );
+  assert.equal(census.last.names[0]?.holders[0]?.holder, "holder", "although its lease ends last");
 });

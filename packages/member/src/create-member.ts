@@ -3,7 +3,12 @@
  * `testCluster` and the simulator differ only in the host that they pass.
  */
 
-import { type ClusterPort, JoinedSignal, ReadMemory } from "@holdfast/cluster/internal";
+import {
+  type ClusterPort,
+  FailureCounts,
+  JoinedSignal,
+  ReadMemory,
+} from "@holdfast/cluster/internal";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
 import type { ReplayHook, ReplicaHooks } from "@holdfast/replica/internal";
 import type { Administration } from "./administration.ts";
@@ -15,6 +20,7 @@ import type { Restorer } from "./backups/restorer.ts";
 import { MemberCalls } from "./calls/member-calls.ts";
 import { isPaced } from "./calls/paced-proposals.ts";
 import type { Discovery } from "./discovery/discovery.ts";
+import { CallTimeouts } from "./health/call-timeouts.ts";
 import { Health } from "./health/health.ts";
 import { PreferredLeader } from "./leadership/preferred-leader.ts";
 import { Membership } from "./membership/membership.ts";
@@ -66,6 +72,7 @@ export interface Member extends ClusterPort, Administration, Pick<PeerParts, "re
   readonly calls: MemberCalls;
   readonly application: MemberApplication;
   readonly store: MemberStore;
+  readonly failedCalls: FailureCounts;
   /** The large answers that wait for the clients of this member. */
   readonly unsent: ReadMemory;
   readonly repairs: Pick<Repairs, "adopt" | "adoptFile">;
@@ -92,7 +99,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin: meetings };
   const own = { machine: machine.combined, release: machine.release, onReplay, ...hooks };
   const replica = await host.openReplica(own, machine);
-  const health = new Health({ replica, machine });
+  const timeouts = new CallTimeouts(replica, clock);
+  const health = new Health({ replica, machine, timeouts });
 
   // These parts know the peers.
   const access = peers ?? NO_PEERS;
@@ -102,7 +110,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const { exchange, reports } = peerParts;
 
   // These serve callers. A call waits while the state or store that it needs is in quarantine.
-  const calls = new MemberCalls(replica, clock);
+  const calls = new MemberCalls(replica, clock, timeouts);
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const parts = { replica, machine, calls, releases, stopped, clock, date, random, budget };
@@ -137,6 +145,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   return {
     ...{ replica, machine, health, guard, reports, calls, application, store, membership },
     ...{ repairs, backups, preferred, discovery, restorer, meetings },
+    failedCalls: new FailureCounts(),
     unsent: new ReadMemory(options.responseBytesMax),
     handOver: votes && ((graceMs) => votes.handOver(graceMs)),
     async close() {

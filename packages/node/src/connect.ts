@@ -1,7 +1,6 @@
 /** `connect`: a client of a cluster, without data and without a vote. */
 
 import { randomInt } from "node:crypto";
-import { performance } from "node:perf_hooks";
 import type { Cluster, Machine, NoCalls } from "@holdfast/cluster";
 import {
   ClientPort,
@@ -35,6 +34,7 @@ import { warnOfVariables } from "./settings/mistakes.ts";
 import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { contexts } from "./system/contexts.ts";
+import { performance } from "./system/performance.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { requireRealTimers } from "./system/timers.ts";
 import { openTls } from "./tls/open-tls.ts";
@@ -142,8 +142,8 @@ async function openClient<S extends object, C extends object, Q extends object>(
     random: () => randomInt(2 ** 47) / 2 ** 47,
     observe: (event) => clientLog.link(event),
   });
-  const close = async (): Promise<void> => {
-    await port.close();
+  const close = async (waitMs?: number): Promise<void> => {
+    await port.close(waitMs);
     transport?.close();
     events.end();
   };

@@ -36,10 +36,12 @@ export { DIRECTORY_MODE, FILE_MODE, namingOwner } from "./disk/permissions.ts";
 export type { ChangePage, HistoryPage } from "./inspect/history-page.ts";
 export { arrivals, HIDDEN_EVENTS, Inspector, type Look } from "./inspect/inspector.ts";
 export type { KeysPage } from "./inspect/keys-page.ts";
+export type { LockAges } from "./inspect/lock-monitor.ts";
 export type { MachineNames, StateChunk } from "./inspect/machine-reader.ts";
 export type { MachineState } from "./inspect/machine-state.ts";
 export { NodeHistory } from "./inspect/node-history.ts";
 export type { Outline } from "./inspect/outline.ts";
+export { scheduleProblem, type WorkProblem } from "./inspect/problems.ts";
 export type { SchedulesPage } from "./inspect/schedule-page.ts";
 export type {
   CommitSecond,
@@ -73,7 +75,7 @@ export { Histogram } from "./observing/histogram.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
 export { writeLog } from "./observing/logger.ts";
 export { framesOf, oneLine, UNPRINTABLE } from "./observing/plain-text.ts";
-export { sentence } from "./observing/sentences.ts";
+export { duration, sentence } from "./observing/sentences.ts";
 export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";
 export {
@@ -118,6 +120,7 @@ export {
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
+export { performance } from "./system/performance.ts";
 export { softLimit } from "./system/soft-limit.ts";
 export { claimPool } from "./system/thread-pool.ts";
 export {

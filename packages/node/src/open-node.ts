@@ -1,7 +1,6 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
-import { performance } from "node:perf_hooks";
 import { Meetings } from "@holdfast/member/internal";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
@@ -27,6 +26,7 @@ import { checkDirectoryName } from "./settings/odd-directory.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { systemClock } from "./system/clock.ts";
 import { contexts } from "./system/contexts.ts";
+import { performance } from "./system/performance.ts";
 import { requireRealTimers, setImmediate } from "./system/timers.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */

@@ -208,11 +208,11 @@ export class Calls {
   }
 
   /** Resolves when no call waits for its answer, but after two seconds at the latest. */
-  async settled(): Promise<void> {
+  async settled(waitMs: number = SETTLE_MS): Promise<void> {
     if (this.#single === 0) return;
     const { opened, open } = latch();
     this.#onSettled = open;
-    await settles(this.clock, opened, { timeoutMs: SETTLE_MS });
+    await settles(this.clock, opened, { timeoutMs: Math.min(waitMs, SETTLE_MS) });
   }
 
   close(): void {

@@ -69,9 +69,9 @@ export class ClientPort implements ClusterPort {
   }
 
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */
-  async close(): Promise<void> {
+  async close(waitMs?: number): Promise<void> {
     this.#pacing.end();
-    await this.#calls.settled();
+    await this.#calls.settled(waitMs);
     this.#calls.close();
   }
 }

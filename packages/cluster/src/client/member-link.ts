@@ -9,7 +9,9 @@ import { backoffMs } from "@holdfast/replica/internal";
 import { type Attempt, attemptAt, isBetter } from "./attempt.ts";
 import { EscapeSchedule } from "./escape-schedule.ts";
 import type { Dialer } from "./line.ts";
+import type { LinkEvent, LinkEvents } from "./link-events.ts";
 import { MoveSchedule } from "./move-schedule.ts";
+import { Outages } from "./outages.ts";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
@@ -30,30 +32,6 @@ export interface MemberLinkOptions {
   /** Returns a number from 0 to 1, exclusive. */
   readonly random: () => number;
   readonly observe?: (event: LinkEvent) => void;
-}
-
-export type LinkEvent =
-  /** This member serves the client from now on. */
-  | { readonly kind: "connected"; readonly member: string }
-  | { readonly kind: "disconnected"; readonly member: string; readonly why: string }
-  /** No member can be reached. Reported once, until one can be again. */
-  | { readonly kind: "trouble"; readonly why: string }
-  /** This member answers, but late. Reported once, until it has been fast for a while. */
-  | { readonly kind: "slow"; readonly member: string };
-
-export interface LinkEvents {
-  /** A member is ready for calls. Those to the last one are lost. */
-  connected(): void;
-  received(packet: Packet): void;
-  /** Whether an answer is due. Then silence is noticed earlier. */
-  isWaiting(): boolean;
-  /** Whether any call or watch is open. */
-  isInUse(): boolean;
-  /** A better member is ready for calls as well. `move` or `stay` must follow. */
-  offered(isUrgent: boolean): void;
-  receivedFromOffer(packet: Packet): void;
-  /** One of the two connections has ended, so there is no move. */
-  withdrawn(): void;
 }
 
 /** After this time without an answer, the next member is tried as well. */
@@ -106,7 +84,7 @@ export class MemberLink {
   #unansweredChecks: number | undefined;
   /** The member is silent, so all are dialed. It may only be slow, and still answer first. */
   #isInDoubt = false;
-  #isInTrouble = false;
+  readonly #outages: Outages;
   #isClosed = false;
 
   constructor(options: MemberLinkOptions, events: LinkEvents) {
@@ -114,6 +92,7 @@ export class MemberLink {
     this.#events = events;
     this.#members = options.members;
     this.#moves = new MoveSchedule(options.clock, options.random);
+    this.#outages = new Outages(options.clock);
     this.#escapes = new EscapeSchedule(options.clock);
     this.#beginRound();
     this.#dialIn(0);
@@ -209,6 +188,8 @@ export class MemberLink {
   /** The member can't serve this client now, but another one may. */
   leave(why: string, reason?: string): void {
     if (this.#current !== undefined) this.#end(this.#current, why, reason);
+    if (reason === "no-leader" && this.#outages.unserved(why))
+      this.#options.observe?.({ kind: "unserved", why });
   }
 
   close(): void {
@@ -366,7 +347,7 @@ export class MemberLink {
     this.#offer = undefined;
     this.#escapes.endRound();
     this.#stopDialing();
-    this.#isInTrouble = false;
+    this.#outages.reached();
     this.#heard();
     this.#check();
     this.#options.observe?.({ kind: "connected", member: attempt.address });
@@ -389,8 +370,7 @@ export class MemberLink {
   }
 
   #noteTrouble(): void {
-    if (this.#isInTrouble) return;
-    this.#isInTrouble = true;
+    if (!this.#outages.unreached(Array.from(this.#problems.values(), ([why]) => why))) return;
     this.#options.observe?.({ kind: "trouble", why: this.trouble });
   }
 

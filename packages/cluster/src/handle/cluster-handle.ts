@@ -8,8 +8,9 @@ import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
 import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
-import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
+import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { Schedules } from "../schedules/operations.ts";
@@ -18,12 +19,13 @@ import { bindTimes } from "../schedules/timetable.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { type Contexts, NO_CONTEXTS } from "./contexts.ts";
+import { FailedCalls } from "./failed-calls.ts";
 import { Kv, throwFailure } from "./kv.ts";
 import { heldLease } from "./kv-requests.ts";
 import { type OpenChannel, Publisher } from "./publisher.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
-export interface HandlePlatform extends Omit<Platform, "store" | "detach"> {
+export interface HandlePlatform extends Omit<Platform, "store" | "detach" | "failures"> {
   readonly tracingChannel?: OpenChannel | undefined;
   readonly contexts?: Contexts;
 }
@@ -33,8 +35,8 @@ export interface ClusterHandleOptions<S, C extends object, Q extends object> {
   readonly platform: HandlePlatform;
   /** The machine in the user's options. */
   readonly machine: Machine<S, C, Q> | undefined;
-  /** Closes the port, after all that uses it has ended. */
-  readonly close: () => Promise<void>;
+  /** Closes the port, after all that uses it has ended. Pending calls may get `waitMs` to end. */
+  readonly close: (waitMs: number) => Promise<void>;
 }
 
 type Task<T> = (lease: Lease) => T;
@@ -66,9 +68,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     this.#endOfWatches = new JoinedSignal(this.#end.signal);
     this.#contexts = platform.contexts ?? NO_CONTEXTS;
     this.#validatedNames = new Set(validatedNamesOf(options.machine));
-    const withStore = { ...platform, store: port.store, detach: this.#contexts.detach };
+    const failures = new FailedCalls(platform.clock, port.failedCalls);
+    const withStore = { ...platform, failures, store: port.store, detach: this.#contexts.detach };
     this.#recipes = new Recipes(withStore);
-    this.#publisher = new Publisher(platform.tracingChannel, this.#contexts);
+    this.#publisher = new Publisher(platform.tracingChannel, this.#contexts, failures);
     this.kv = new Kv(withStore, this.#end.signal, this.#recipes, this.#publisher);
     this.schedules = new Schedules(withStore, this.#recipes.scheduler, this.#publisher);
     const calls = this.with({});
@@ -89,14 +92,17 @@ export class ClusterHandle<S, C extends object, Q extends object>
     };
     const calls = {
       do: byName(commands, (name, given) =>
-        this.#call("do", name, async (caller) => {
+        this.#call("do", name, (caller) => {
           const answer = application.run(name, inputOf(name, given), portOptions(caller));
-          return await readFrom(answer, readAnswer);
+          return readFrom(answer, readAnswer);
         }),
       ),
       ask: byName(queries, (name, given) =>
-        this.#call("ask", name, async (caller) =>
-          readAnswer(await application.ask(name, inputOf(name, given), portOptions(caller))),
+        this.#call(
+          "ask",
+          name,
+          (caller) => application.ask(name, inputOf(name, given), portOptions(caller)),
+          readAnswer,
         ),
       ),
       watch: byName(queries, (name, given) => {
@@ -127,30 +133,30 @@ export class ClusterHandle<S, C extends object, Q extends object>
   ): Promise<unknown> {
     const [name, second] = args;
     if (typeof second === "function") {
-      return this.#publisher.callWithTask("lock", name, second, async (task) =>
+      return this.#publisher.callWithTask("lock", name, second, (task) =>
         this.#recipes.locked(name, task, knownArguments("lock", args, 3)[2]),
       );
     }
-    return this.#publisher.call("lock", name, async () => {
+    return this.#publisher.call("lock", name, () => {
       knownArguments("lock", args, 2);
       return this.#recipes.lock(name, second);
     });
   }
 
   tryLock(...args: [name: string, options?: LeaseOptions]): Promise<Lease | undefined> {
-    return this.#publisher.call("tryLock", args[0], async () =>
+    return this.#publisher.call("tryLock", args[0], () =>
       this.#recipes.tryLock(...knownArguments("tryLock", args, 2)),
     );
   }
 
   semaphore(...args: [name: string, permits: number, options?: LockOptions]): Promise<Lease> {
-    return this.#publisher.call("semaphore", args[0], async () =>
+    return this.#publisher.call("semaphore", args[0], () =>
       this.#recipes.semaphore(...knownArguments("semaphore", args, 3)),
     );
   }
 
   holder(...args: [name: string]): Promise<NameHolder | undefined> {
-    return this.#publisher.call("holder", args[0], async () =>
+    return this.#publisher.call("holder", args[0], () =>
       this.#recipes.holder(...knownArguments("holder", args, 1)),
     );
   }
@@ -177,14 +183,14 @@ export class ClusterHandle<S, C extends object, Q extends object>
   }
 
   once(...args: [name: string, task: Task<unknown>, options?: OnceOptions]): Promise<boolean> {
-    return this.#publisher.callWithTask("once", args[0], args[1], async (task) => {
+    return this.#publisher.callWithTask("once", args[0], args[1], (task) => {
       const [name, , options] = knownArguments("once", args, 3);
       return this.#recipes.once(name, task, options);
     });
   }
 
   map<V>(...args: [name: string]): Promise<SharedMap<V>> {
-    return this.#publisher.call("map", args[0], async () =>
+    return this.#publisher.call("map", args[0], () =>
       this.#recipes.map(...knownArguments("map", args, 1)),
     );
   }
@@ -215,16 +221,22 @@ export class ClusterHandle<S, C extends object, Q extends object>
     // At the same time, so that both fit into one grace period.
     const handedOver = this.#options.port.handOver?.(graceMs ?? GRACE_MS);
     this.#end.abort(null);
-    await released;
+    const waitMs = await released;
     if (handedOver !== undefined) await handedOver;
-    await this.#options.close();
+    await this.#options.close(waitMs);
   }
 
   /** Capturing a context takes time, so a call without a validator gets no `caller`. */
-  #call<T>(operation: string, name: string, run: (caller?: Caller) => Promise<T>): Promise<T> {
-    return this.#validatedNames.has(name)
-      ? this.#publisher.callWithCaller(operation, name, run)
-      : this.#publisher.call(operation, name, run);
+  #call<T>(
+    operation: string,
+    name: string,
+    run: (caller?: Caller) => Promise<T>,
+    read?: (answer: T) => unknown,
+  ): Promise<unknown> {
+    if (!this.#validatedNames.has(name)) return this.#publisher.call(operation, name, run, read);
+    return this.#publisher.callWithCaller(operation, name, (caller) =>
+      read ? run(caller).then(read) : run(caller),
+    );
   }
 
   /** Only the first answer has a time limit. */
@@ -237,7 +249,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const { port, platform } = this.#options;
     const { signal, lease, timeoutMs = port.store.timeoutMs ?? TIMEOUT_MS } = call;
     const stop = new JoinedSignal(signal, lease?.signal, this.#endOfWatches);
-    let isLate = false;
+    let [isLate, hasBegun] = [false, false];
     const timer = platform.clock.setTimer(timeoutMs, () => {
       isLate = !stop.aborted;
       stop.fire();
@@ -245,8 +257,12 @@ export class ClusterHandle<S, C extends object, Q extends object>
     try {
       for await (const bytes of port.application.watch(name, input, stop, caller)) {
         timer.cancel();
+        hasBegun = true;
         yield readAnswer(bytes);
       }
+    } catch (error) {
+      if (hasBegun) this.#recipes.log.watchEnded(name, error);
+      throw error;
     } finally {
       timer.cancel();
       stop.fire();

@@ -5,6 +5,7 @@ import { shareClasses } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { textOf } from "../recipes/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
+import { showAs } from "../show-as.ts";
 
 /** Text is stored in UTF-8. */
 export type Text = string | Uint8Array;
@@ -40,6 +41,7 @@ export class KvItem {
 }
 
 shareClasses({ KvItem });
+showAs(KvItem, "KvItem", (item) => Object.assign({ key: item.key, value: item.value }, item));
 
 const COPIED_BYTES_MAX = 16_384;
 

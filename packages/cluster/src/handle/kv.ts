@@ -17,7 +17,8 @@ import { deletedBy, type KeySpace, keySpaceOf, type Write } from "../keyspace/ke
 import { checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import type { LeaseSignal } from "../recipes/abort-signal.ts";
 import { queueOf, textOf } from "../recipes/keys.ts";
-import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
+import type { Lease, LeaseOptions } from "../recipes/lease.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { SMALL_BYTES } from "../recipes/read-memory.ts";
 import type { Recipes } from "../recipes/recipes.ts";
@@ -50,14 +51,14 @@ export class Kv {
   readonly #store: StorePort;
   readonly #space: KeySpace;
   readonly #closed: LeaseSignal;
-  readonly #recipes: Pick<Recipes, "lease">;
+  readonly #recipes: Pick<Recipes, "lease" | "log">;
   readonly #publisher: Publisher;
 
   /** @internal */
   constructor(
     platform: Platform,
     closed: LeaseSignal,
-    recipes: Pick<Recipes, "lease">,
+    recipes: Pick<Recipes, "lease" | "log">,
     publisher: Publisher,
   ) {
     this.#store = platform.store;
@@ -68,11 +69,12 @@ export class Kv {
   }
 
   get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined> {
-    return this.#publisher.call("kv.get", args[0], async () => {
+    const read = (): Promise<KvItem[]> => {
       const [key, options = {}] = knownArguments("get", args, 2);
       checkCallOptions(options);
-      return (await this.#read(rangeOf(key), 1, options))[0];
-    });
+      return this.#read(rangeOf(key), 1, options);
+    };
+    return this.#publisher.call("kv.get", args[0], read, (items) => items[0]);
   }
 
   /**
@@ -95,7 +97,7 @@ export class Kv {
       } & KvCallOptions,
     ]
   ): Promise<KvItem[]> {
-    return this.#publisher.call("kv.list", args[0], async () => {
+    return this.#publisher.call("kv.list", args[0], () => {
       const [keys, options = {}] = knownArguments("list", args, 2);
       checkCallOptions(options, "limit", "after");
       const { limit = 0, after } = options;
@@ -106,18 +108,18 @@ export class Kv {
 
   /** Resolves with the revision of the change. */
   put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number> {
-    return this.#publisher.call("kv.put", args[0], async () => {
+    return this.#publisher.call("kv.put", args[0], () => {
       const [key, value, options = {}] = knownArguments("put", args, 3);
       checkCallOptions(options, "lease", "ttlMs");
       const write = checked(putWriteOf(key, value, options, this.#space.keyLeases));
       const written = this.#space.write(write, this.#space.limits(options));
-      return await readFrom(written, ({ revision }) => revision);
+      return readFrom(written, ({ revision }) => revision);
     });
   }
 
   /** Resolves with the number of keys that were deleted. */
   delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number> {
-    return this.#publisher.call("kv.delete", args[0], async () => {
+    return this.#publisher.call("kv.delete", args[0], () => {
       const [keys, options = {}] = knownArguments("delete", args, 2);
       checkCallOptions(options);
       const write = this.#writeOf({ do: [{ delete: keys }] });
@@ -138,7 +140,7 @@ export class Kv {
    * ```
    */
   txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome> {
-    return this.#publisher.call("kv.txn", "", async () => {
+    return this.#publisher.call("kv.txn", "", () => {
       const [transaction, options = {}] = knownArguments("txn", args, 2);
       checkCallOptions(options);
       const write = this.#writeOf(transaction);
@@ -192,7 +194,7 @@ export class Kv {
    * ```
    */
   lease(...args: [options?: LeaseOptions]): Promise<Lease> {
-    return this.#publisher.call("kv.lease", "", async () =>
+    return this.#publisher.call("kv.lease", "", () =>
       this.#recipes.lease(...knownArguments("lease", args, 1)),
     );
   }
@@ -238,11 +240,13 @@ export class Kv {
           if (!stop.aborted && isShown(event, range)) yield changeOf(event);
         }
       }
+      throwEnd(this.#closed, stop);
+    } catch (error) {
+      this.#recipes.log.watchEnded(textOf(range.key), error);
+      throw error;
     } finally {
       release?.();
     }
-    throwFailure(this.#closed);
-    if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
   }
 
   /** Counts the last revision, which may have any size. The member bounds the earlier ones. */
@@ -293,6 +297,12 @@ function checked(write: Write): Write {
   const error = checkRequest({ kind: "txn", ...write.txn }, Number.POSITIVE_INFINITY);
   if (error !== undefined) throw new Refused(storeErrorText(error));
   return write;
+}
+
+/** Throws why the store has ended a watch, unless its signal has asked for that. */
+function throwEnd(closed: LeaseSignal, stop: Signal): void {
+  throwFailure(closed);
+  if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
 }
 
 /** Throws the error that has stopped the cluster, if there is one. */

@@ -9,6 +9,7 @@ import { textOf } from "../recipes/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
 import { latch } from "../waiting/signals.ts";
 import { type Contexts, detachSteps, NO_CONTEXTS } from "./contexts.ts";
+import type { FailedCalls } from "./failed-calls.ts";
 
 /** Node's `tracingChannel`. */
 export type OpenChannel = (name: string) => Channel;
@@ -33,18 +34,35 @@ export class Publisher {
   readonly #calls: Channel | undefined;
   readonly #jobs: Channel | undefined;
   readonly #contexts: Contexts;
+  readonly #failures: FailedCalls | undefined;
 
-  constructor(open: OpenChannel | undefined, contexts: Contexts = NO_CONTEXTS) {
+  constructor(
+    open: OpenChannel | undefined,
+    contexts: Contexts = NO_CONTEXTS,
+    failures?: FailedCalls,
+  ) {
+    this.#failures = failures;
     this.#contexts = contexts;
     this.#calls = open?.("holdfast:call");
     this.#jobs = open?.("holdfast:job");
   }
 
-  /** Runs a call. `subject` is its unchecked first argument. `run` must reject, not throw. */
-  call<T>(operation: string, subject: unknown, run: () => Promise<T>): Promise<T> {
-    const { detach } = this.#contexts;
-    if (this.#calls?.hasSubscribers !== true) return detach(run);
-    return publish(this.#calls, { operation, name: nameOf(subject), run: () => detach(run) });
+  /**
+   * Runs a call. `subject` is its unchecked first argument. `run` may throw, and `read` makes the
+   * result of its answer. So `run` needn't be async, which would cost another promise.
+   */
+  call<T, R = T>(
+    operation: string,
+    subject: unknown,
+    run: () => Promise<T>,
+    read?: (answer: T) => R,
+  ): Promise<R> {
+    if (this.#calls?.hasSubscribers !== true) return this.#run(run, read);
+    return publish(this.#calls, {
+      operation,
+      name: nameOf(subject),
+      run: () => this.#run(run, read),
+    });
   }
 
   /** Like `call`, for a call with a task. `run` gets that task as `task` returns it. */
@@ -106,10 +124,19 @@ export class Publisher {
   ): Promise<T> {
     const start = (): Promise<T> => {
       const bound = bind();
-      return this.#contexts.detach(() => run(bound));
+      return this.#run(() => run(bound), undefined, true);
     };
     if (this.#calls?.hasSubscribers !== true) return start();
     return publish(this.#calls, { operation, name: nameOf(name), run: start });
+  }
+
+  async #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R, hasTask = false): Promise<R> {
+    try {
+      const answer: unknown = await this.#contexts.detach(run);
+      return read === undefined ? (answer as R) : read(answer as T);
+    } catch (error) {
+      throw this.#failures?.note(error, hasTask) ?? error;
+    }
   }
 
   async *#published(name: string, terms: AsyncIterable<Lease>): AsyncGenerator<Lease, void> {

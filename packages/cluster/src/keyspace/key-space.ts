@@ -13,7 +13,7 @@ import type {
 import { compareBytes, isSingleKey, keyText, mayBeMark } from "@holdfast/kv/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import { Grants } from "../recipes/grants.ts";
-import type { Platform } from "../recipes/lease.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { ReadMemory } from "../recipes/read-memory.ts";
 import { answerOf, isRefusal } from "../recipes/store-answer.ts";

@@ -1,15 +1,13 @@
 /**
- * The locks and maps in a member's copy of the store, for the live page. It asks every second, in
+ * The maps in a member's copy of the store, for the live page. It asks every second, in
  * the application's process, so the work is limited however many keys there are.
  */
 
-import type { KeyValue, RangeRequest, Store } from "@holdfast/kv";
+import type { KeyRange, KeyValue, Store } from "@holdfast/kv";
 import { isBlank, keyAfter, OWNER } from "@holdfast/kv/internal";
-import { type HeldName, heldNamesIn } from "../recipes/held-names.ts";
-import { bytesOf, keysBelow, queueKey, queueOf, textOf } from "../recipes/keys.ts";
-import { endBelow } from "../recipes/queue.ts";
+import { bytesOf, keysBelow, textOf } from "../recipes/keys.ts";
 import type { Turns } from "../waiting/turns.ts";
-import { isHidden, isOfJob, isOldMark, MARK_LEASE_MIN } from "./hidden-keys.ts";
+import { isHidden, isOfJob, isOldMark } from "./hidden-keys.ts";
 
 /** `isWhole` is false if the limit has ended the search. */
 export interface Found<T> {
@@ -34,40 +32,6 @@ const ALL = { key: ZERO, rangeEnd: ZERO };
 const TEXTS_END = Uint8Array.of(0xff);
 /** A page may pass over 1000 deleted keys or copies of marks, which is like this many keys. */
 const PASSED_KEYS = 50;
-
-/** Looks at the keys of leases, those that end soon first. Locks have short ones. */
-export async function heldNamesOf(store: Store, turns: Turns): Promise<Found<HeldName>> {
-  const kvs: KeyValue[] = [];
-  let looked = 0;
-  const lookAt = (id: bigint): void => {
-    const keys = store.lease(id)?.keys ?? [];
-    const end = queueKey("", id);
-    looked += Math.max(1, keys.length);
-    for (const key of keys) {
-      if (textOf(key.subarray(-end.length)) === end) kvs.push(...read(store, { key }).kvs);
-    }
-  };
-  for (const id of store.leaseIds()) {
-    if (looked >= KEYS_MAX) return { found: await withHolders(store, turns, kvs), isWhole: false };
-    if (id < MARK_LEASE_MIN) await turns.run(() => lookAt(id));
-  }
-  return { found: heldNamesIn(kvs), isWhole: true };
-}
-
-/** The search may have ended before the leases of those that hold a name with a long queue. */
-async function withHolders(
-  store: Store,
-  turns: Turns,
-  found: readonly KeyValue[],
-): Promise<readonly HeldName[]> {
-  const kvs = new Map(found.map((kv) => [textOf(kv.key), kv]));
-  for (const { name, waiters } of heldNamesIn(found)) {
-    if (waiters.length < PAGE_KEYS) continue;
-    const oldest = await turns.run(() => read(store, endBelow(name, "oldest", PAGE_KEYS)));
-    for (const kv of oldest.kvs) if (queueOf(kv) === name) kvs.set(textOf(kv.key), kv);
-  }
-  return heldNamesIn([...kvs.values()]);
-}
 
 /** The store has no list of maps: a map is the keys below a name that have JSON as their values. */
 export async function mapsOf(store: Store, turns: Turns): Promise<Found<MapSize>> {
@@ -107,8 +71,8 @@ function countPage(
   if (looked < PAGE_KEYS) return "error" in part ? undefined : part.next;
   if (names.size > 1 || only === undefined) return keyAfter(last);
   // One name fills the page, so the rest of it is only counted.
-  const rest = { ...keysBelow(only), key: keyAfter(last), countOnly: true };
-  if (isItem) sizes.set(only, (sizes.get(only) ?? 0) + read(store, rest).count);
+  const rest = { ...keysBelow(only), key: keyAfter(last) };
+  if (isItem) sizes.set(only, (sizes.get(only) ?? 0) + countOf(store, rest));
   return rest.rangeEnd;
 }
 
@@ -138,8 +102,7 @@ function isJson(value: Uint8Array): boolean {
   }
 }
 
-function read(store: Store, request: RangeRequest): { kvs: readonly KeyValue[]; count: number } {
-  // The keys of locks are always in memory, so an answer that has to wait is about others.
-  const answer = store.reads.range(request, OWNER);
-  return "kvs" in answer ? answer : { kvs: [], count: 0 };
+function countOf(store: Store, keys: KeyRange): number {
+  const answer = store.range({ ...keys, countOnly: true }, OWNER);
+  return "count" in answer ? answer.count : 0;
 }

@@ -6,7 +6,9 @@
  * A writer can't know which release will take its write, so it always brings one of these along.
  */
 
-import { JUMP_MS, type Platform, SPEED_RATIO } from "../recipes/lease.ts";
+import { TTL_MAX_S } from "@holdfast/kv/internal";
+import { JUMP_MS, SPEED_RATIO } from "../recipes/lease.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { MARK_LEASE_MIN } from "./hidden-keys.ts";
 
 /** A lease that may not be in the store yet. */
@@ -26,6 +28,8 @@ interface Drawn extends TtlLease {
 /** A time to live is rounded up to steps of at most this part of it, from 1 s to about an hour. */
 const STEP_RATIO = 1 / 32;
 const STEP_MAX_S = 4096;
+/** It stands for Infinity. Rounded up, it is still a time that every release grants: 285 years. */
+const FOREVER_MS = 1000 * (TTL_MAX_S - 2 * STEP_MAX_S);
 
 export class TtlLeases {
   readonly #platform: Platform;
@@ -43,7 +47,7 @@ export class TtlLeases {
     const { clock, date } = this.#platform;
     const partS = Math.max(1, Math.min((ttlMs / 1000) * STEP_RATIO, STEP_MAX_S));
     const stepS = 2 ** Math.floor(Math.log2(partS));
-    const neededMs = ttlMs + JUMP_MS;
+    const neededMs = Math.min(ttlMs + JUMP_MS, FOREVER_MS);
     // The additional half of a step is the time in which the lease can be used again.
     const ttlS = Math.ceil(neededMs / 1000 / stepS + 0.5) * stepS;
     const newest = this.#newest.get(ttlS);

@@ -26,6 +26,8 @@ export interface NameClaim {
   readonly token: number;
   /** The id of its lease, in hexadecimal digits. Its key in the store is `name/lease`. */
   readonly lease: string;
+  /** It has held the name, or waited for it, for at least this long. Absent if that is unknown. */
+  readonly ageMs?: number;
 }
 
 /** The names that begin with `prefix`, as of one revision. Rejects like `StorePort.range`. */
@@ -40,7 +42,7 @@ export async function readHeldNames(
 }
 
 /** The queues among these keys, in the order of their names. Other keys are ignored. */
-export function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
+function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
   const queues = new Map<string, KeyValue[]>();
   for (const kv of kvs.toSorted((a, b) => a.createRevision - b.createRevision)) {
     const name = queueOf(kv);
@@ -54,7 +56,7 @@ export function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
 }
 
 /** A key holds the name if fewer keys are before it than it and each of them permits (locks-8). */
-function heldName(name: string, queue: readonly KeyValue[]): HeldName {
+export function heldName(name: string, queue: readonly KeyValue[]): HeldName {
   let permits = Number.POSITIVE_INFINITY;
   let held = 0;
   for (const kv of queue) {

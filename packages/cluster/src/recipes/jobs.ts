@@ -9,9 +9,10 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { settles } from "../waiting/signals.ts";
 import { type Arrival, busy } from "./acquire.ts";
-import { type HeldLease, type Lease, LeaseEnded, type Platform } from "./lease.ts";
+import { type HeldLease, type Lease, LeaseEnded } from "./lease.ts";
 import { isDone, leaseOfMark, markDone, withoutMark } from "./marks.ts";
 import type { Claim, OwnedLeases } from "./owned-leases.ts";
+import type { Platform } from "./platform.ts";
 
 /** The number of jobs whose names a handle remembers. */
 const RECENT_MAX = 4096;
@@ -115,7 +116,7 @@ export class Jobs {
     const marked = retry(clock, this.#leases.stopped, (options) =>
       this.#mark(lease, rememberMs, tried, options),
     );
-    lease.lastWrite = marked;
+    lease.writesLast(marked);
     const { name, ttlS, restMs } = lease;
     let isMarked: boolean | undefined;
     let cause: unknown;

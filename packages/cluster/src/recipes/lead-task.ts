@@ -4,8 +4,10 @@ import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
 import { shown } from "../known-options.ts";
 import { pause } from "../waiting/signals.ts";
-import type { HeldLease, Lease, Platform } from "./lease.ts";
+import type { HeldLease, Lease } from "./lease.ts";
+import type { Platform } from "./platform.ts";
 import { errorText, isAbort, isOutage } from "./task-errors.ts";
+import type { WorkLog } from "./work-log.ts";
 
 /** A task that ends at once must not fill the log with terms. */
 const TERM_MS_MIN = 1000;
@@ -23,13 +25,14 @@ const PAUSE_MS_MAX = 60_000;
  */
 export async function runTerms(
   platform: Platform,
+  workLog: WorkLog,
   terms: AsyncIterable<HeldLease>,
   task: (term: Lease) => unknown,
   unwanted: Signal,
   retryMs?: number,
 ): Promise<void> {
   const { clock } = platform;
-  const log = new TermLog(platform, unwanted);
+  const log = new TermLog(platform, workLog, unwanted);
   // A pause of 0 would never grow.
   const firstMs = Math.max(retryMs ?? 0, 1);
   const backoff = new Backoff(clock, firstMs, Math.max(PAUSE_MS_MAX, 2 * firstMs));
@@ -77,17 +80,19 @@ async function isHeld({ store }: Platform, term: HeldLease): Promise<boolean> {
 /** Logs each error of the task, and other ends of terms at most once a minute. */
 class TermLog {
   readonly #platform: Platform;
+  readonly #workLog: WorkLog;
   readonly #unwanted: Signal;
   #warnedAt = Number.NEGATIVE_INFINITY;
   #shortTerms = 0;
 
-  constructor(platform: Platform, unwanted: Signal) {
+  constructor(platform: Platform, workLog: WorkLog, unwanted: Signal) {
+    this.#workLog = workLog;
     this.#platform = platform;
     this.#unwanted = unwanted;
   }
 
   returnedAtOnce({ name }: HeldLease): void {
-    if (++this.#shortTerms === SHORT_TERMS) this.#warn(name, RETURNS);
+    if (++this.#shortTerms === SHORT_TERMS) this.#warn("short terms", name, RETURNS);
   }
 
   failed({ name }: HeldLease, pauseMs: number, thrown: unknown): void {
@@ -96,17 +101,23 @@ class TermLog {
   }
 
   /** The term has ended, or the cluster can't be reached. */
-  interrupted({ name, signal }: HeldLease, thrown: unknown): void {
+  interrupted({ name, signal, isLost }: HeldLease, thrown: unknown): void {
     const why = errorText(thrown);
-    if (isOutage(thrown) || isAbort(thrown, signal)) this.#warn(name, why);
-    else this.#write(name, `failed at the end of its term as ${shown(name)}: ${why}`, thrown);
+    if (!isOutage(thrown) && !isAbort(thrown, signal))
+      this.#write(name, `failed at the end of its term as ${shown(name)}: ${why}`, thrown);
+    // A lost lease has logged its own cause.
+    else if (!isLost) this.#warn("interrupted term", name, why);
   }
 
-  #warn(name: string, why: string): void {
+  #warn(cause: string, name: string, why: string): void {
     const now = this.#platform.clock.now();
     if (this.#unwanted.aborted || now < this.#warnedAt + REPEAT_MS) return;
     this.#warnedAt = now;
-    this.#write(name, `has stopped leading ${shown(name)}, and asks for it again: ${why}`);
+    this.#workLog.warn(
+      cause,
+      name,
+      `has stopped leading ${shown(name)}, and asks for it again: ${why}`,
+    );
   }
 
   #write(name: string, text: string, thrown?: unknown): void {

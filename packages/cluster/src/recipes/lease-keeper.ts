@@ -5,8 +5,9 @@ import { type PartialRenewal, RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
-import { CHECK_MS, type HeldLease, type Platform, type Renewed } from "./lease.ts";
+import { CHECK_MS, type HeldLease, type Renewed } from "./lease.ts";
 import { LeaseIds } from "./lease-ids.ts";
+import type { Platform } from "./platform.ts";
 import { answerOf } from "./store-answer.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 

@@ -17,7 +17,11 @@ export interface LockOptions extends LeaseOptions {
 
 /** Options of `once`. */
 export interface OnceOptions extends LockOptions {
-  /** The job counts as done for at least this long, in ms: 1000 to 10 years. Default 30 days. */
+  /**
+   * The job counts as done for at least this long, in ms: 1000 to 10 years, or `Infinity`. The
+   * default is 30 days, and after that the job runs again. A job that is already done keeps the
+   * expiry that it got then, whatever later calls pass.
+   */
   readonly rememberMs?: number | undefined;
 }
 
@@ -45,7 +49,8 @@ export function checkOptions(
   checkDuration("waitMs", options.waitMs);
   checkRange("ttlMs", options.ttlMs, 5000, DAY_MS, "a day");
   checkRange("retryMs", options.retryMs, 0, DAY_MS / 24, "an hour");
-  checkRange("rememberMs", options.rememberMs, 1000, TTL_MAX_MS, "10 years");
+  if (options.rememberMs === Number.POSITIVE_INFINITY) return;
+  checkRange("rememberMs", options.rememberMs, 1000, TTL_MAX_MS, "10 years, or Infinity");
 }
 
 export function checkName(name: string): void {

@@ -5,15 +5,16 @@
 
 import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft/internal";
-import type { Clock, Signal, Timer } from "@holdfast/replica";
+import type { Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { shown } from "../known-options.ts";
-import type { Observe } from "../machine/machine-events.ts";
-import type { StorePort } from "../store-port.ts";
+import { showAs } from "../show-as.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
 import { bytesOf, queueKey } from "./keys.ts";
+import type { LossCause } from "./lost-lease.ts";
+import { detached, type Platform } from "./platform.ts";
 import type { Throttle } from "./throttle.ts";
 
 /**
@@ -80,46 +81,6 @@ export class LeaseEnded extends Error {
   }
 }
 
-/** What recipes need of the platform. */
-export interface Platform {
-  readonly store: StorePort;
-  readonly clock: Clock;
-  /** The wall clock, in ms. While the machine sleeps, it goes on and `clock` may stand still. */
-  readonly date: () => number;
-  readonly createController: () => {
-    readonly signal: LeaseSignal;
-    abort(reason: unknown): void;
-  };
-  /** Returns a random number of 63 bits, above 0. */
-  readonly drawLeaseId: () => bigint;
-  /** From `drawLeaseId`, if the host notes it for the next process (locks-14). */
-  readonly firstLeaseId?: bigint;
-  /** The name of this process, for people who look at the keys in the store. */
-  readonly holder: string;
-  /** The memory that unfinished lists, maps and watches may take together. Default: no limit. */
-  readonly listBytesMax?: number;
-  /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
-  readonly observe?: Observe;
-  /** Logs a routine event at the level `debug`. Never throws. */
-  readonly debug?: (event: string, text: string) => void;
-  /** Calls `run` outside of the caller's asynchronous context. Default: it stays there. */
-  readonly detach?: <T>(run: () => T) => T;
-  /**
-   * Calls `run` once nothing else can happen at this moment, which only a test cluster can tell.
-   * There it replaces the pause in which others may act, so that schedules are exactly on time.
-   */
-  readonly whenSettled?: (run: () => void) => Timer;
-  /** Called during `close` if tasks are still working. Undefined if no other member is left. */
-  readonly openStandIn?: () => Promise<StandIn | undefined>;
-}
-
-/** A connection that outlasts the handle. Neither it nor its timers keep the process alive. */
-export interface StandIn {
-  readonly store: StorePort;
-  readonly clock: Clock;
-  close(): Promise<void>;
-}
-
 /** What the owner of a lease decides. */
 interface LeaseTerms {
   readonly ttlMs: number | undefined;
@@ -137,11 +98,13 @@ interface LeaseTerms {
     delete(lease: HeldLease): void;
   };
   readonly revokes: Throttle;
+  /** Called at most once, if the lease ends while its holder relies on it. */
+  readonly onLost: (lease: HeldLease, cause: LossCause) => void;
 }
 
 export const TTL_MS = 10_000;
 
-/** Long enough for an election. A process that stops doesn't wait longer for the cluster. */
+/** Long enough for an election. A caller of `release` doesn't wait longer for the cluster. */
 export const RELEASE_MS = 5000;
 
 /**
@@ -189,6 +152,8 @@ export class HeldLease implements Lease {
   isWaiting = false;
   /** It has ended for lack of renewals, not by the will of its caller or an operator. */
   hasLapsed = false;
+  /** It has ended while its holder relied on it, and that was reported. */
+  isLost = false;
   /** See `LeaseTerms`. */
   keepMs: number;
   /** A write that needs the lease, so the store must not end it before. */
@@ -225,6 +190,9 @@ export class HeldLease implements Lease {
   /** Set if the time runs out between two ticks. */
   #timer: Timer | undefined;
   #release: Promise<void> | undefined;
+  /** The age at which the last long pause of this process has ended. */
+  #resumedMs = Number.NEGATIVE_INFINITY;
+  #onLastWrite: (() => void) | undefined;
 
   /** The caller must now send the command that grants the lease. */
   constructor(platform: Platform, name: string, terms: LeaseTerms) {
@@ -308,6 +276,7 @@ export class HeldLease implements Lease {
   /** Called regularly with the times of both clocks (locks-3). */
   tick(steadyMs: number, dateMs: number): void {
     const ageMs = this.#ageAt(steadyMs, dateMs);
+    this.#notePause(ageMs);
     this.#look = { ageMs, steadyMs, dateMs };
     if (this.#confirmedMs + this.#holdMs - ageMs <= CHECK_MS) this.#checkInTime();
     // A task releases it at its end, which `close` waits for.
@@ -341,6 +310,22 @@ export class HeldLease implements Lease {
     );
   }
 
+  /** The task has ended, and this write stores its outcome. */
+  writesLast(write: Promise<unknown>): void {
+    if (this.#restMs() <= 0) this.#noteLoss();
+    this.lastWrite = write;
+    this.#onLastWrite?.();
+  }
+
+  /** Resolves when the task has ended. It has only one caller, which is `close`. */
+  untilTaskEnds(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onLastWrite = resolve;
+      if (this.lastWrite !== undefined) resolve();
+      else void this.released.then(resolve);
+    });
+  }
+
   /** The last write has also revoked the lease. */
   revoked(): void {
     this.#mayExist = Promise.resolve(false);
@@ -359,6 +344,7 @@ export class HeldLease implements Lease {
   /** Takes note of what the store has under the key. */
   found(kv: KeyValue | undefined): void {
     if (this.owns(kv)) return;
+    this.#noteLoss();
     this.#over.fire();
     // The store ends no lease by itself before its time has run out here (locks-2).
     if (this.#check() <= 0) this.#lapse();
@@ -381,6 +367,8 @@ export class HeldLease implements Lease {
 
   /** Like `release`, for callers that don't wait. */
   drop(): void {
+    // A task that has blocked the event loop ends before any timer has seen its lease run out.
+    if (this.#restMs() <= 0) this.#noteLoss();
     this.#terms.keeper.delete(this);
     this.#over.fire();
     this.#releasing.open();
@@ -429,12 +417,30 @@ export class HeldLease implements Lease {
 
   /** Returns the time that is left, in ms. */
   #check(): number {
-    const restMs = this.#confirmedMs + this.#holdMs - this.#ageMs();
+    const restMs = this.#restMs();
     if (restMs <= 0 && !this.isWaiting) this.#lapse();
     return restMs;
   }
 
+  #restMs(): number {
+    return this.#confirmedMs + this.#holdMs - this.#ageMs();
+  }
+
+  #notePause(ageMs: number): void {
+    if (ageMs - this.#look.ageMs > this.#holdMs / RENEWALS_PER_HOLD) this.#resumedMs = ageMs;
+  }
+
+  #noteLoss(): void {
+    const ageMs = this.#ageMs();
+    if (this.isLost || !this.isHolding || this.lastWrite || !this.#isKept(ageMs)) return;
+    this.isLost = true;
+    this.#notePause(ageMs);
+    const lapse = this.#resumedMs > this.#confirmedMs ? "paused" : "unconfirmed";
+    this.#terms.onLost(this, this.#restMs() > 0 ? "deleted" : lapse);
+  }
+
   #lapse(): void {
+    this.#noteLoss();
     if (this.#why !== undefined) return;
     this.hasLapsed = true;
     this.fire("may have ended: the cluster hasn't confirmed it in time");
@@ -451,10 +457,6 @@ export class HeldLease implements Lease {
   }
 }
 
-export function detached<T>({ detach }: Platform, run: () => T): T {
-  return detach === undefined ? run() : detach(run);
-}
-
 /** Resolves once a command that has failed with `error` can no longer be on its way. */
 async function mayHaveRun(error: unknown): Promise<boolean> {
   const outcome = error instanceof Unknown ? await error.outcome().catch((why) => why) : error;
@@ -462,3 +464,8 @@ async function mayHaveRun(error: unknown): Promise<boolean> {
 }
 
 shareClasses({ LeaseEnded, HeldLease });
+// The run of a schedule is a lease with two more fields.
+showAs(HeldLease, "Lease", (lease: HeldLease & { dueAt?: object; attempt?: number }) => {
+  const { name, token, dueAt, attempt } = lease;
+  return { name, token, ...(dueAt && { dueAt, attempt }) };
+});

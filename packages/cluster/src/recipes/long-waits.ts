@@ -11,7 +11,8 @@
 import type { Timer } from "@holdfast/replica";
 import { shown } from "../known-options.ts";
 import { isPlainLease, isTermLease } from "./keys.ts";
-import type { HeldLease, Platform } from "./lease.ts";
+import type { HeldLease } from "./lease.ts";
+import type { Platform } from "./platform.ts";
 import { readHolder } from "./queue.ts";
 
 interface Wait {

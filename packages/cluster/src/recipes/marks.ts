@@ -10,7 +10,8 @@ import type { TtlLease } from "../keyspace/ttl-leases.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { encodeJson } from "./json-value.ts";
 import { bytesOf } from "./keys.ts";
-import type { HeldLease, Platform } from "./lease.ts";
+import type { HeldLease } from "./lease.ts";
+import type { Platform } from "./platform.ts";
 import { answerOf, isRefusal } from "./store-answer.ts";
 
 /** Whether the job has a mark. Rejects like `StorePort.range`. */

@@ -6,18 +6,22 @@ import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
-import { noTimeout } from "../waiting/deadline.ts";
+import { CloseDeadline } from "../waiting/close-deadline.ts";
+import { Deadline, noTimeout } from "../waiting/deadline.ts";
 import { isBusy, OVERLOADED, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
 import { type Arrival, busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
-import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
+import { HeldLease, type Lease, RELEASE_MS } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { LongWaits } from "./long-waits.ts";
+import { type LossCause, lossText } from "./lost-lease.ts";
+import type { Platform, StandIn } from "./platform.ts";
 import { readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
 import { hasSuccessor } from "./successors.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
+import type { WorkLog } from "./work-log.ts";
 
 /** What a call asks for. */
 export interface Claim {
@@ -59,6 +63,7 @@ const JOB_MS_MAX = 8000;
 const WATCHED_MAX = 5000;
 
 export class OwnedLeases {
+  readonly log: WorkLog;
   readonly #platform: Platform;
   readonly #waiters: Waiters;
   readonly #keeper: LeaseKeeper;
@@ -76,7 +81,8 @@ export class OwnedLeases {
   /** The leases that outlast `close`. Undefined until it frees the others. */
   #kept: ReadonlySet<HeldLease> | undefined;
 
-  constructor(platform: Platform) {
+  constructor(platform: Platform, log: WorkLog) {
+    this.log = log;
     this.#platform = platform;
     this.#starts = new CallWindow(platform.clock, STARTS);
     this.#waiters = new Waiters(platform);
@@ -207,8 +213,12 @@ export class OwnedLeases {
   /**
    * Fires all signals, gives work `graceMs` to end, and only then frees the names (locks-6). Work
    * that takes longer keeps its name if there is a stand-in, and is logged in any case.
+   * Resolves with the time that is left for further waits for the cluster.
    */
-  async close(graceMs: number, openStandIn?: () => Promise<StandIn | undefined>): Promise<void> {
+  async close(
+    graceMs: number,
+    openStandIn?: () => Promise<StandIn | undefined>,
+  ): Promise<Deadline> {
     const { clock } = this.#platform;
     this.#closing.fire();
     const leases = [...this.#leases];
@@ -218,8 +228,12 @@ export class OwnedLeases {
     // Also locks without a task: the work may have taken them.
     for (const lease of leases) if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
     await this.#forEach(leases, (lease) => lease.fire("ends, as the cluster is being closed"));
-    const released = Promise.all(working.map(({ lease }) => lease.released));
-    await settles(clock, released, { timeoutMs: graceMs, signal: this.#stopped });
+    const grace = new Deadline(clock, { timeoutMs: graceMs, signal: this.#stopped });
+    await settles(clock, Promise.all(working.map(({ lease }) => lease.untilTaskEnds())), grace);
+    const deadline = new CloseDeadline(clock);
+    for (const { ended } of this.#leases)
+      void ended.then(() => this.#stopped.aborted || deadline.restart());
+    await deadline.wait(Promise.all(working.map(({ lease }) => lease.released)), grace);
     const late = working.filter(({ lease }) => isAtWork(lease));
     const standIn = late.length > 0 ? await openStandIn?.() : undefined;
     for (const { lease, keepMs } of late) {
@@ -228,9 +242,13 @@ export class OwnedLeases {
     }
     const kept = new Set(standIn === undefined ? [] : late.map(({ lease }) => lease));
     this.#kept = kept;
-    await this.#free([...this.#leases].filter((lease) => !kept.has(lease)));
+    await this.#free(
+      [...this.#leases].filter((lease) => !kept.has(lease)),
+      deadline,
+    );
     if (standIn === undefined) this.#stopped.fire();
     else void this.#keep([...kept], standIn);
+    return deadline;
   }
 
   /** The port has stopped, so nothing can renew or release the leases. */
@@ -244,10 +262,14 @@ export class OwnedLeases {
     }
   }
 
-  async #free(leases: readonly HeldLease[]): Promise<void> {
+  async #free(leases: readonly HeldLease[], deadline: CloseDeadline): Promise<void> {
     await this.#forEach(leases, (lease) => lease.drop());
     const ended = Promise.all(leases.map((one) => one.ended));
-    await settles(this.#platform.clock, ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
+    await deadline.wait(ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
+    for (const { name } of leases.filter((one) => one.lastWrite && this.#leases.has(one))) {
+      const problem = `closes before the cluster has confirmed the end of the job ${shown(name)}`;
+      this.log.warn("unrecorded", name, `${problem}, so it may run again: stop members one by one`);
+    }
   }
 
   /** Other events get turns if there are thousands. */
@@ -262,7 +284,7 @@ export class OwnedLeases {
 
   async #keep(leases: readonly HeldLease[], standIn: StandIn): Promise<void> {
     await Promise.all(leases.map((one) => one.released));
-    await this.#free(leases);
+    await this.#free(leases, new CloseDeadline(this.#platform.clock));
     this.#stopped.fire();
     await standIn.close();
   }
@@ -274,8 +296,16 @@ export class OwnedLeases {
       : "frees the name, so another process may run beside it";
     const problem = `closes while the task of ${shown(name)} still works after ${graceMs} ms`;
     const text = `${problem}, and ${sequel}: make the task obey its signal, or raise graceMs`;
-    this.#platform.observe?.({ kind: "task", subject: name, text });
+    this.log.warn("late", name, text);
   }
+
+  readonly #onLost = (lease: HeldLease, cause: LossCause): void => {
+    const { id, name } = lease;
+    // An operator cancels the run of a schedule by deleting its key, and the runner logs that.
+    if (cause === "deleted" && "dueAt" in lease) return;
+    this.log.warn(cause, name, lossText(name, id, cause));
+    this.#platform.onLeaseLost?.(id, name);
+  };
 
   /** Runs `start` once the cluster has time for it (overload-1). */
   async #inTurn(
@@ -365,7 +395,7 @@ export class OwnedLeases {
   #newLease({ name, options, keepMs = 0, isTerm = false }: Omit<Claim, "deadline">): HeldLease {
     const { ttlMs, signal } = options;
     const [stopped, keeper, revokes] = [this.#stopped, this.#keeper, this.#revokes];
-    const terms = { ttlMs, signal, keepMs, isTerm, stopped, keeper, revokes };
+    const terms = { ttlMs, signal, keepMs, isTerm, stopped, keeper, revokes, onLost: this.#onLost };
     const lease = new HeldLease(this.#platform, name, terms);
     this.#leases.add(lease);
     void lease.ended.then(() => this.#leases.delete(lease));

@@ -3,12 +3,13 @@
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import { shown } from "../known-options.ts";
 import { Scheduler } from "../schedules/scheduler.ts";
 import { retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Jobs } from "./jobs.ts";
 import { runTerms } from "./lead-task.ts";
-import type { HeldLease, Lease, LeaseOptions, Platform } from "./lease.ts";
+import type { HeldLease, Lease, LeaseOptions } from "./lease.ts";
 import {
   checkName,
   checkOptions,
@@ -20,11 +21,13 @@ import {
   REMEMBER_MS,
 } from "./lease-options.ts";
 import { type Claim, OwnedLeases } from "./owned-leases.ts";
+import type { Platform } from "./platform.ts";
 import { readHolder } from "./queue.ts";
 import { QueueDeadline } from "./queue-deadline.ts";
 import type { Read } from "./read-keys.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
 import { StandInSwitch } from "./stand-in.ts";
+import { WorkLog } from "./work-log.ts";
 
 /** Who holds a name. */
 export interface NameHolder {
@@ -48,6 +51,7 @@ const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
  */
 export class Recipes {
   readonly scheduler: Scheduler;
+  readonly log: WorkLog;
   readonly #platform: Platform;
   readonly #switch: StandInSwitch;
   readonly #leases: OwnedLeases;
@@ -57,7 +61,8 @@ export class Recipes {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.#switch = new StandInSwitch(platform);
-    this.#leases = new OwnedLeases(this.#switch.platform);
+    this.log = new WorkLog(platform);
+    this.#leases = new OwnedLeases(this.#switch.platform, this.log);
     this.#jobs = new Jobs(this.#switch.platform, this.#leases);
     this.scheduler = new Scheduler(this.#switch.platform, this.#leases);
   }
@@ -124,7 +129,7 @@ export class Recipes {
     const { retryMs, ...ofLease } = options;
     const terms = this.lead(name, ofLease);
     const unwanted = new JoinedSignal(options.signal, this.#leases.closing);
-    await runTerms(this.#platform, terms, task, unwanted, retryMs).finally(unwanted.fire);
+    await runTerms(this.#platform, this.log, terms, task, unwanted, retryMs).finally(unwanted.fire);
   }
 
   async once(
@@ -144,7 +149,7 @@ export class Recipes {
     let map = this.#maps.get(name);
     if (map === undefined) {
       if (this.#leases.stopped.aborted) this.#leases.checkOpen();
-      map = LiveMap.open(this.#platform, name, () => this.#maps.delete(name));
+      map = LiveMap.open(this.#platform, this.log, name, () => this.#maps.delete(name));
       this.#maps.set(name, map);
       map.catch(() => this.#maps.delete(name));
     }
@@ -157,14 +162,19 @@ export class Recipes {
     this.#closeMaps(error);
   }
 
-  /** Releases all names and ends all loops. Call it before the store is closed. */
-  async close(graceMs?: number): Promise<void> {
+  /**
+   * Releases all names and ends all loops. Call it before the store is closed. Resolves with the
+   * time for which the port may still wait for the cluster, in ms.
+   */
+  async close(graceMs?: number): Promise<number> {
     // A program that sets a limit relies on the names being free after it.
-    if (graceMs !== undefined) await this.#leases.close(graceMs);
-    else await this.#leases.close(GRACE_MS, () => this.#switch.open());
-    await keySpaceOf(this.#platform).order.drained(WRITES_MS);
+    const openStandIn = graceMs === undefined ? () => this.#switch.open() : undefined;
+    const deadline = await this.#leases.close(graceMs ?? GRACE_MS, openStandIn);
+    await keySpaceOf(this.#platform).order.drained(Math.min(WRITES_MS, deadline.timeoutMs));
     // Last, as work that winds down may use them.
     this.#closeMaps();
+    this.log.flush();
+    return deadline.timeoutMs;
   }
 
   #closeMaps(error?: Error): void {
@@ -182,10 +192,14 @@ export class Recipes {
     const { closing } = this.#leases;
     // A loop around this one would never let the process end.
     this.#leases.checkOpen();
+    const stall = this.log.stallOf(name, `can't ask for the lead of ${shown(name)}`);
     for (let failures = 0; !closing.aborted && options.signal?.aborted !== true; ) {
       const term = await this.#nextTerm(name, options, failures);
-      failures = term === undefined ? failures + 1 : 0;
-      if (term === undefined) continue;
+      if (term instanceof NotDone) {
+        stall(term, ++failures);
+        continue;
+      }
+      failures = 0;
       try {
         if (!term.signal.aborted) yield term;
       } finally {
@@ -195,12 +209,12 @@ export class Recipes {
     this.#leases.checkWell();
   }
 
-  /** Undefined after a failure that may pass. That of this member doesn't. */
+  /** Resolves with a failure that may pass, after a pause. That of this member doesn't pass. */
   async #nextTerm(
     name: string,
     options: LeaseOptions,
     failures: number,
-  ): Promise<HeldLease | undefined> {
+  ): Promise<HeldLease | NotDone> {
     try {
       const claim = this.#claim(name, options, TERM_KEEP_MS);
       return await this.#leases.acquire({ ...claim, isTerm: true, isStandby: true });
@@ -210,7 +224,7 @@ export class Recipes {
       const { clock } = this.#platform;
       await pause(clock, retryMs(clock, failures + 1), unwanted);
       unwanted.fire();
-      return undefined;
+      return error;
     }
   }
 }

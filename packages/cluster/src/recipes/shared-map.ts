@@ -13,17 +13,20 @@ import {
   type Written,
 } from "../keyspace/key-space.ts";
 import { knownArguments, shown } from "../known-options.ts";
+import { showAs } from "../show-as.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { retryMs } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { Meter, type Steps } from "../waiting/steps.ts";
 import { encodeJson } from "./json-value.ts";
-import { detached, type Platform } from "./lease.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
+import { detached, type Platform } from "./platform.ts";
 import { isTooLarge, readKeys } from "./read-keys.ts";
 import { SMALL_BYTES } from "./read-memory.ts";
+import { errorText } from "./task-errors.ts";
+import type { WorkLog } from "./work-log.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each
@@ -76,6 +79,10 @@ export class LiveMap<V> implements SharedMap<V> {
   #release = (): void => {};
   #isDropped = false;
 
+  static {
+    showAs(LiveMap, "Shared", (map) => map.#copy.values);
+  }
+
   private constructor(platform: Platform, name: string) {
     this.#platform = platform;
     this.#space = keySpaceOf(platform);
@@ -85,16 +92,25 @@ export class LiveMap<V> implements SharedMap<V> {
   }
 
   /** Calls `onDrop` if the map later outgrows the memory. */
-  static async open<V>(platform: Platform, name: string, onDrop: () => void): Promise<LiveMap<V>> {
+  static async open<V>(
+    platform: Platform,
+    log: WorkLog,
+    name: string,
+    onDrop: () => void,
+  ): Promise<LiveMap<V>> {
     const map = new LiveMap<V>(platform, name);
     await map.#load({}, { isFirst: true });
-    map.#follow().catch((error: unknown) => {
-      map.close(error);
-      if (!isTooLarge(error)) return;
-      map.#isDropped = true;
-      map.#copy = new MapCopy(map.#layout);
-      onDrop();
-    });
+    map
+      .#follow(log.stallOf(name, `can't update the map ${shown(name)}`))
+      .catch((error: unknown) => {
+        const text = `has stopped updating the map ${shown(name)}: ${errorText(error)}`;
+        if (!map.#stop.aborted) log.warn("map", name, text);
+        map.close(error);
+        if (!isTooLarge(error)) return;
+        map.#isDropped = true;
+        map.#copy = new MapCopy(map.#layout);
+        onDrop();
+      });
     return map;
   }
 
@@ -155,7 +171,11 @@ export class LiveMap<V> implements SharedMap<V> {
     const txn = this.#layout.put(key, json, id);
     const written = this.#write({ txn, leases, ttlsMs, instead }, limits);
     const seen = this.#seen(written, limits, ({ revision }) => this.#revision >= revision);
-    return readFrom(seen, () => undefined);
+    try {
+      await readFrom(seen, () => undefined);
+    } catch (error) {
+      throw this.#platform.failures?.note(error) ?? error;
+    }
   }
 
   async delete(...args: [key: string, options?: KvCallOptions]): Promise<boolean> {
@@ -167,7 +187,11 @@ export class LiveMap<V> implements SharedMap<V> {
     // If nothing was deleted, the revision may belong to other keys and be reported much later.
     const isShown = (done: Written): boolean =>
       this.#revision >= done.revision || (deletedBy(done) === 0 && !this.#copy.values.has(key));
-    return readFrom(this.#seen(written, limits, isShown), (done) => deletedBy(done) > 0);
+    try {
+      return await readFrom(this.#seen(written, limits, isShown), (done) => deletedBy(done) > 0);
+    } catch (error) {
+      throw this.#platform.failures?.note(error) ?? error;
+    }
   }
 
   changes(...args: []): AsyncIterable<MapChange<V>> {
@@ -207,7 +231,7 @@ export class LiveMap<V> implements SharedMap<V> {
     return done;
   }
 
-  async #follow(): Promise<void> {
+  async #follow(onFailure: (error: Error, failures: number) => void): Promise<void> {
     const signal = this.#stop;
     const { clock } = this.#platform;
     for (let failures = 0; !signal.aborted; ) {
@@ -219,6 +243,7 @@ export class LiveMap<V> implements SharedMap<V> {
         if (!(error instanceof NotDone || error instanceof Refused) || isTooLarge(error))
           throw error;
         failures = this.#revision > revision ? 1 : failures + 1;
+        onFailure(error, failures);
         await pause(clock, retryMs(clock, failures), signal);
       }
     }

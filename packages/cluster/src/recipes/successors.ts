@@ -3,7 +3,8 @@
 import type { Signal } from "@holdfast/replica";
 import { noTimeout } from "../waiting/deadline.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
-import type { HeldLease, Platform } from "./lease.ts";
+import type { HeldLease } from "./lease.ts";
+import type { Platform } from "./platform.ts";
 import { holderIn, readQueue } from "./queue.ts";
 import type { Read } from "./read-keys.ts";
 

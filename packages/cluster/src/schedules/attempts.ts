@@ -31,7 +31,7 @@ export function isHopeless({ attempts, failures }: Run): boolean {
 /** With a message, the run has failed. */
 export function ended(
   record: ScheduleRecord,
-  { dueAt, attempts }: Run,
+  { dueAt, attempts, holder }: Run,
   now: number,
   message?: string,
 ): ScheduleRecord {
@@ -39,7 +39,7 @@ export function ended(
   return {
     ...record,
     run: undefined,
-    last: { dueAt, endedAt: now, attempts, hasFailed },
+    last: { dueAt, endedAt: now, attempts, hasFailed, ...(hasFailed && { holder }) },
     error: hasFailed ? errorOf(message, now) : record.error,
     runs: record.runs + 1,
     failedRuns: record.failedRuns + Number(hasFailed),

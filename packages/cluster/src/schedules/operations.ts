@@ -6,8 +6,8 @@ import type { KvCallOptions } from "../handle/kv-types.ts";
 import type { Publisher } from "../handle/publisher.ts";
 import { checkCallOptions } from "../keyspace/call-options.ts";
 import { knownArguments } from "../known-options.ts";
-import type { Platform } from "../recipes/lease.ts";
 import { checkName } from "../recipes/lease-options.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
@@ -21,9 +21,8 @@ import {
   type Stored,
   scheduleName,
   storedIn,
-  swapRecord,
 } from "./record.ts";
-import { cancelRun, removeRecord } from "./run-control.ts";
+import { cancelRun, removeRecord, requestRun, updateRecord } from "./run-control.ts";
 import type { Schedule } from "./schedule.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
@@ -90,10 +89,7 @@ export class Schedules {
       const [name, options = {}] = knownArguments("schedules.run", args, 2);
       checkName(name);
       const limits = await this.#begin(options, this.#scheduler.named(name));
-      const stored = await readRecord(this.#platform.store, name, limits);
-      const request: Change = (record) =>
-        record.isRequested === true ? undefined : { ...record, isRequested: true };
-      return (await this.#update(name, stored, request, limits)) !== undefined;
+      return requestRun(this.#platform.store, name, limits);
     });
   }
 
@@ -149,7 +145,7 @@ export class Schedules {
       const [options = {}] = knownArguments("schedules.repair", args, 1);
       const repair: Change = (record) => repaired(record, this.#platform.date());
       return this.#mapAll(await this.#beginScan(options), async (name, stored, limits) => {
-        const outcome = await this.#update(name, stored, repair, limits);
+        const outcome = await updateRecord(this.#platform.store, name, stored, repair, limits);
         return outcome === "changed" ? name : undefined;
       });
     });
@@ -220,24 +216,6 @@ export class Schedules {
     const { store, date } = this.#platform;
     const { count } = await store.range({ key: holderKey(name, record.run) }, limits);
     return count > 0 ? scheduleStatus({ name, record, isRunning: true }, date()) : undefined;
-  }
-
-  /** Applies `change` to the newest record. Resolves with undefined if there is none. */
-  async #update(
-    name: string,
-    first: Stored,
-    change: Change,
-    limits: CallOptions,
-  ): Promise<"changed" | "unchanged" | undefined> {
-    for (let stored = first; stored.record !== undefined; ) {
-      const record = change(stored.record);
-      if (record === undefined) return "unchanged";
-      const swap = { name, version: stored.version, record };
-      const now = await swapRecord(this.#platform.store, swap, limits);
-      if (now.isWritten) return "changed";
-      stored = now;
-    }
-    return undefined;
   }
 }
 

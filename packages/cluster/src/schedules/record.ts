@@ -63,6 +63,8 @@ export interface EndedRun {
   readonly endedAt: number;
   readonly attempts: number;
   readonly hasFailed: boolean;
+  /** The process of the last attempt, if the run has failed. Absent before version 0.8. */
+  readonly holder?: string | undefined;
   readonly stoppedBy?: RunStop | undefined;
 }
 

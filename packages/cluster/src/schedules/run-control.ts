@@ -1,16 +1,17 @@
 /**
- * The writes of operators that involve both the record of a schedule and the lock of its run. Each
- * is one transaction, so a run never holds the name without being listed (schedules-7). All calls
+ * The writes of operators to a schedule. One that involves both the record and the lock of a run is
+ * one transaction, so a run never holds the name without being listed (schedules-7). All calls
  * reject like the store.
  */
 
 import type { Compare, KeyValue, Operation } from "@holdfast/kv";
 import { bytesOf } from "../recipes/keys.ts";
-import type { Platform } from "../recipes/lease.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { answerOf } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { ended, stopped } from "./attempts.ts";
+import type { Change } from "./followed-record.ts";
 import {
   decodeRecord,
   holderKey,
@@ -18,14 +19,46 @@ import {
   readRecord,
   recordKey,
   removedKey,
+  type Stored,
   swapRecord,
 } from "./record.ts";
 
 const CANCELED = "The run was canceled by an operator";
 
+/** Applies `change` to the newest record. Resolves with undefined if there is none. */
+export async function updateRecord(
+  store: StorePort,
+  name: string,
+  first: Stored,
+  change: Change,
+  limits: CallOptions,
+): Promise<"changed" | "unchanged" | undefined> {
+  for (let stored = first; stored.record !== undefined; ) {
+    const record = change(stored.record);
+    if (record === undefined) return "unchanged";
+    const swap = { name, version: stored.version, record };
+    const now = await swapRecord(store, swap, limits);
+    if (now.isWritten) return "changed";
+    stored = now;
+  }
+  return undefined;
+}
+
+/** See `Schedules.run`. */
+export async function requestRun(
+  store: StorePort,
+  name: string,
+  limits: CallOptions,
+): Promise<boolean> {
+  const stored = await readRecord(store, name, limits);
+  const request: Change = (record) =>
+    record.isRequested === true ? undefined : { ...record, isRequested: true };
+  return (await updateRecord(store, name, stored, request, limits)) !== undefined;
+}
+
 /** See `Schedules.cancel`. The holder needn't take part, so it may be paused or of any version. */
 export async function cancelRun(
-  { store, date }: Platform,
+  { store, date }: Pick<Platform, "store" | "date">,
   name: string,
   limits: CallOptions,
 ): Promise<boolean> {

@@ -5,8 +5,9 @@
  */
 
 import type { Signal } from "@holdfast/replica";
-import type { HeldLease, Platform } from "../recipes/lease.ts";
+import type { HeldLease } from "../recipes/lease.ts";
 import type { OwnedLeases } from "../recipes/owned-leases.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { QueueDeadline } from "../recipes/queue-deadline.ts";
 import { errorText, isAbort } from "../recipes/task-errors.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
@@ -57,6 +58,8 @@ export interface ScheduleParts {
 const START_MS = 1000;
 /** A wait for the name is worth a warning if no run begins or ends in this time. */
 const TAKEN_MS = 30_000;
+/** So is a task that keeps the next run waiting for this long. */
+const OVERRUN_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
 
@@ -68,6 +71,8 @@ export class Runner {
   /** The id of the last run whose task has returned here. */
   #returned: number | undefined;
   #isInTask = false;
+  /** The last attempt has overrun, but ended well. A task that is always slow warns only once. */
+  #hasOverrun = false;
   /** Set while this process waits for the name. Firing it ends the wait. */
   #wait: JoinedSignal | undefined;
 
@@ -174,6 +179,7 @@ export class Runner {
     const { timeoutMs } = policy;
     const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
     let timeout: Error | undefined;
+    let hasOverrun = false;
     this.#isInTask = true;
     const ending = await supervise(() => leases.start(task, given), {
       clock: platform.clock,
@@ -183,10 +189,17 @@ export class Runner {
         timeout = new Error(`The attempt has reached its time limit of ${timeoutMs} ms`);
         lease.fire(`has reached its time limit of ${timeoutMs} ms`);
       },
+      onPoll: () => {
+        const dueAt = Math.max(this.#copy.record?.next ?? NEVER, run.beganAt);
+        if (hasOverrun || platform.date() < dueAt + OVERRUN_MS) return;
+        hasOverrun = true;
+        if (!this.#hasOverrun) log.overruns(name, run);
+      },
       // A task that has only lost its lease may still finish its run (schedules-2).
       isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
     }).catch((error: unknown) => ({ error }));
     this.#isInTask = false;
+    this.#hasOverrun = hasOverrun && ending === "returned";
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
     if (ending === "returned") return this.#succeed(lease, run, timeout);
@@ -227,7 +240,8 @@ export class Runner {
     const isObeying = isAbort(error, lease.signal);
     // Neither is a failure of the run: the next holder takes over.
     if (isObeying || unwanted.aborted) {
-      if (!(isObeying && unwanted.aborted)) log.interrupted(name, run, error);
+      const isExplained = unwanted.aborted || (lease.isLost && lease.hasLapsed);
+      if (!(isObeying && isExplained)) log.interrupted(name, run, error);
       return;
     }
     // In a test cluster, attempts are exactly on time.
@@ -247,10 +261,11 @@ export class Runner {
   async #end(lease: HeldLease, change: Change): Promise<void> {
     const isOwn = ({ run }: ScheduleRecord): boolean =>
       run?.token === lease.token && run.retryAt === undefined;
-    lease.lastWrite = this.#copy.update(
+    const write = this.#copy.update(
       (record) => (isOwn(record) ? change(record) : undefined),
       this.#host.leases.stopped,
     );
-    await lease.lastWrite;
+    lease.writesLast(write);
+    await write;
   }
 }

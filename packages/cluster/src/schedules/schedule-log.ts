@@ -1,27 +1,27 @@
 /** The warnings of a process's schedules. They have no caller left to throw to, so they log. */
 
-import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
-import type { Platform } from "../recipes/lease.ts";
+import type { Platform } from "../recipes/platform.ts";
 import { errorText } from "../recipes/task-errors.ts";
+import { isPassing, type WorkLog } from "../recipes/work-log.ts";
 import { dateOf } from "./dates.ts";
 import type { Run } from "./record.ts";
 import { STARTING_MAX } from "./start-queue.ts";
 
-/** These pass by themselves, and the member or client reports the outage. */
-const QUIET_REASONS: readonly string[] = ["no-answer", "no-leader", "lease-ended", "overloaded"];
 const REPEAT_MS = 60_000;
 /** A run that has waited longer for others to start is worth a warning. */
 const QUEUED_MS = 10_000;
 
 export class ScheduleLog {
   readonly #platform: Platform;
+  readonly #batches: WorkLog;
   /** The causes that were logged in this minute. Thousands of schedules may have the same. */
   readonly #causes = new Set<string>();
   #forgetAt = Number.NEGATIVE_INFINITY;
 
-  constructor(platform: Platform) {
+  constructor(platform: Platform, batches: WorkLog) {
+    this.#batches = batches;
     this.#platform = platform;
   }
 
@@ -33,7 +33,11 @@ export class ScheduleLog {
 
   interrupted(name: string, run: Run, thrown: unknown): void {
     const sequel = "which will begin again unless it was canceled";
-    this.#warn(name, `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`);
+    this.#batches.warn(
+      "interrupted",
+      name,
+      `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`,
+    );
   }
 
   /** `reason` is that of the task's signal, if the task may have returned because of it. */
@@ -43,7 +47,11 @@ export class ScheduleLog {
       return;
     }
     const sequel = "its task has returned, so the run counts as done; to have it retried, throw";
-    this.#warn(name, `has cut short ${title(name, run)}: ${errorText(reason)}, but ${sequel}`);
+    this.#batches.warn(
+      "cut short",
+      name,
+      `has cut short ${title(name, run)}: ${errorText(reason)}, but ${sequel}`,
+    );
   }
 
   canceled(name: string, run: Run): void {
@@ -55,21 +63,30 @@ export class ScheduleLog {
     this.#warn(name, `no longer waits for ${title(name, run)}: ${remedy}`);
   }
 
+  overruns(name: string, run: Run): void {
+    const problem = `still works on ${title(name, run)}, so the next run is a minute late`;
+    const remedy = "if the task hangs, run holdfast jobs cancel, and give the schedule a timeoutMs";
+    this.#batches.warn("overrun", name, `${problem}: ${remedy}`);
+  }
+
   ranElsewhere(name: string, run: Run): void {
     const remedy = "if the task blocks the event loop, raise ttlMs";
-    this.#warn(name, `lost its lease in ${title(name, run)}, which ran elsewhere too: ${remedy}`);
+    this.#batches.warn(
+      "ran elsewhere",
+      name,
+      `lost its lease in ${title(name, run)}, which ran elsewhere too: ${remedy}`,
+    );
   }
 
   /** The rule has thrown, or the store refuses a request. */
   cannotRun(name: string, error: unknown): void {
-    const isQuiet = error instanceof NotDone && QUIET_REASONS.includes(error.reason);
-    if (isQuiet || !this.#isNew(textOf(error))) return;
+    if (isPassing(error) || !this.#isNew(textOf(error))) return;
     this.#warn(name, `can't run ${title(name)}: ${textOf(error)}`);
   }
 
   nameTaken(name: string): void {
     const remedy = "holdfast locks shows the holder; a lock or lead needs a name of its own";
-    this.#warn(name, `can't run ${title(name)}, as its name is taken: ${remedy}`);
+    this.#batches.warn("taken", name, `can't run ${title(name)}, as its name is taken: ${remedy}`);
   }
 
   duplicate(name: string): void {

@@ -6,9 +6,9 @@
 import { seedWord } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
-import type { Platform } from "../recipes/lease.ts";
 import { checkName, checkTask } from "../recipes/lease-options.ts";
 import type { OwnedLeases } from "../recipes/owned-leases.ts";
+import type { Platform } from "../recipes/platform.ts";
 import type { StoreEvents } from "../store-port.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
@@ -47,7 +47,7 @@ export class Scheduler implements ScheduleHost {
   constructor(platform: Platform, leases: OwnedLeases) {
     this.platform = platform;
     this.leases = leases;
-    this.log = new ScheduleLog(platform);
+    this.log = new ScheduleLog(platform, leases.log);
     this.turns = new Turns(platform.clock);
     this.starts = new StartQueue(platform.clock, this.draw);
   }

@@ -14,6 +14,8 @@ interface Supervision {
   /** May be Infinity. */
   readonly timeoutMs: number;
   readonly onTimeout: () => void;
+  /** Called about once a second while the task works within its time limit. */
+  readonly onPoll: () => void;
   readonly isCanceled: () => boolean;
 }
 
@@ -25,7 +27,7 @@ const POLL_MS = 1000;
 /** Calls the task, and rejects with its error unless it was abandoned before. */
 export async function supervise(
   task: () => unknown,
-  { clock, stopped, timeoutMs, onTimeout, isCanceled }: Supervision,
+  { clock, stopped, timeoutMs, onTimeout, onPoll, isCanceled }: Supervision,
 ): Promise<"returned" | "abandoned"> {
   const limitAt = clock.now() + timeoutMs;
   const work = Promise.resolve(task());
@@ -34,7 +36,10 @@ export async function supervise(
   const isBefore = (at: number): boolean => !over.aborted && clock.now() < at;
   const poll = (at: number) => pause(clock, Math.min(POLL_MS, Math.ceil(at - clock.now())), over);
 
-  while (isBefore(limitAt) && !isCanceled()) await poll(limitAt);
+  while (isBefore(limitAt) && !isCanceled()) {
+    onPoll();
+    await poll(limitAt);
+  }
   if (!over.aborted && !isCanceled()) onTimeout();
   const abandonAt = clock.now() + GRACE_MS;
   while (isBefore(abandonAt)) await poll(abandonAt);

@@ -14,7 +14,7 @@ export const OUTSIDE = "outside";
 /** Another copy of the command has taken its place, and may count. */
 export const SUPERSEDED = "superseded";
 
-const STOPPED: readonly string[] = ["closed", "failed"];
+export const STOPPED: readonly string[] = ["closed", "failed"];
 const BUSY: readonly string[] = [OVERLOADED, OLD_MEMBERS, OUTSIDE];
 const RETRYABLE: readonly string[] = [...BUSY, ...STOPPED, "no-leader", "no-machine", SUPERSEDED];
 const RETRY_MS = 100;

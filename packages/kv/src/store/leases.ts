@@ -63,6 +63,10 @@ export class Leases {
     return this.#leases.get(id);
   }
 
+  ids(): Iterable<bigint> {
+    return this.#leases.keys();
+  }
+
   terms(): readonly LeaseTerm[] {
     return [...this.#leases.values()].map(({ id, ttlS, deadlineMs }) => ({ id, ttlS, deadlineMs }));
   }

@@ -66,6 +66,8 @@ export class Store {
   readonly reads: StoreReads;
   /** @internal The values that must arrive before `resume` is called. */
   awaited: LateValues | undefined;
+  /** @internal Called for each lease whose time has run out. It must not use the store. */
+  onExpire: ((id: bigint) => void) | undefined;
   readonly #options: StoreOptions;
   /** What readers see: the keys up to the last complete revision. */
   readonly #complete: { keys: KeySpace; revision: number };
@@ -313,14 +315,7 @@ export class Store {
   lease(id: bigint): LeaseStatus | undefined {
     const lease = this.#leases.find(id);
     if (lease === undefined) return undefined;
-    const { versions } = this.#keys;
-    const keys = [...this.#leases.keysOf(id)].flatMap((keyNumber) => {
-      // A command that isn't complete may have changed the key.
-      const version = versions.asOf(this.#keys.newest(keyNumber), this.revision);
-      return version !== NONE && versions.lease(version) === id
-        ? [versions.key(version).slice()]
-        : [];
-    });
+    const keys = this.keysOnLease(id);
     const ttl = Math.floor((lease.deadlineMs - this.#timeMs) / 1000);
     const { deadlineMs, ttlS: grantedTtl } = lease;
     return { id, ttl, grantedTtl, deadlineMs, keys: keys.sort(compareBytes) };
@@ -339,6 +334,24 @@ export class Store {
   leaseIds(): readonly bigint[] {
     const terms = this.#leases.terms().toSorted((a, b) => a.deadlineMs - b.deadlineMs);
     return terms.map(({ id }) => id);
+  }
+
+  /** @internal Like `leaseIds`, in no order and without a copy. The store may change meanwhile. */
+  eachLeaseId(): Iterable<bigint> {
+    return this.#leases.ids();
+  }
+
+  /** @internal At most `limit` keys, in no order. */
+  keysOnLease(id: bigint, limit: number = Number.POSITIVE_INFINITY): Uint8Array[] {
+    const { versions } = this.#keys;
+    const keys: Uint8Array[] = [];
+    for (const keyNumber of this.#leases.keysOf(id)) {
+      // A command that isn't complete may have changed the key.
+      const version = versions.asOf(this.#keys.newest(keyNumber), this.revision);
+      if (version === NONE || versions.lease(version) !== id) continue;
+      if (keys.push(versions.key(version).slice()) >= limit) break;
+    }
+    return keys;
   }
 
   /** The users and roles, which commands change. A snapshot replaces this object. */
@@ -450,6 +463,7 @@ export class Store {
   *#expire(timeMs: number): Generator<undefined, CommandResponse> {
     const { writer } = this.#commands;
     for (const id of this.#leases.ended(timeMs)) {
+      this.onExpire?.(id);
       yield* writer.revoke(id);
       this.#endRevision();
     }

@@ -15,6 +15,7 @@ import { backoffMs, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";
 import { Barrier, DIFFERS } from "../consistency/quarantine.ts";
+import type { CallTimeouts } from "../health/call-timeouts.ts";
 import { Backoff } from "./backoff.ts";
 
 /** People may start the members one after the other, by hand. */
@@ -36,14 +37,17 @@ export class MemberCalls {
   /** Shared with the copies from `behind`. The first call that succeeds ends it. */
   readonly #starting: { until: number };
   readonly #backoff: Backoff;
+  readonly #timeouts: CallTimeouts | undefined;
   #proposals = 0;
 
   constructor(
     replica: MemberReplica,
     clock: Clock,
+    timeouts?: CallTimeouts,
     barrier: Barrier = new Barrier(),
     starting: { until: number } = { until: clock.now() + STARTING_MS },
   ) {
+    this.#timeouts = timeouts;
     this.barrier = barrier;
     this.replica = replica;
     this.clock = clock;
@@ -53,7 +57,7 @@ export class MemberCalls {
 
   /** A copy whose calls wait while `barrier` is closed, as they do for a leader. */
   behind(barrier: Barrier): MemberCalls {
-    return new MemberCalls(this.replica, this.clock, barrier, this.#starting);
+    return new MemberCalls(this.replica, this.clock, this.#timeouts, barrier, this.#starting);
   }
 
   /** The default time limit, in ms. Calls wait longer while the cluster may be starting. */
@@ -82,7 +86,8 @@ export class MemberCalls {
   /** Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. */
   async propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
     const deadline = this.deadlineOf(options);
-    if (deadline.timeoutMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
+    const limitMs = deadline.timeoutMs;
+    if (limitMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
     const nth = ++this.#proposals;
     for (let tries = 1; ; tries++) {
       let held: NotCommittedError | undefined;
@@ -92,9 +97,11 @@ export class MemberCalls {
         if (held !== undefined) throw held;
         const { result } = await this.replica.propose(bytes, deadline);
         this.#starting.until = STARTED;
+        this.#timeouts?.answered("writes");
         if (this.barrier.isHeld) await this.untilCompared(deadline);
         return this.barrier.pass(result);
       } catch (error) {
+        this.#noteFailure("writes", error, deadline, limitMs);
         await this.#beforeRetry(error, deadline, tries, nth, error === held);
       }
     }
@@ -103,8 +110,10 @@ export class MemberCalls {
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
   async read<T>(look: (readIndex: number) => T, options: CallOptions): Promise<T> {
     const deadline = this.deadlineOf(options);
+    const limitMs = deadline.timeoutMs;
     const checked = (readIndex: number): T => {
       this.#starting.until = STARTED;
+      this.#timeouts?.answered("reads");
       if (!this.barrier.isOpen) throw CLOSED;
       return look(readIndex);
     };
@@ -112,6 +121,7 @@ export class MemberCalls {
       try {
         return await this.replica.read(checked, deadline);
       } catch (error) {
+        this.#noteFailure("reads", error, deadline, limitMs);
         await this.#beforeRetry(error, deadline, tries);
       }
     }
@@ -134,6 +144,11 @@ export class MemberCalls {
     } catch (error) {
       throw this.#callError(error);
     }
+  }
+
+  #noteFailure(kind: "writes" | "reads", error: unknown, deadline: Deadline, limitMs: number) {
+    if (error instanceof NotCommittedError && isBusy(error.reason)) this.#timeouts?.answered(kind);
+    else if (deadline.timeoutMs <= TIMER_SLACK_MS) this.#timeouts?.timedOut(kind, limitMs);
   }
 
   /**

@@ -20,6 +20,7 @@
 
 import type { Replica, ReplicaStatus } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
+import type { CallTimeouts } from "./call-timeouts.ts";
 import { LoopDelay } from "./loop-delay.ts";
 import { RecentDelay } from "./recent-delay.ts";
 
@@ -47,6 +48,7 @@ export const CONDITIONS = {
   "directory-lost": ["unready", "resigns", "Put it back, or restart this member only."],
   "process-slow": ["ready", "yields", "Move long work off the event loop, or add CPU."],
   "peer-unreachable": ["ready", "fit", "Start that member, or check its address and firewall."],
+  "calls-time-out": ["ready", "fit", "Check the link to the leader, and its MTU."],
   certificate: ["ready", "fit", "Renew or correct the TLS files."],
   // It lasts until the next snapshot, which may never come, so it must not bar leadership.
   "snapshot-failed": ["ready", "fit", "Correct the cause before the log fills the disk."],
@@ -74,7 +76,7 @@ type ConditionCode = keyof typeof CONDITIONS;
 /** Something that is wrong with a member now. */
 export interface Condition {
   /** A stable name to alert on. The reference lists the codes, and later releases may add some. */
-  readonly code: string;
+  readonly code: ConditionCode | (string & {});
   /** The details, as the predicate of a sentence about the member: "knows no leader". */
   readonly text: string;
   /** What an operator can do about any condition with this code. */
@@ -85,6 +87,7 @@ export interface Condition {
 
 interface Sources {
   readonly replica: Pick<Replica<unknown>, "space" | "standing" | "status">;
+  readonly timeouts?: CallTimeouts;
   readonly machine?: { problems: readonly Condition[]; quota: { warning: string | undefined } };
 }
 
@@ -127,6 +130,8 @@ export class Health {
       ...this.sample(status),
       ...warningsIn(status, this.backups?.status.failure),
       ...raise("process-slow", this.loop.warning),
+      // A member that isn't ready already says why its calls fail.
+      ...raise("calls-time-out", !status.troubleCode && this.#sources.timeouts?.warning),
       ...raise("quota", this.#sources.machine?.quota.warning),
     ].sort((one, other) => CODES.indexOf(one.code) - CODES.indexOf(other.code));
     const disk = all.find(({ code }) => code.startsWith("disk-"));

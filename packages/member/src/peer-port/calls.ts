@@ -21,6 +21,8 @@ export interface HostAnswers {
     | {
         look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
         store(): Promise<unknown>;
+        problems(): unknown;
+        lockAges(prefix: string): unknown;
         machine(): unknown;
         state(request: OperatorRequest): unknown;
         names(request: OperatorRequest): unknown;
@@ -115,6 +117,16 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   names: {
     access: "root",
     answer: (request, { inspector }) => inspector?.names(request) ?? unknown(request),
+  },
+  // A client may list locks and schedules, too.
+  problems: {
+    access: "root",
+    answer: (request, { inspector }) => inspector?.problems() ?? unknown(request),
+  },
+  "lock-ages": {
+    access: "root",
+    answer: (request, { inspector }) =>
+      inspector?.lockAges(String(request["prefix"])) ?? unknown(request),
   },
   // A client may list keys, too.
   keys: {

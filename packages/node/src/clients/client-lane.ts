@@ -4,7 +4,6 @@
  */
 
 import type { Socket } from "node:net";
-import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
 import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
@@ -20,6 +19,7 @@ import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
 import type { MemberCheck, Transport } from "../network/transport.ts";
+import { performance } from "../system/performance.ts";
 import { setImmediate } from "../system/timers.ts";
 import { commonNameOf } from "../tls/certificate.ts";
 

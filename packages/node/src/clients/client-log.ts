@@ -7,6 +7,7 @@ import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
 import { type AnyLogger, writeLog } from "../observing/logger.ts";
 
+const UNSERVED = "finds no member that can serve it, so its calls, watches and maps wait";
 const SLOW =
   ", so its calls wait for their turn: give the members more CPU or a faster disk, or call less often";
 
@@ -22,6 +23,8 @@ export class ClientLog {
     const { kind } = event;
     if (kind === "connected") this.#write("info", kind, `is connected to ${event.member}`);
     else if (kind === "trouble") this.#write("warn", kind, `can't reach the cluster: ${event.why}`);
+    else if (kind === "unserved")
+      this.#write("warn", "trouble", `${UNSERVED} (${event.why}): run holdfast status`);
     else if (kind === "slow")
       this.#write("warn", kind, `gets late answers from ${event.member}${SLOW}`);
     else this.#write("info", kind, `has lost ${event.member}: ${event.why}`);

@@ -1,24 +1,15 @@
 /** What the live page shows of the store besides its keys. */
 
-import {
-  type HeldName,
-  heldNamesOf,
-  MARK_LEASE_MIN,
-  mapsOf,
-  type NameClaim,
-  OWNER,
-} from "@holdfast/cluster/internal";
+import { MARK_LEASE_MIN, mapsOf, OWNER } from "@holdfast/cluster/internal";
 import type { MemberStore, OpenWatch } from "@holdfast/member/internal";
-import type { LeasedKey, LeasePage, LockPage, StorePage, WatcherPage } from "./store-page.ts";
+import type { LeasedKey, LeasePage, StorePage, WatcherPage } from "./store-page.ts";
 
 type Store = MemberStore["local"];
 
 /** Of each list. */
 const ROWS_MAX = 100;
-/** Keys of a lease, holders and waiters of a name. */
+/** Keys of a lease. */
 const KEYS_MAX = 10;
-/** A client of etcd may have any value in its key. */
-const HOLDER_LENGTH_MAX = 100;
 
 /** `watchers` has the address of the client of each. */
 export async function inspectStore(
@@ -34,7 +25,6 @@ export async function inspectStore(
     const lease = await turns.run(() => leasePage(store, id, logTimeMs()));
     if (lease !== undefined) leases.push(lease);
   }
-  const { found: locks, isWhole: hasAllLocks } = await heldNamesOf(store, turns);
   const { found: maps, isWhole: hasAllMaps } = await mapsOf(store, turns);
   return {
     revision: store.revision,
@@ -45,23 +35,8 @@ export async function inspectStore(
     leases,
     watcherCount: watchers.size,
     watchers: [...watchers].slice(0, ROWS_MAX).map(([watch, client]) => watcherPage(watch, client)),
-    locks: {
-      first: locks.slice(0, ROWS_MAX).map(lockPage),
-      count: locks.length,
-      isWhole: hasAllLocks,
-    },
     maps: { first: maps.slice(0, ROWS_MAX), count: maps.length, isWhole: hasAllMaps },
   };
-}
-
-function lockPage(held: HeldName): LockPage {
-  const { holders, waiters } = held;
-  const first = (claims: readonly NameClaim[]): readonly NameClaim[] =>
-    claims
-      .slice(0, KEYS_MAX)
-      .map((claim) => ({ ...claim, holder: claim.holder.slice(0, HOLDER_LENGTH_MAX) }));
-  const queued = holders.length + waiters.length;
-  return { ...held, holders: first(holders), waiters: first(waiters), queued };
 }
 
 /** Undefined if the lease has ended. */

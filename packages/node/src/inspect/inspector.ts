@@ -13,9 +13,11 @@ import { setImmediate } from "../system/timers.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
 import { inspectStore } from "./inspect-store.ts";
 import { type KeysPage, keysOf } from "./keys-page.ts";
+import { type LockAges, LockMonitor } from "./lock-monitor.ts";
 import { type MachineNames, readNames, readState, type StateChunk } from "./machine-reader.ts";
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
+import { scheduleProblem, type WorkProblem } from "./problems.ts";
 import { SchedulePicker } from "./schedule-page.ts";
 import type {
   MachineStatus,
@@ -64,11 +66,13 @@ const PUBLIC_EVENTS: readonly string[] = ["became-leader", "stepped-down"];
 export class Inspector {
   /** The watches that clients have open over HTTP, with the addresses of the clients. */
   readonly watchers: Map<OpenWatch, string> = new Map();
+  readonly locks: LockMonitor;
   readonly #parts: InspectorParts;
   readonly #schedules = new SchedulePicker();
 
   constructor(parts: InspectorParts) {
     this.#parts = parts;
+    this.locks = new LockMonitor(parts.store.local, parts.calls.clock, parts.machine.observe);
   }
 
   async status(): Promise<StatusPage> {
@@ -112,7 +116,9 @@ export class Inspector {
     const failures = [...application.failures.values()];
     return {
       ...page,
+      locks: await this.locks.page(store.turns),
       schedules,
+      problems: this.problems(schedules.first),
       machines: [{ id: node.status().id, ...this.#machine(), failures }],
     };
   }
@@ -145,6 +151,19 @@ export class Inspector {
   schedules(): readonly ScheduleStatus[] {
     const { local, quarantine } = this.#parts.store;
     return quarantine.store.why === undefined ? this.#schedules.pick(local, Date.now()).first : [];
+  }
+
+  /** What is wrong with jobs and locks, according to the local store. It needs no leader. */
+  problems(schedules: readonly ScheduleStatus[] = this.schedules()): readonly WorkProblem[] {
+    this.#parts.store.quarantine.store.check();
+    return [
+      ...schedules.flatMap((one) => scheduleProblem(one, Date.now())),
+      ...this.locks.problems(),
+    ];
+  }
+
+  lockAges(prefix: string): LockAges {
+    return this.locks.ages(prefix);
   }
 
   async keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage> {

@@ -1,6 +1,6 @@
-/** `POST /keys`: the first keys of a range, without those that jobs keep for themselves. */
+/** `POST /keys`: the first keys of a range, without those of locks and jobs. */
 
-import { isOfJob } from "@holdfast/cluster/internal";
+import { isOfRecipe } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
 
 /** With the fields of a range's response in etcd's API. */
@@ -30,7 +30,7 @@ export async function keysOf(
       { key, rangeEnd, revision: store.revision, keysOnly: true },
       (kv) => {
         if (kvs.length === KEYS_MAX) looked++;
-        if (isOfJob(kv)) return true;
+        if (isOfRecipe(kv)) return true;
         if (count++ < KEYS_MAX) kvs.push({ key: Buffer.from(kv.key).toString("base64") });
         return true;
       },

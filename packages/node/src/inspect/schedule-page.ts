@@ -1,6 +1,5 @@
 /** The schedules that a member shows on the live page and in its metrics. */
 
-import { performance } from "node:perf_hooks";
 import type { ScheduleStatus } from "@holdfast/cluster";
 import {
   decodeRecord,
@@ -11,12 +10,14 @@ import {
   scheduleStatus,
 } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
+import { performance } from "../system/performance.ts";
+import { isFailing, type ShownSchedule } from "./problems.ts";
 
 type Store = MemberStore["local"];
 
 export interface SchedulesPage {
   /** At most 100, in the order of their names. */
-  readonly first: readonly ScheduleStatus[];
+  readonly first: readonly ShownSchedule[];
   readonly count: number;
   /** The member's time, in ms since 1970. */
   readonly at: number;
@@ -29,7 +30,7 @@ interface KeyValue {
 
 interface Found {
   readonly key: Uint8Array;
-  readonly status: ScheduleStatus;
+  readonly status: ShownSchedule;
 }
 
 const SHOWN_MAX = 100;
@@ -75,7 +76,9 @@ function foundIn(store: Store, { key, value }: KeyValue, now: number): Found | u
   const [name, record] = [scheduleName(key), decodeRecord(value)];
   if (record === undefined) return undefined;
   const held = record.run && rangeOf(store, { key: holderKey(name, record.run), countOnly: true });
-  return { key, status: scheduleStatus({ name, record, isRunning: Boolean(held?.count) }, now) };
+  const status = scheduleStatus({ name, record, isRunning: Boolean(held?.count) }, now);
+  const failedOn = record.last?.holder;
+  return { key, status: typeof failedOn === "string" ? { ...status, failedOn } : status };
 }
 
 function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
@@ -85,6 +88,7 @@ function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
     .slice(0, SHOWN_MAX);
 }
 
-function troubleOf({ aheadMs, overdueMs, last }: ScheduleStatus): number {
-  return aheadMs > 0 ? 2 : Number(overdueMs > 0 || last?.hasFailed === true);
+function troubleOf(status: ScheduleStatus): number {
+  const { aheadMs, overdueMs, last } = status;
+  return aheadMs > 0 ? 2 : Number(overdueMs > 0 || last?.hasFailed === true || isFailing(status));
 }

@@ -1,6 +1,7 @@
 /** The response of `GET /store`: what a member has besides keys, for people and the live page. */
 
 import type { HeldName, MapSize } from "@holdfast/cluster/internal";
+import type { WorkProblem } from "./problems.ts";
 import type { SchedulesPage } from "./schedule-page.ts";
 import type { MachineStatus } from "./status-page.ts";
 
@@ -23,6 +24,8 @@ export interface StorePage {
   readonly locks?: ListPage<LockPage>;
   readonly maps?: ListPage<MapSize>;
   readonly schedules?: SchedulesPage;
+  /** What is wrong with those schedules and with locks. From 0.8 on. */
+  readonly problems?: readonly WorkProblem[];
   /** That of this member. A page server has one for each member that answers. */
   readonly machines?: readonly MachinePage[];
 }
@@ -31,7 +34,7 @@ export interface ListPage<T> {
   /** At most 100, in the order of their names. */
   readonly first: readonly T[];
   readonly count: number;
-  /** False if there were too many keys to look at all. Then a lock may lack its real holder. */
+  /** False if there were too many keys to look at all. Locks then come from an earlier scan. */
   readonly isWhole: boolean;
 }
 

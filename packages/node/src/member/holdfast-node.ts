@@ -1,7 +1,6 @@
 /** The running node that `openNode` returns. */
 
 import { stat } from "node:fs/promises";
-import { performance } from "node:perf_hooks";
 import {
   type Administration,
   type Condition,
@@ -42,8 +41,10 @@ import { scheduleMetrics } from "../observing/schedule-metrics.ts";
 import { StallWatch, TICK_MS } from "../observing/stall-watch.ts";
 import { summaryOf } from "../observing/status-summary.ts";
 import type { TraceFile } from "../observing/trace-file.ts";
+import { callMetrics, lockMetrics } from "../observing/work-metrics.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
+import { performance } from "../system/performance.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
 import type { ApplicationHost } from "./application-host.ts";
@@ -160,6 +161,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
         metrics.samplePings(numbered(network.stats(), "peer"));
         const status = this.status();
         log.check(status, this.hasDiscovery ? replica.members.learners : []);
+        this.inspector?.locks.check(status.trouble === undefined);
         log.progress.check(status, hosted?.member.machine.snapshotShare);
       }, CHECK_MS),
       setInterval(() => watch.tick(), TICK_MS),
@@ -323,6 +325,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     });
     return (
       own +
+      (this.inspector ? lockMetrics(this.inspector.locks.counts()) : "") +
+      (this.host.cluster ? callMetrics(this.host.cluster.failedCalls) : "") +
       backupMetrics(this.#backups?.status) +
       scheduleMetrics(this.inspector?.schedules() ?? [])
     );

@@ -5,7 +5,6 @@
  */
 
 import { createHash } from "node:crypto";
-import { performance } from "node:perf_hooks";
 import { isDeepStrictEqual } from "node:util";
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import { type MemberInfo, partOf, recordsOf } from "@holdfast/member/internal";
@@ -13,6 +12,7 @@ import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { numberOf } from "@holdfast/replica/internal";
 import type { TcpNetwork } from "../network/network.ts";
+import { performance } from "../system/performance.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
 import { type Profile, type RosterData, readRoster, rosterIn, writeRoster } from "./roster-file.ts";
 

@@ -72,7 +72,9 @@ export class RunningMember<S, C extends object, Q extends object>
       await port.close();
       await node.close();
     };
-    super({ ...options, port, close });
+    const onLeaseLost = (id: bigint, name: string): void =>
+      parts.inspector.locks.noteLoss(id, name, options.platform.holder);
+    super({ ...options, platform: { ...options.platform, onLeaseLost }, port, close });
     this.#parts = parts;
     const peeks = Object.keys(options.machine?.queries ?? {}).map((name) => [
       name,

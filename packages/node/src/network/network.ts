@@ -4,7 +4,6 @@
  */
 
 import { createServer, type Server, type Socket } from "node:net";
-import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
@@ -14,6 +13,7 @@ import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import { serveClient } from "../clients/client-lane.ts";
 import { systemClock } from "../system/clock.ts";
+import { performance } from "../system/performance.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";

@@ -4,11 +4,11 @@
  */
 
 import { isIP, type Socket } from "node:net";
-import { performance } from "node:perf_hooks";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
 import { backoffMs, FRAME_HEADER_BYTES, NOT_YET } from "@holdfast/replica/internal";
+import { performance } from "../system/performance.ts";
 import { clearTimeout, nextTick, setTimeout } from "../system/timers.ts";
 import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";

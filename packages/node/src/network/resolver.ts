@@ -4,7 +4,7 @@
  */
 
 import dns, { type LookupAddress } from "node:dns";
-import { performance } from "node:perf_hooks";
+import { performance } from "../system/performance.ts";
 import { isPoolFull, Marker } from "../system/thread-pool.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
 

@@ -3,6 +3,7 @@
 import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { systemClock } from "../system/clock.ts";
+import type { EventKind } from "./event-kind.ts";
 import { oneLine } from "./plain-text.ts";
 
 /** One thing that happened to a member or a client, as data and as a sentence for people. */
@@ -11,9 +12,9 @@ export interface ClusterEvent {
   readonly at: number;
   /**
    * What happened: `became-leader`, `leader-known`, `stepped-down`, `trouble`, `stalled`, ... The
-   * README of this package lists them.
+   * API reference lists them.
    */
-  readonly kind: string;
+  readonly kind: EventKind;
   readonly text: string;
   readonly isTrouble?: boolean;
 }

@@ -91,3 +91,11 @@ export function seconds(ms: number): string {
 export function count(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
 }
+
+/** In the largest unit of which it has at least two. */
+export function duration(ms: number, round: (value: number) => number = Math.round): string {
+  const s = Math.max(0, ms) / 1000;
+  if (s < 120) return `${round(s)} s`;
+  if (s < 7200) return `${round(s / 60)} min`;
+  return s < 172_800 ? `${round(s / 3600)} h` : `${round(s / 86_400)} days`;
+}

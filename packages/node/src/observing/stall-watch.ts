@@ -3,7 +3,7 @@
  * with that (fault:process-pause, fault:clock-wrong); this is for operators.
  */
 
-import { performance } from "node:perf_hooks";
+import { performance } from "../system/performance.ts";
 import { seconds } from "./sentences.ts";
 
 /**

@@ -1,6 +1,5 @@
 /** Connects a node to its trace file. */
 
-import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
 import type { RaftConfig } from "@holdfast/raft";
 import { messageOf } from "@holdfast/replica/internal";
@@ -12,6 +11,7 @@ import {
   traceProbe,
 } from "@holdfast/trace";
 import { NodeConfigError } from "../errors.ts";
+import { performance } from "../system/performance.ts";
 import { TraceFile } from "./trace-file.ts";
 
 export interface TracedNode {

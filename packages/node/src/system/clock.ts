@@ -3,9 +3,9 @@
  * timer sets the next one, so none may inherit the asynchronous context of a caller.
  */
 
-import { performance } from "node:perf_hooks";
 import type { Clock, Timer } from "@holdfast/replica";
 import { contexts } from "./contexts.ts";
+import { performance } from "./performance.ts";
 import { clearTimeout, setImmediate, setTimeout } from "./timers.ts";
 
 /** Node fires timers with a longer delay at once. */
@@ -13,7 +13,7 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** The system clock. Timers keep the process alive until they fire or are canceled. */
 export function systemClock(): Clock {
-  return { now: performance.now.bind(performance), setTimer, soon };
+  return { now: performance.now, setTimer, soon };
 }
 
 /** Like `systemClock`, but its timers don't keep the process alive. */

@@ -14,6 +14,13 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
   },
   {
+    name: "lease-lost-in-silence",
+    title: "A holder loses its lease, and nothing is logged",
+    cites: ["docs/reference/locks.md"],
+    changes: [{ file: "cluster/recipes/lease.js", find: "if (this.isLost ||", put: "if (true ||" }],
+    ...inLibrary("clocks", ["log:"]),
+  },
+  {
     name: "lease-never-runs-out",
     title: "Nothing looks at the age of a lease between two answers",
     cites: ["locks-3"],

@@ -93,7 +93,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A task that throws because of its signal counts as done",
     [
       "schedules/runner",
-      "if (!(isObeying && unwanted.aborted))\n                log.interrupted",
+      "if (!(isObeying && isExplained))\n                log.interrupted",
       "await this.#end(lease, (record) => ended(record, run, 0)); log.interrupted",
     ],
     "schedule: a task that returns is done",
@@ -144,7 +144,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "schedule-request-is-lost",
     "A request for a run is dropped while a run is in progress",
     [
-      "schedules/operations",
+      "schedules/run-control",
       "record.isRequested === true ?",
       "record.isRequested === true || record.run ?",
     ],

@@ -1,7 +1,7 @@
 /** What operators, tracers and logs show of locks, leaders, jobs and schedules. */
 
 import type { Lease } from "@holdfast/cluster";
-import { heldNamesOf, readHeldNames, Turns } from "@holdfast/cluster/internal";
+import { LockCensus, readHeldNames } from "@holdfast/cluster/internal";
 import { PATIENT } from "../checks/checker.ts";
 import type { Caller } from "./caller.ts";
 import { listOf } from "./samples.ts";
@@ -29,7 +29,8 @@ async function queues(caller: Caller): Promise<void> {
     leases.map(({ token }) => token).sort((a, b) => a - b);
   for await (const term of handle.lead("boss", LASTING)) {
     const { store } = dice.pick(await caller.amidCrashes(() => world.clock.sleep(2000)));
-    const { found } = await heldNamesOf(store, new Turns(world.clock));
+    const census = new LockCensus(store, () => world.clock.now());
+    census.advance(Number.POSITIVE_INFINITY);
     const listed = await readHeldNames(caller.store, "", PATIENT);
     await dice.pick(pool).release();
     const wanted = [
@@ -37,7 +38,7 @@ async function queues(caller: Caller): Promise<void> {
       ["pool", "semaphore", tokensOf(pool), [(await waiter).token]],
       ["pool/gate", "lock", [lock.token], []],
     ];
-    for (const view of [found, listed]) {
+    for (const view of [census.last.names, listed]) {
       const got = view.map((one) => [
         one.name,
         one.kind,

@@ -28,7 +28,9 @@ export async function mayOutlastClose(scene: Scene, holder: Holder): Promise<voi
   await worked;
   const isWell = world.programs.some((one) => one.node > 0 && calm.isSince(one, closingAt));
   if (!isWell || countFaults() > faults) return;
-  const isLogged = program.warnings.some((text) => text.includes(`"${name}" still works`));
+  const isLogged = program.warnings.some(
+    (text) => text.includes(`"${name}"`) && text.includes("still works"),
+  );
   judge.expect("close: logs a task that outlasts it", isLogged, program, () => `${name}`);
   const check = "close: a task that outlasts it keeps its name";
   judge.expect(check, holders.hasKey(holder), program, () => `${name} is free`);

@@ -52,6 +52,7 @@ export const CHECKS = [
   "schedules.repair: leaves none stuck",
   "lease.signal: fires before the name is free",
   "lease.signal: fires if the key is deleted",
+  "log: names a lease that has run out",
   "lease.signal: doesn't fire without a reason",
   "lease.signal: a task keeps the name until it ends",
   "lease.signal: outlasts the loss of one member",

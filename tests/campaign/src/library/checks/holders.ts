@@ -56,6 +56,8 @@ export class Holders {
   readonly #losses: Losses;
   /** The highest token that was granted for each name: to any holder, and to a single one. */
   readonly #tokens = new Map<string, { readonly any: number; readonly single: number }>();
+  /** The holders whose lease has run out, and when they have noticed that. */
+  readonly #lapsed = new Map<Holder, number>();
   /** Since when something has been wrong, by its description. */
   #suspects = new Map<string, number>();
 
@@ -114,6 +116,7 @@ export class Holders {
     if (given?.aborted === true || program.isClosing) return isHeld;
     if (!isHeld) judge.situations.add("a holder loses its lease");
     const why = (): string => String(lease.signal.reason);
+    if (!isHeld && why().includes("may have ended")) this.#lapsed.set(holder, this.#scheduler.now);
     if (isCalm) judge.expect("lease.signal: doesn't fire without a reason", isHeld, program, why);
     else if (this.#losses.spares(program)) {
       const isKept = isHeld || judge.excuses("slow-election", this.#losses.isElectionSlow);
@@ -149,11 +152,34 @@ export class Holders {
       const check = "lease.signal: fires if the key is deleted";
       this.#judge.expect(check, signal.aborted, program, () => `${name}`);
     }
+    this.#checkLapses();
     const before = this.#suspects;
     this.#suspects = new Map();
     for (const program of programs) {
       if (program.isClosing || !this.#calm.isFor(program, 0)) continue;
       for (const key of this.queues.keysOf(program.name)) this.#checkKey(program, key, before);
+    }
+  }
+
+  /** The log names only the first ten leases of an outage. */
+  #checkLapses(): void {
+    for (const [holder, at] of this.#lapsed) {
+      const { program, name } = holder;
+      if (!program.process.isAlive) this.#lapsed.delete(holder);
+      else if (this.#scheduler.now > at + LAG_MS && this.#calm.isFor(program, LAG_MS)) {
+        this.#lapsed.delete(holder);
+        const lines = program.warnings.filter((text) => /lost (its|the) lease/.test(text));
+        const names: readonly string[] = lines.join().match(/"[^"]*"/g) ?? [];
+        const isNamed = names.some((one) =>
+          name ? one === `"${name}"` : one.startsWith('"lease/'),
+        );
+        this.#judge.expect(
+          "log: names a lease that has run out",
+          isNamed || names.length >= 10,
+          program,
+          () => `${name}`,
+        );
+      }
     }
   }
 

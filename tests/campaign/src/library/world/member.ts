@@ -46,6 +46,8 @@ const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
   inspector: {
     look: async () => ({}),
     store: async () => ({}),
+    problems: () => [],
+    lockAges: () => [],
     machine: () => ({}),
     state: () => ({}),
     names: () => ({}),

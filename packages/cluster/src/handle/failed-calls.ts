@@ -1,0 +1,52 @@
+/**
+ * Counts the calls of a handle that fail, and gives their errors the stack of the caller. Such an
+ * error is made in a timer or for a packet, so its own stack says nothing about the program.
+ */
+
+import type { Clock } from "@holdfast/replica";
+import { NotDone, REASONS, Unknown } from "../errors.ts";
+
+/** In an overload thousands of calls fail at once, and their stacks would block the event loop. */
+const STACKS_PER_SECOND = 500;
+
+/** Failed calls by the reason of their `NotDone`. Those that end with `Unknown` have "unknown". */
+export class FailureCounts {
+  /** Prometheus sees no increase in a series that starts at 1, so each reason starts at 0. */
+  readonly byReason: Map<string, number> = new Map([...REASONS, "unknown"].map((one) => [one, 0]));
+
+  /** Ignores other reasons, because a program can throw a `NotDone` with any text. */
+  add(reason: string, count = 1): void {
+    const before = this.byReason.get(reason);
+    if (before !== undefined) this.byReason.set(reason, before + count);
+  }
+}
+
+export class FailedCalls {
+  readonly #clock: Clock;
+  readonly #counts: FailureCounts | undefined;
+  readonly #seen = new WeakSet<Error>();
+  #stacksLeft = 0;
+  #refillAt = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock, counts: FailureCounts | undefined) {
+    this.#clock = clock;
+    this.#counts = counts;
+  }
+
+  /**
+   * Returns the error. Call it in the `catch` of the async function whose promise the program
+   * awaits: only there can the engine list the functions that wait. A call with a task may also
+   * fail with the error of a call inside that task, which must stay as it is.
+   */
+  note(error: unknown, hasTask = false): unknown {
+    if (!(error instanceof NotDone || error instanceof Unknown)) return error;
+    if (hasTask && this.#seen.has(error)) return error;
+    this.#seen.add(error);
+    this.#counts?.add(error instanceof NotDone ? error.reason : "unknown");
+    const now = this.#clock.now();
+    if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
+    if (this.#stacksLeft-- > 0 && Object.isExtensible(error))
+      Object(Error).captureStackTrace?.(error, this.note);
+    return error;
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * The locks in a member's copy of the store, and for how long each holder and waiter has been
+ * there. The store keeps no times, so an age counts from the first scan that has found the key.
+ * Scanning costs a lock nothing, and also finds the locks of clients, whatever their release.
+ */
+
+import type { KeyValue, Store } from "@holdfast/kv";
+import { OWNER } from "@holdfast/kv/internal";
+import { type HeldName, heldName, type NameClaim } from "../recipes/held-names.ts";
+import { isPlainLease, isTermLease, queueOf } from "../recipes/keys.ts";
+import { Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
+import { isOfRecipe, MARK_LEASE_MIN } from "./hidden-keys.ts";
+
+/** `since` is when it was first seen in its present role, as a holder or as a waiter. */
+interface SeenClaim extends NameClaim {
+  readonly since: number;
+}
+
+export interface SeenName extends HeldName {
+  readonly holders: readonly SeenClaim[];
+  readonly waiters: readonly SeenClaim[];
+  /** The waiters that want a lock. Candidates for a lead or in an election wait by design. */
+  readonly calls: number;
+  /** Since when such calls have waited behind the present holders. Infinity if none waits. */
+  readonly blockedSince: number;
+}
+
+/** The result of one scan. */
+class Scan {
+  readonly byName: Map<string, SeenName> = new Map();
+  /** By the id of the lease, in hexadecimal digits. */
+  readonly holders: Map<string, { readonly name: string; readonly holder: string }> = new Map();
+  /** In the order of their names, without the leases of `kv.lease`. */
+  names: readonly SeenName[] = [];
+  /** The holders of locks and semaphores, without leaders. */
+  heldLocks = 0;
+}
+
+/** A lease with more keys is one for data. */
+const KEYS_PER_LEASE_MAX = 1000;
+/** Without a key that counts as a lock, only this many leases are searched for oversized ones. */
+const IDLE_LEASES_MAX = 1000;
+/** Our locks have a host and a process id, and etcd's have nothing. Its elections have a value. */
+const LOCK_VALUE = /^(\S+ \d+)?$/;
+
+export class LockCensus {
+  /** The last scan that is complete. */
+  last: Scan = new Scan();
+  readonly #store: Store;
+  readonly #now: () => number;
+  #steps: Steps<Scan> | undefined;
+  #revision = 0;
+
+  constructor(store: Store, now: () => number) {
+    this.#store = store;
+    this.#now = now;
+  }
+
+  /** Scans for about this long. Returns false if the next call has to continue that scan. */
+  advance(budgetMs: number): boolean {
+    if (this.#steps === undefined) {
+      if (this.#revision === this.#store.revision) return true;
+      this.#revision = this.#store.revision;
+      this.#steps = this.#scan();
+    }
+    const endsAt = this.#now() + budgetMs;
+    let step = this.#steps.next();
+    while (!step.done && this.#now() < endsAt) step = this.#steps.next();
+    if (!step.done) return false;
+    this.last = step.value;
+    this.#steps = undefined;
+    return true;
+  }
+
+  *#scan(): Steps<Scan> {
+    const [scan, meter] = [new Scan(), new Meter()];
+    const names: SeenName[] = [];
+    for (const [name, kvs] of yield* this.#queues()) {
+      const queue = yield* sortInSteps(kvs, (a, b) => a.createRevision - b.createRevision, meter);
+      const seen = withAges(heldName(name, queue), this.last.byName.get(name), this.#now());
+      for (const { lease, holder } of seen.holders) scan.holders.set(lease, { name, holder });
+      yield;
+      if (isPlainLease(name)) continue;
+      names.push(seen);
+      scan.byName.set(name, seen);
+      scan.heldLocks += seen.holders.filter(isOfLock).length;
+    }
+    scan.names = yield* sortInSteps(names, (a, b) => (a.name < b.name ? -1 : 1), meter);
+    return scan;
+  }
+
+  *#queues(): Steps<ReadonlyMap<string, KeyValue[]>> {
+    const store = this.#store;
+    const queues = new Map<string, KeyValue[]>();
+    if (store.lockBytes === 0 && store.leaseCount > IDLE_LEASES_MAX) return queues;
+    // New leases come last, and a scan that also took those might never end.
+    let left = store.leaseCount;
+    for (const lease of store.eachLeaseId()) {
+      if (left-- === 0) break;
+      for (const kv of queueKeysOn(store, lease)) {
+        const name = queueOf(kv) ?? "";
+        const queue = queues.get(name) ?? [];
+        queue.push(kv);
+        queues.set(name, queue);
+      }
+      yield;
+    }
+    return queues;
+  }
+}
+
+function queueKeysOn(store: Store, lease: bigint): readonly KeyValue[] {
+  if (lease < 0n || lease >= MARK_LEASE_MIN) return [];
+  return store.keysOnLease(lease, KEYS_PER_LEASE_MAX).flatMap((key) => {
+    if (!isOfRecipe({ key, lease }) || queueOf({ key, lease }) === undefined) return [];
+    // The keys of locks are always in memory, so the answer never waits for the disk.
+    const answer = store.reads.range({ key }, OWNER);
+    return "kvs" in answer ? answer.kvs : [];
+  });
+}
+
+function withAges(held: HeldName, before: SeenName | undefined, now: number): SeenName {
+  const dated = (claims: readonly NameClaim[], known: readonly SeenClaim[] = []): SeenClaim[] => {
+    const byToken = new Map(known.map((one) => [one.token, one.since]));
+    return claims.map(({ holder, token, lease }) => ({
+      holder,
+      token,
+      lease,
+      since: byToken.get(token) ?? now,
+    }));
+  };
+  const holders = dated(held.holders, before?.holders);
+  const waiters = dated(held.waiters, before?.waiters);
+  const calls = waiters.filter(isOfLock);
+  // Calls with a time limit come and go, and their lock is blocked all the same.
+  const waitedSince =
+    calls.length === 0 ? Number.POSITIVE_INFINITY : Math.min(now, before?.blockedSince ?? now);
+  const blockedSince = Math.max(waitedSince, holders.at(-1)?.since ?? now);
+  return { ...held, holders, waiters, calls: calls.length, blockedSince };
+}
+
+function isOfLock({ holder, lease }: NameClaim): boolean {
+  return LOCK_VALUE.test(holder) && !isTermLease(BigInt(`0x${lease}`));
+}

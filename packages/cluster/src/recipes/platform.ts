@@ -1,0 +1,54 @@
+/** What locks, jobs and maps get from their host. */
+
+import type { Clock, Timer } from "@holdfast/replica";
+import type { FailedCalls } from "../handle/failed-calls.ts";
+import type { Observe } from "../machine/machine-events.ts";
+import type { StorePort } from "../store-port.ts";
+import type { LeaseSignal } from "./abort-signal.ts";
+
+/** What recipes need of the platform. */
+export interface Platform {
+  readonly store: StorePort;
+  readonly clock: Clock;
+  /** The wall clock, in ms. While the machine sleeps, it goes on and `clock` may stand still. */
+  readonly date: () => number;
+  readonly createController: () => {
+    readonly signal: LeaseSignal;
+    abort(reason: unknown): void;
+  };
+  /** Returns a random number of 63 bits, above 0. */
+  readonly drawLeaseId: () => bigint;
+  /** From `drawLeaseId`, if the host notes it for the next process (locks-14). */
+  readonly firstLeaseId?: bigint;
+  /** The name of this process, for people who look at the keys in the store. */
+  readonly holder: string;
+  /** The memory that unfinished lists, maps and watches may take together. Default: no limit. */
+  readonly listBytesMax?: number;
+  /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
+  readonly observe?: Observe;
+  /** Counts a lease that its holder has lost, for the metrics. Never throws. */
+  readonly onLeaseLost?: (id: bigint, name: string) => void;
+  readonly failures?: FailedCalls;
+  /** Logs a routine event at the level `debug`. Never throws. */
+  readonly debug?: (event: string, text: string) => void;
+  /** Calls `run` outside of the caller's asynchronous context. Default: it stays there. */
+  readonly detach?: <T>(run: () => T) => T;
+  /**
+   * Calls `run` once nothing else can happen at this moment, which only a test cluster can tell.
+   * There it replaces the pause in which others may act, so that schedules are exactly on time.
+   */
+  readonly whenSettled?: (run: () => void) => Timer;
+  /** Called during `close` if tasks are still working. Undefined if no other member is left. */
+  readonly openStandIn?: () => Promise<StandIn | undefined>;
+}
+
+/** A connection that outlasts the handle. Neither it nor its timers keep the process alive. */
+export interface StandIn {
+  readonly store: StorePort;
+  readonly clock: Clock;
+  close(): Promise<void>;
+}
+
+export function detached<T>({ detach }: Platform, run: () => T): T {
+  return detach === undefined ? run() : detach(run);
+}

@@ -1,0 +1,110 @@
+/**
+ * Warns when something that a handle keeps going ends or stalls: a lease, a watch, a map. One
+ * outage can hit thousands of them, so those with the same cause share a line.
+ */
+
+import type { Timer } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
+import { shown } from "../known-options.ts";
+import { STOPPED } from "../waiting/retry.ts";
+import type { Platform } from "./platform.ts";
+
+type Host = Pick<Platform, "clock" | "observe" | "whenSettled">;
+
+/** The reports of one cause that haven't been logged yet. */
+interface Batch {
+  /** The text of the first report. */
+  readonly text: string;
+  readonly names: string[];
+  count: number;
+}
+
+const BATCH_MS = 250;
+/** After this many reports, a cause stays out of the log until it has paused for `QUIET_MS`. */
+const REPORTS_MAX = 10;
+const QUIET_MS = 10_000;
+/** A cause that never pauses is logged again after this time. */
+const REPEAT_MS = 60_000;
+const FAILURES_MIN = 3;
+const PASSING_REASONS: readonly string[] = ["no-answer", "no-leader", "lease-ended", "overloaded"];
+
+export class WorkLog {
+  readonly #host: Host;
+  readonly #batches = new Map<string, Batch>();
+  readonly #series = new Map<string, { count: number; firstAt: number; lastAt: number }>();
+  #timer: Timer | undefined;
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /** `cause` is one of a few fixed texts. `text` says what has happened, why, and what to do. */
+  warn(cause: string, name: string, text: string): void {
+    const isWanted = this.#count(cause) <= REPORTS_MAX;
+    const batch = this.#batches.get(cause);
+    if (batch !== undefined) {
+      if (batch.count++ < REPORTS_MAX) batch.names.push(name);
+    } else if (isWanted && this.#host.observe !== undefined) {
+      this.#batches.set(cause, { text, names: [name], count: 1 });
+      const flush = (): void => this.flush();
+      // A test reads the warnings without letting more time pass.
+      this.#timer ??= this.#host.whenSettled?.(flush) ?? this.#host.clock.setTimer(BATCH_MS, flush);
+    }
+  }
+
+  /**
+   * Returns the listener for the failures of a loop that retries. It takes an error and the number
+   * of failures in a row, and warns when they last, and again if their reason changes.
+   */
+  stallOf(name: string, problem: string): (error: Error, failures: number) => void {
+    let logged: string | undefined;
+    return (error, failures) => {
+      const reason = error instanceof NotDone ? error.reason : error.name;
+      if (failures < FAILURES_MIN) logged = undefined;
+      const isQuiet = isPassing(error) || reason === "aborted" || STOPPED.includes(reason);
+      if (failures < FAILURES_MIN || isQuiet || reason === logged) return;
+      logged = reason;
+      this.warn(`stalled ${reason}`, name, `${problem}, and keeps trying: ${error.message}`);
+    };
+  }
+
+  /** Warns if the cluster has ended a watch. Its reader gets the error too, but may swallow it. */
+  watchEnded(name: string, error: unknown): void {
+    if (!(error instanceof NotDone) || STOPPED.includes(error.reason)) return;
+    const remedy = "read the current state, and start a new watch";
+    this.warn(
+      `watch ${error.reason}`,
+      name,
+      `has lost its watch of ${shown(name)} (${error.message}): ${remedy}`,
+    );
+  }
+
+  /** Logs the waiting reports now. */
+  flush(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    const batches = [...this.#batches.values()];
+    this.#batches.clear();
+    for (const { text, names, count } of batches) {
+      const [subject = "", ...others] = names;
+      const more = count > names.length ? ` and at least ${count - names.length} more` : "";
+      const rest = ` (the same goes for ${others.map((one) => shown(one)).join(", ")}${more})`;
+      this.#host.observe?.({ kind: "task", subject, text: count === 1 ? text : text + rest });
+    }
+  }
+
+  #count(cause: string): number {
+    const now = this.#host.clock.now();
+    const known = this.#series.get(cause);
+    const isCurrent = known && now < Math.min(known.lastAt + QUIET_MS, known.firstAt + REPEAT_MS);
+    const series = isCurrent ? known : { count: 0, firstAt: now, lastAt: now };
+    this.#series.set(cause, series);
+    series.lastAt = now;
+    return ++series.count;
+  }
+}
+
+/** Whether a failure passes by itself. The member or the client reports such an outage. */
+export function isPassing(error: unknown): boolean {
+  return error instanceof NotDone && PASSING_REASONS.includes(error.reason);
+}

@@ -1,0 +1,29 @@
+/** Lets `JSON.stringify` and `console.log` show objects that keep their data behind getters. */
+
+const INSPECT = Symbol.for("nodejs.util.inspect.custom");
+
+type Inspect = (value: unknown, options: object) => string;
+
+/**
+ * The two methods stay out of the class's type, because programs write objects of that type as
+ * mocks. If `view` returns a `Map`, the JSON is an object.
+ */
+export function showAs<T extends object>(
+  { prototype }: { readonly prototype: T },
+  title: string,
+  view: (instance: T) => object,
+): void {
+  function toJSON(this: T): object {
+    const data = view(this);
+    return data instanceof Map ? Object.fromEntries(data) : data;
+  }
+  // Test runners call this without the third argument, and format the result themselves.
+  function inspect(this: T, depth: number | null, options: object, format?: Inspect): unknown {
+    return format ? `${title} ${format(view(this), { ...options, depth })}` : view(this);
+  }
+  const method = { configurable: true, writable: true };
+  Object.defineProperties(prototype, {
+    toJSON: { ...method, value: toJSON },
+    [INSPECT]: { ...method, value: inspect },
+  });
+}

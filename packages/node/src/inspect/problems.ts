@@ -1,0 +1,87 @@
+/** What is wrong with the user's jobs and locks, for `holdfast status` and the live page. */
+
+import type { ScheduleStatus } from "@holdfast/cluster";
+import { type SeenName, shown } from "@holdfast/cluster/internal";
+import { duration } from "../observing/sentences.ts";
+import { shortText } from "./outline.ts";
+
+/** "The job mail is failing" is made of `kind`, `name` and `state`. */
+export interface WorkProblem {
+  readonly kind: "job" | "lock";
+  readonly name: string;
+  readonly state: "stuck" | "overdue" | "failing" | "blocked" | "lost";
+  /** Whole sentences with the name, the process and the remedy. */
+  readonly text: string;
+}
+
+/** A schedule with the process in which its last run has failed, if the record has that. */
+export interface ShownSchedule extends ScheduleStatus {
+  readonly failedOn?: string;
+}
+
+/** A run that has just begun isn't what has made its schedule late. */
+const HUNG_MS = 5000;
+
+export function scheduleProblem(schedule: ShownSchedule, now: number): WorkProblem | [] {
+  const found = diagnose(schedule, now);
+  if (found === undefined) return [];
+  const { name } = schedule;
+  return { kind: "job", name, state: found[0], text: `The job ${shown(name)} ${found[1]}.` };
+}
+
+function diagnose(
+  schedule: ShownSchedule,
+  now: number,
+): readonly [WorkProblem["state"], string] | undefined {
+  const { state, run, overdueMs, aheadMs, error, failedOn } = schedule;
+  if (aheadMs > 0) {
+    const remedy = "Correct the clocks, and run `holdfast jobs repair`";
+    return ["stuck", `is ${duration(aheadMs)} ahead because of a wrong clock. ${remedy}`];
+  }
+  const late = `is overdue by ${duration(overdueMs)}`;
+  if (overdueMs > 0 && (state === "overdue" || state === "interrupted")) {
+    return ["overdue", `${late}. Start a process that has its schedule`];
+  }
+  if (state === "running" && overdueMs > 0 && run !== null && now - run.beganAt >= HUNG_MS) {
+    const cause = `its run${on(run.holder)} has lasted ${duration(now - run.beganAt)}`;
+    return ["overdue", `${late}, because ${cause}. If it hangs, run \`holdfast jobs cancel\``];
+  }
+  if (!isFailing(schedule) || error === null) return undefined;
+  const where = on(run?.retryAt ? run.holder : failedOn);
+  const failure = `failed${where} ${duration(now - error.at)} ago: ${error.message}`;
+  return ["failing", `${failure.replace(/\.$/, "")}. The log of that process has the stack`];
+}
+
+/** A run that an operator has canceled counts as failed, but is no news to anyone. */
+export function isFailing({ run, last, error }: ScheduleStatus): boolean {
+  const isRetried = run !== null && (run.retryAt !== null || run.attempts > 1);
+  if (isRetried && error !== null && error.at > (last?.endedAt ?? 0)) return true;
+  return last?.hasFailed === true && last.stoppedBy !== "cancel";
+}
+
+export function blockedProblem(
+  { name, holders, calls, blockedSince }: SeenName,
+  now: number,
+): WorkProblem {
+  const others = holders.length > 1 ? ` and ${holders.length - 1} more` : "";
+  const holder = shortText(holders[0]?.holder || `the lease ${holders[0]?.lease}`) + others;
+  const waiting = calls === 1 ? "1 call waits" : `${calls} calls wait`;
+  const held = `has been held by ${holder} for at least ${duration(now - blockedSince, Math.floor)}`;
+  const remedy = "If its task hangs, restart that process";
+  return {
+    kind: "lock",
+    name,
+    state: "blocked",
+    text: `The lock ${shown(name)} ${held}, and ${waiting} for it. ${remedy}.`,
+  };
+}
+
+export function lostProblem(name: string, holder: string, agoMs: number): WorkProblem {
+  const loss = `The lease on ${shown(name)} was lost${on(holder)} ${duration(agoMs)} ago`;
+  const remedy = "Unless that process has died, its log says why";
+  return { kind: "lock", name, state: "lost", text: `${loss}. ${remedy}.` };
+}
+
+function on(holder: string | undefined): string {
+  return holder ? ` on ${shortText(holder)}` : "";
+}

@@ -1,0 +1,38 @@
+/** The kinds of events, so that editors can complete them. Later releases may add some. */
+
+import type { MachineEvent } from "@holdfast/cluster/internal";
+
+export type EventKind =
+  | MachineEvent["kind"]
+  | "connected"
+  | "disconnected"
+  | "slow"
+  | "trouble"
+  | "certificate"
+  | "became-leader"
+  | "leader-known"
+  | "became-follower"
+  | "became-candidate"
+  | "stepped-down"
+  | "transfer-began"
+  | "transfer-failed"
+  | "members-changed"
+  | "listening"
+  | "truncated"
+  | "snapshot-taken"
+  | "snapshot-installed"
+  | "recovered"
+  | "progress"
+  | "open-directory"
+  | "build-output"
+  | "data-lost"
+  | "rejected"
+  | "bad-frame"
+  | "refused-message"
+  | "dropped"
+  | "stalled"
+  | "failed"
+  | "missed"
+  | "host"
+  | "started"
+  | (string & {});
