@@ -19,6 +19,7 @@ export type {
   StorePage,
   TermRun,
   WatcherPage,
+  WorkProblem,
 } from "holdfast/internal";
 export { Gate } from "./auth/gate.ts";
 export { ClusterService } from "./etcd/cluster-service.ts";

@@ -38,6 +38,8 @@ const OPERATORS = [
   "machine",
   "state",
   "names",
+  "problems",
+  "lock-ages",
   "keys",
   "history",
   "snapshot",

@@ -17,8 +17,14 @@ const search = byId("search", HTMLInputElement);
 const keysPanel = byId("keys-panel", HTMLElement);
 const keyCount = byId("key-count", HTMLElement);
 
-/** Refreshes only while `isActive` returns true, and only the open tab. */
-export function showData(isActive: () => boolean, hasTestKeys: () => boolean): void {
+/**
+ * Refreshes only while `isActive` returns true, and only the open tab. Returns a function that
+ * takes the tab to begin with. That works only once, and only before the user acts here.
+ */
+export function showData(
+  isActive: () => boolean,
+  hasTestKeys: () => boolean,
+): (tab: TableName | undefined) => void {
   const history = new KeyHistory((revision) => void editor.restore(revision));
   const editor = new KeyEditor(() => {
     void list.refresh();
@@ -67,4 +73,15 @@ export function showData(isActive: () => boolean, hasTestKeys: () => boolean): v
   setInterval(() => {
     if (isActive() && tablePace.isDue) void tablePace.time(table.refresh());
   }, TABLE_MS);
+  let hasBegun = false;
+  byId("data", HTMLElement).addEventListener("focusin", () => {
+    hasBegun = true;
+  });
+  return (tab) => {
+    if (!hasBegun && tab !== undefined) {
+      document.body.classList.add("has-work");
+      openTab(tab);
+    }
+    hasBegun = true;
+  };
 }

@@ -71,6 +71,7 @@ function lockTable(locks: ListPage<LockPage>): Table {
       ["Process", "id"],
       ["State", "number"],
       ["Token", "number"],
+      ["For at least", "number"],
     ],
     rows: locks.first.flatMap((lock) => lockRows(lock, locks.isWhole)),
     count: countOf(locks, "name", "names"),
@@ -81,19 +82,22 @@ function lockTable(locks: ListPage<LockPage>): Table {
 /** Without all keys, an unknown one may have been there first. */
 function lockRows(lock: LockPage, isWhole: boolean): Table["rows"] {
   const { name, kind, permits, holders, waiters, queued } = lock;
-  const rows = [...holders, ...waiters].map(({ holder, token, lease }, at): readonly Cell[] => {
-    const state = at >= holders.length ? "waits" : VERBS[kind];
-    const note = kind === "semaphore" ? ` ${formatCount(permits)}\u00a0permits` : "";
-    const key = toBase64(toBytes(`${name}/${lease}`));
-    return [
-      at === 0 ? { label: keyLabel(toBytes(name)), key, note } : "",
-      holder || `lease ${lease}`,
-      isWhole ? state : "queued",
-      String(token),
-    ];
-  });
+  const rows = [...holders, ...waiters].map(
+    ({ holder, token, lease, ageMs }, at): readonly Cell[] => {
+      const state = at >= holders.length ? "waits" : VERBS[kind];
+      const note = kind === "semaphore" ? ` ${formatCount(permits)}\u00a0permits` : "";
+      const key = toBase64(toBytes(`${name}/${lease}`));
+      return [
+        at === 0 ? { label: keyLabel(toBytes(name)), key, note } : "",
+        holder || `lease ${lease}`,
+        isWhole ? state : "queued",
+        String(token),
+        ageMs === undefined ? "" : formatDuration(ageMs),
+      ];
+    },
+  );
   const more = queued - rows.length;
-  return more > 0 ? [...rows, ["", `and ${formatCount(more)} more`, "", ""]] : rows;
+  return more > 0 ? [...rows, ["", `and ${formatCount(more)} more`, "", "", ""]] : rows;
 }
 
 function mapTable(maps: NonNullable<StorePage["maps"]>): Table {

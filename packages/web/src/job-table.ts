@@ -14,12 +14,11 @@ const UNATTENDED =
 const STUCK =
   "A wrong clock has moved what is stuck into the future. Correct the clocks, and run holdfast " +
   "jobs repair.";
-const HOW_TO_RUN = "holdfast jobs run NAME starts a run now.";
 
 /** A row for each schedule, and one for its last error. */
 export function jobTable({ first, count, at }: SchedulesPage): Table {
   const isUnattended = first.some(({ state }) => state === "overdue" || state === "interrupted");
-  const usual = isUnattended ? UNATTENDED : HOW_TO_RUN;
+  const usual = isUnattended ? UNATTENDED : "";
   const advice = first.some(({ state }) => state === "stuck") ? STUCK : usual;
   const more =
     count > first.length ? `${formatCount(count - first.length)} more are not shown. ` : "";
@@ -29,10 +28,11 @@ export function jobTable({ first, count, at }: SchedulesPage): Table {
       ["State", "fact"],
       ["Last run", "fact"],
       ["Next run", "fact"],
+      ["Actions", "actions"],
     ],
     rows: first.flatMap((schedule) => rowsOf(schedule, at)),
     count: counted(count, "schedule", "schedules"),
-    note: count === 0 ? NONE : more + advice,
+    note: count === 0 ? NONE : (more + advice).trim(),
   };
 }
 
@@ -50,6 +50,7 @@ function rowsOf(schedule: Schedule, now: number): Table["rows"] {
           detail: `${last.stoppedBy ? stop : failure}${counted(last.attempts, "attempt", "attempts")}`,
         },
     nextOf(schedule, now),
+    { job: name, canCancel: schedule.run !== null },
   ];
   if (error === null) return [row];
   const detail = `Last error, ${formatDuration(now - error.at)} ago: ${error.message}`;

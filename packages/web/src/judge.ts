@@ -3,10 +3,9 @@
  * claims only what the servers and the test report.
  */
 
-import type { ClusterEvent } from "@holdfast/server/internal";
+import type { ClusterEvent, WorkProblem } from "@holdfast/server/internal";
 import type { Cluster, KnownServer } from "./cluster.ts";
 import { judgeStopped } from "./judge-stopped.ts";
-import type { OverdueJob } from "./overdue-jobs.ts";
 import type { Step, Verdict } from "./verdict.ts";
 import {
   capitalized,
@@ -25,7 +24,7 @@ export interface Evidence {
   readonly cluster: Cluster | undefined;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
-  readonly overdue?: readonly OverdueJob[];
+  readonly problems?: readonly WorkProblem[];
   /** Time without a view, while the page has lost its connection. */
   readonly silentMs?: number;
 }
@@ -37,9 +36,10 @@ const START_MS = 10_000;
 const ANNOUNCEMENT_MS = 600;
 const LOST_KEYS_SHOWN = 3;
 /** A longer name would wrap the headline. */
-const JOB_NAME_MAX = 24;
+const NAME_MAX = 24;
+const OTHERS_MAX = 2;
 
-export function judge({ cluster, events, overdue = [], silentMs }: Evidence): Verdict {
+export function judge({ cluster, events, problems = [], silentMs }: Evidence): Verdict {
   if (silentMs !== undefined) return judgeSilence(cluster, silentMs);
   if (cluster === undefined) return { headline: "Asking the members", reason: "" };
   if (cluster.test !== null && cluster.test.lost > 0) return judgeLoss(cluster.test);
@@ -55,7 +55,7 @@ export function judge({ cluster, events, overdue = [], silentMs }: Evidence): Ve
   const late = cluster.servers.find((one) => one.fault === undefined && isCatchingUp(one));
   if (gone.length > 0) return judgeGone(cluster, gone, late, takeoverOf(cluster, gone, events));
   if (late !== undefined) return judgeLate(cluster, late);
-  const warning = judgeWarnings(cluster) ?? judgeOverdue(cluster, overdue);
+  const warning = judgeWarnings(cluster) ?? judgeWork(problems);
   return warning ?? judgeConditions(cluster) ?? judgeHealthy(cluster, leader);
 }
 
@@ -222,15 +222,19 @@ function judgeConditions({ servers }: Cluster): Verdict | undefined {
 }
 
 /** The members are well, but no process runs a job that is due. */
-function judgeOverdue(cluster: Cluster, jobs: readonly OverdueJob[]): Verdict | undefined {
-  const [first] = jobs;
+function judgeWork([first, ...others]: readonly WorkProblem[]): Verdict | undefined {
   if (first === undefined) return undefined;
-  const name =
-    first.name.length > JOB_NAME_MAX ? `${first.name.slice(0, JOB_NAME_MAX)}…` : first.name;
-  const more = jobs.length > 1 ? ` and ${counted(jobs.length - 1, "other", "others")} are` : " is";
+  const summary = ({ kind, name, state }: WorkProblem): string =>
+    `The ${kind} ${name.length > NAME_MAX ? `${name.slice(0, NAME_MAX)}…` : name} is ${state}.`;
+  // Many failing jobs must not hide a blocked lock, so each state is named before any comes twice.
+  const seen = new Set([first.state]);
+  const unlike = others.filter(({ state }) => !seen.has(state) && seen.add(state));
+  const named = [...new Set([...unlike, ...others])].slice(0, OTHERS_MAX);
+  const rest = others.length - named.length;
+  const more = rest > 0 ? ` At least ${counted(rest, "more has", "more have")} a problem.` : "";
   return {
-    headline: `The job ${name}${more} overdue.`,
-    reason: `It was due ${formatDuration(first.overdueMs)} ago. Start a process that has its schedule. The members agree, and ${spareWords(cluster).toLowerCase()} may fail.`,
+    headline: [first, ...named].map(summary).join(" "),
+    reason: first.text.replaceAll("`", "") + more,
   };
 }
 

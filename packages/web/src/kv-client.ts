@@ -41,8 +41,8 @@ interface RangeResponse {
 }
 
 /**
- * The first keys that start with `prefix`, except those of jobs. Without a prefix, also except
- * those of the write test. Works without a leader, but may be a moment old.
+ * The first keys that start with `prefix`, except those of locks and jobs. Without a prefix, also
+ * except those of the write test. Works without a leader, but may be a moment old.
  */
 export async function listKeys(prefix: Uint8Array): Promise<Outcome<KeyPage>> {
   if (prefix.length > 0) return await listRange(prefix, prefixEnd(prefix));

@@ -9,7 +9,6 @@ import { showEvents } from "./events-view.ts";
 import { Glides } from "./glide.ts";
 import { judge } from "./judge.ts";
 import { connect } from "./live.ts";
-import { followOverdueJobs } from "./overdue-jobs.ts";
 import { perform } from "./requests.ts";
 import { controlsOf, currentRows, showRows } from "./rows-view.ts";
 import { showSpeed } from "./speed-view.ts";
@@ -17,6 +16,7 @@ import { addEvent, initialState, type PageState } from "./state.ts";
 import { aimStrips, drawStrips, entryAt, fitSpan, showLegend } from "./strips.ts";
 import type { Step, Verdict } from "./verdict.ts";
 import { showCounters, showVerdict } from "./verdict-view.ts";
+import { firstTab, followWork } from "./work.ts";
 
 /** Views arrive about five times a second. */
 const SILENT_MS = 2500;
@@ -40,9 +40,9 @@ let span: number | undefined;
 let verdict: Verdict = judge(state);
 
 function show(): void {
-  const { cluster, events, overdue, isSilent, heardAt } = state;
+  const { cluster, events, problems, isSilent, heardAt } = state;
   const silentMs = performance.now() - heardAt;
-  verdict = judge({ cluster, events, overdue, ...(isSilent && { silentMs }) });
+  verdict = judge({ cluster, events, problems, ...(isSilent && { silentMs }) });
   const { classList } = document.body;
   classList.toggle("loading", cluster === undefined);
   classList.toggle("production", cluster?.hasControls === false);
@@ -154,14 +154,17 @@ show();
 listenToButtons();
 listenToPointer();
 receive();
-showData(
+const begin = showData(
   () => !state.isSilent && !document.hidden,
   () => (state.cluster?.test?.acknowledged ?? 0) > 0,
 );
-followOverdueJobs(
+followWork(
   () => !state.isSilent,
-  (jobs) => {
-    state.overdue = jobs;
+  (store) => {
+    // A lost lease is in the past, and the headline says how the cluster is now.
+    state.problems = store?.problems?.filter((one) => one.state !== "lost") ?? [];
+    if (store !== undefined) begin(firstTab(store));
+    document.body.classList.remove("asking");
   },
 );
 requestAnimationFrame(draw);

@@ -28,9 +28,10 @@ export async function fetchJson<T extends object>(path: string): Promise<T | str
   }
 }
 
-async function post(path: string): Promise<string | undefined> {
+/** Resolves with a sentence for people if the request has failed. */
+export async function post(path: string, body: string | null = null): Promise<string | undefined> {
   try {
-    const response = await fetch(path, { method: "POST" });
+    const response = await fetch(path, { method: "POST", body });
     if (response.ok) return undefined;
     const { message } = (await response.json()) as { readonly message?: string };
     return reworded(message ?? `The request has failed with status ${response.status}.`);

@@ -1,15 +1,14 @@
 /** Everything that the page knows about the cluster, in one place. Only `page.ts` changes it. */
 
-import type { ClusterEvent } from "@holdfast/server/internal";
+import type { ClusterEvent, WorkProblem } from "@holdfast/server/internal";
 import type { Cluster } from "./cluster.ts";
-import type { OverdueJob } from "./overdue-jobs.ts";
 
 export interface PageState {
   /** Undefined until the first view arrives. */
   cluster: Cluster | undefined;
   /** Newest first. */
   events: readonly ClusterEvent[];
-  overdue: readonly OverdueJob[];
+  problems: readonly WorkProblem[];
   /** When the latest view arrived, by `performance.now()`. */
   heardAt: number;
   /** No view has arrived for a while. */
@@ -26,7 +25,7 @@ export function initialState(): PageState {
   return {
     cluster: undefined,
     events: [],
-    overdue: [],
+    problems: [],
     heardAt: performance.now(),
     isSilent: false,
     pointedEntry: undefined,

@@ -1,7 +1,7 @@
 /** Puts the heads and rows of a `Table` into an element. */
 
 import { make, setChildren } from "./dom.ts";
-import type { Cell, Table } from "./table.ts";
+import type { ActionCell, Cell, Table } from "./table.ts";
 
 export function fillTable(element: HTMLTableElement, { heads, rows }: Table): void {
   const head = element.createTHead();
@@ -19,8 +19,17 @@ export function fillTable(element: HTMLTableElement, { heads, rows }: Table): vo
   while (body.rows.length > rows.length) body.deleteRow(-1);
 }
 
+function actionsOf({ job, canCancel }: ActionCell): HTMLElement {
+  const button = (action: string, label: string): HTMLButtonElement =>
+    make("button", { type: "button", "data-job": job, "data-action": action }, label);
+  const cancel = button("cancel", "Cancel");
+  cancel.disabled = !canCancel;
+  return make("td", { class: "actions" }, button("run", "Run now"), cancel);
+}
+
 function cellOf(cell: Cell): HTMLElement {
   if (typeof cell === "string") return make("td", {}, cell);
+  if ("job" in cell) return actionsOf(cell);
   if ("text" in cell) {
     const text = make("div", { class: cell.isTrouble ? "alarm" : "" }, cell.text);
     return make("td", {}, text, make("div", { class: "small soft" }, cell.detail));

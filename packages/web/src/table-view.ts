@@ -3,6 +3,7 @@
 import type { MachineState, StorePage } from "@holdfast/server/internal";
 import { hasMachine, NOTHING, type TableName, tableOf } from "./data-tables.ts";
 import { byId, setAttribute, setText } from "./dom.ts";
+import { actOnJob } from "./job-actions.ts";
 import { MachineView } from "./machine-view.ts";
 import { fetchJson } from "./requests.ts";
 import type { Table } from "./table.ts";
@@ -12,6 +13,7 @@ const panel = byId("table-panel", HTMLElement);
 const intro = byId("table-intro", HTMLElement);
 const rows = byId("table", HTMLTableElement);
 const note = byId("table-note", HTMLElement);
+const outcome = byId("job-outcome", HTMLElement);
 const total = byId("table-count", HTMLElement);
 
 export class TableView {
@@ -22,12 +24,15 @@ export class TableView {
 
   /** `open` is called with a key that the user chose, `find` with a prefix. */
   constructor(open: (key: string) => void, find: (prefix: string) => void) {
-    rows.addEventListener("click", ({ target }) => {
+    rows.addEventListener("click", ({ target, detail }) => {
       const button = target instanceof Element ? target.closest("button") : null;
       const key = button?.getAttribute("data-key");
       const prefix = button?.getAttribute("data-prefix");
+      const { job, action = "" } = button?.dataset ?? {};
       if (key) open(key);
       else if (prefix) find(prefix);
+      // A double click would ask for a second run.
+      else if (job !== undefined && detail < 2) void this.#act(action, job);
     });
   }
 
@@ -37,6 +42,7 @@ export class TableView {
     this.#name = name;
     panel.hidden = name === undefined;
     show(NOTHING);
+    setText(outcome, "");
     this.#machine.show(undefined);
     if (name !== undefined) setAttribute(panel, "aria-labelledby", `tab-${name}`);
     await this.refresh();
@@ -54,6 +60,11 @@ export class TableView {
     this.#machine.show(machine);
     if (typeof data === "string") setText(note, data);
     else show(tableOf(name, data));
+  }
+
+  async #act(action: string, job: string): Promise<void> {
+    setText(outcome, await actOnJob(action, job));
+    await this.refresh();
   }
 }
 

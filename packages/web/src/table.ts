@@ -13,9 +13,9 @@ export interface Table {
 }
 
 /** Title and width of a column. Widths are fixed, so that nothing moves when a number changes. */
-export type Head = readonly [title: string, width: "key" | "id" | "fact" | "number"];
+export type Head = readonly [title: string, width: "key" | "id" | "fact" | "number" | "actions"];
 
-export type Cell = string | KeyCell | TextCell;
+export type Cell = string | KeyCell | TextCell | ActionCell;
 
 /** A key, or a range of keys. */
 export interface KeyCell {
@@ -26,6 +26,12 @@ export interface KeyCell {
   readonly key?: string;
   /** A click lists the keys that begin with this text. */
   readonly prefix?: string;
+}
+
+/** The buttons of a schedule. */
+export interface ActionCell {
+  readonly job: string;
+  readonly canCancel: boolean;
 }
 
 export interface TextCell {

@@ -26,6 +26,13 @@ async function open(t: TestContext, name: string, options: VisitOptions = {}): P
   return { ...(await visit(t, server.url, options)), server };
 }
 
+/** Most scenes have schedules, so the page opens on those. */
+async function openKeys(t: TestContext, name: string, options: VisitOptions = {}) {
+  const one = await open(t, name, options);
+  await one.page.click("#tab-keys");
+  return one;
+}
+
 async function waitForHeadline(page: Page, headline: RegExp): Promise<void> {
   const text = (): Promise<string | null> => page.textContent("#headline");
   await eventually(`the headline ${headline}`, async () => headline.test((await text()) ?? ""));
@@ -165,7 +172,7 @@ test("every control works from the keyboard", { skip }, async (t) => {
 });
 
 test("keys are created, changed and deleted", { skip }, async (t) => {
-  const one = await open(t, "empty", STILL);
+  const one = await openKeys(t, "empty", STILL);
   const { page, server } = one;
   await page.fill("#search", "greeting");
   await page.click("#keys button");
@@ -189,7 +196,7 @@ test("keys are created, changed and deleted", { skip }, async (t) => {
 });
 
 test("keys of the write test are shown only on request", { skip }, async (t) => {
-  const one = await open(t, "empty", STILL);
+  const one = await openKeys(t, "empty", STILL);
   const { page, server } = one;
   for (const key of ["~test/1", "~test/2", "~z", "a"]) server.store.put(key, "1");
   const shown = (): Promise<string[]> => page.locator("#keys button").allTextContents();
@@ -200,7 +207,7 @@ test("keys of the write test are shown only on request", { skip }, async (t) => 
 });
 
 test("a value that isn't text can't be changed by accident", { skip }, async (t) => {
-  const one = await open(t, "healthy", STILL);
+  const one = await openKeys(t, "healthy", STILL);
   const { page, server } = one;
   const value = server.store.get("sessions/9");
   assert.ok(value);
@@ -216,7 +223,7 @@ test("a value that isn't text can't be changed by accident", { skip }, async (t)
 });
 
 test("text from the servers and keys are never HTML", { skip }, async (t) => {
-  const one = await open(t, "healthy", STILL);
+  const one = await openKeys(t, "healthy", STILL);
   const { page, server } = one;
   const text = "<img src=x onerror=alert(1)><b>bold</b>";
   server.store.put(text, text);
@@ -235,7 +242,7 @@ test("text from the servers and keys are never HTML", { skip }, async (t) => {
 });
 
 test("the history of a key shows deletions, and brings old values back", { skip }, async (t) => {
-  const one = await open(t, "empty", STILL);
+  const one = await openKeys(t, "empty", STILL);
   const { page, server } = one;
   const binary = Buffer.from("00ff", "hex");
   for (const value of ["one", binary, "two"]) server.store.put("a", value);
@@ -264,7 +271,7 @@ test("the history of a key shows deletions, and brings old values back", { skip 
 });
 
 test("the tabs work from the keyboard, and a lock leads to its key", { skip }, async (t) => {
-  const one = await open(t, "healthy", STILL);
+  const one = await openKeys(t, "healthy", STILL);
   const { page, server } = one;
   const row = (text: string): Promise<unknown> =>
     page.waitForSelector(`#lines tr:has-text("${text}")`);
@@ -321,7 +328,7 @@ test("a part of the state stays unfolded and keeps the focus while it changes", 
 });
 
 test("a changed value appears unless the user has typed", { skip }, async (t) => {
-  const one = await open(t, "healthy", STILL);
+  const one = await openKeys(t, "healthy", STILL);
   const { page, server } = one;
   await page.click("text=users/7/name");
   await page.waitForFunction(() => document.querySelector("textarea")?.value === "Ada", null, POLL);

@@ -14,11 +14,12 @@ function viewOf(leases: readonly LeasePage[]): StorePage {
 
 function textOf(cell: Cell): string {
   if (typeof cell === "string") return cell;
+  if ("job" in cell) return "";
   return "text" in cell ? cell.text : `${cell.label}${cell.note ?? ""}`;
 }
 
 test("a name shows who holds it and who waits, unless keys may be missing", () => {
-  const claim = (token: number) => ({ holder: `web ${token}`, token, lease: "1f" });
+  const claim = (token: number) => ({ holder: `web ${token}`, token, lease: "1f", ageMs: 90_000 });
   const queue = { permits: 1, holders: [claim(9)], waiters: [claim(12)], queued: 5 };
   const first = [{ ...queue, name: "cron", kind: "leader" as const }];
   const shown = (isWhole: boolean) =>
@@ -27,9 +28,9 @@ test("a name shows who holds it and who waits, unless keys may be missing", () =
   assert.deepEqual(
     shown(true).rows.map((row) => row.map(textOf)),
     [
-      ["cron", "web 9", "leads", "9"],
-      ["", "web 12", "waits", "12"],
-      ["", "and 3 more", "", ""],
+      ["cron", "web 9", "leads", "9", "1 min"],
+      ["", "web 12", "waits", "12", "1 min"],
+      ["", "and 3 more", "", "", ""],
     ],
   );
   assert.equal(shown(false).rows[0]?.[2], "queued");

@@ -28,7 +28,7 @@ export const SCHEDULES: SchedulesPage = {
       state: "retrying",
       run: { beganAt: 0, dueAt: NOW - 3000, attempts: 2, holder: "web-1 812", retryAt: NOW + 4000 },
       last: { dueAt: NOW - 150_000, endedAt: NOW - 120_000, attempts: 5, hasFailed: true },
-      error: { at: NOW - 1000, message: "<b>No mail server</b>" },
+      error: { at: NOW - 1000, message: "<b>No mail relay</b>" },
     },
     WELL,
   ],

@@ -31,7 +31,7 @@ const START_BYTES = 100;
 export class FakeStore {
   leases: readonly LeasePage[] = [];
   watchers: readonly WatcherPage[] = [];
-  application: Pick<StorePage, "locks" | "schedules" | "maps" | "machines"> = {};
+  application: Pick<StorePage, "locks" | "schedules" | "maps" | "machines" | "problems"> = {};
   machine: MachineState | undefined;
   compactedRevision = 0;
   /** Oldest first. */

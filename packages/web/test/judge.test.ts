@@ -39,19 +39,22 @@ test("a healthy cluster invites to kill its leader", () => {
 test("the headline names an overdue job, unless a member is missing", () => {
   const cluster = running();
   const verdictWithJobs = (...names: readonly string[]): Verdict => {
-    const overdue = names.map((name) => ({ name, overdueMs: 120_000 }));
-    return judge({ cluster: observe(cluster.view()), events: [], overdue });
+    const problems = names.map((name) =>
+      name === "order"
+        ? ({ kind: "lock", name, state: "blocked", text: "" } as const)
+        : ({ kind: "job", name, state: "overdue", text: "Run `it`." } as const),
+    );
+    return judge({ cluster: observe(cluster.view()), events: [], problems });
   };
 
   assert.deepEqual(verdictWithJobs("mail"), {
     headline: "The job mail is overdue.",
-    reason:
-      "It was due 2 min ago. Start a process that has its schedule. The members agree, and one may fail.",
+    reason: "Run it.",
   });
-  assert.match(
-    verdictWithJobs("x".repeat(99), "b", "c").headline,
-    /^The job x{24}… and 2 others are/,
-  );
+  assert.deepEqual(verdictWithJobs("x".repeat(99), "b", "c", "order"), {
+    headline: `The job ${"x".repeat(24)}… is overdue. The lock order is blocked. The job b is overdue.`,
+    reason: "Run it. At least 1 more has a problem.",
+  });
   cluster.control(3, "kill");
   assert.match(verdictWithJobs("mail").headline, /^Member 3 is missing/);
 });

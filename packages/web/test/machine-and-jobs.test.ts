@@ -32,6 +32,7 @@ test("a part of the state is a preview until it is unfolded, and says what is mi
 test("a schedule shows its state, its runs and its last error, and trouble in a word", () => {
   const textOf = (cell: Cell): string => {
     if (typeof cell === "string" || "label" in cell) return Object(cell).label ?? cell;
+    if ("job" in cell) return cell.canCancel ? "run, cancel" : "run";
     return `${cell.isTrouble ? "!" : ""}${cell.text}/${cell.detail.replace(/^\d+ \w+, .*/, "date")}`;
   };
   const { rows, note } = jobTable(SCHEDULES);
@@ -40,13 +41,13 @@ test("a schedule shows its state, its runs and its last error, and trouble in a 
     [
       "cleanup | !overdue/by 3 h 0 min | 2 min ago/1 attempt",
       "invoices | retrying/attempt 3 in 4 s | 2 min ago/failed, 5 attempts",
-      "/Last error, 1 s ago: <b>No mail server</b>",
+      "/Last error, 1 s ago: <b>No mail relay</b>",
       "sweep | ok/212 runs | 2 min ago/1 attempt",
     ],
   );
   assert.deepEqual(
     rows.flatMap((row) => row.slice(3).map(textOf)),
-    ["!3 h 0 min late/date", "in 58 min/date", "in 58 min/date"],
+    ["!3 h 0 min late/date", "run", "in 58 min/date", "run, cancel", "in 58 min/date", "run"],
   );
   assert.match(note, /holdfast jobs remove NAME/);
 

@@ -86,6 +86,17 @@ test("curl, the commands and the page see the key and the lock of an application
   const [lock] = JSON.parse(await holdfast("locks", "order", "--json", `--members=${peers[1]}`));
   const [held] = lock.holders;
   assert.deepEqual([held.holder, held.token, lock.waiters.length], [holder, token, 1]);
+  assert.ok(held.ageMs >= 0);
+  await eventually(
+    "the failure",
+    async () => (await app.schedules.list())[0]?.state === "retrying",
+  );
+  for (const one of [address, peers[1]]) {
+    const failure = new RegExp(`"<i>mail</i>" failed on ${holder} .*no mail.*\\n.*may fail.*\\n$`);
+    await eventually("the status", async () =>
+      failure.test(await holdfast("status", `--members=${one}`)),
+    );
+  }
 
   // This one is given a single peer address, and uses no HTTP port.
   const program = startCli(t, ["page", `--members=${peers[2]}`, "--listen=127.0.0.1:0"]);
@@ -93,9 +104,9 @@ test("curl, the commands and the page see the key and the lock of an application
   const { page, errors } = await visit(t, "about:blank", { viewport: LAPTOP, isStill: true });
   for (const url of [`http://${address}`, apart]) {
     await page.goto(url);
-    await page.waitForSelector('#headline:has-text("All three members agree.")');
+    await page.waitForSelector('#headline:has-text("The job <i>mail</i> is failing.")');
     await seesValue(page, "greeting", /^hello$/);
-    assert.doesNotMatch((await page.textContent("#keys")) ?? "", /backup|once/);
+    assert.doesNotMatch((await page.textContent("#keys")) ?? "", /backup|once|order|cron/);
     await page.waitForSelector('#history button:has-text("hello")');
     await seesRow(page, "locks", "order:42", holder, "holds", `${token}`);
     await seesRow(page, "locks", holder, "waits");
@@ -123,4 +134,45 @@ test("curl, the commands and the page see the key and the lock of an application
   await page.waitForSelector("text=Saved on a majority.");
   assert.equal((await app.kv.get("greeting"))?.value, "hi");
   assert.deepEqual(errors, []);
+});
+
+test("the page opens on the schedules, and runs and cancels one with a hostile name", {
+  skip: withoutBrowser,
+}, async (t) => {
+  const {
+    all: [, app],
+    address,
+    peers,
+  } = await openApplication(t);
+  const name = `"><img src=x onerror=alert(1)>\u202e\0\r\n${"ü".repeat(300)}`;
+  const signals: { aborted: boolean }[] = [];
+  app.schedule(name, { everyMs: 1e10 }, ({ signal }) => {
+    signals.push(signal);
+    return new Promise((resolve) => signal.addEventListener("abort", () => resolve(0)));
+  });
+  await eventually("the record", async () => (await app.schedules.list()).length === 1);
+  const program = startCli(t, ["page", `--members=${peers[2]}`, "--listen=127.0.0.1:0"]);
+  const [, apart = ""] = await program.prints(/(http:\S+)\s/);
+  const { page, errors } = await visit(t, "about:blank", { viewport: LAPTOP, isStill: true });
+
+  for (const [nth, url] of [`http://${address}`, apart].entries()) {
+    const post = async (body: string, headers = {}) =>
+      (await fetch(new URL("/jobs/run", url), { method: "POST", body, headers })).status;
+    assert.equal(await post(JSON.stringify({ name }), { origin: "http://other.example" }), 403);
+    assert.deepEqual([await post("null"), await post('{"name":"none"}')], [400, 404]);
+    await page.goto(url);
+    await page.click('#lines button:text-is("Run now")');
+    await eventually("the run", () => signals.length === nth + 1);
+    await page.click('#lines button:text-is("Cancel")');
+    await page.waitForSelector('#cancel-job:has-text("may overlap")');
+    await page.keyboard.press("Escape");
+    assert.equal((await app.schedules.list())[0]?.state, "running");
+    await page.click('#lines button:text-is("Cancel")');
+    await page.click('#cancel-job button[value="yes"]');
+    await page.waitForSelector('#job-outcome:has-text("is canceled")');
+    await eventually("the signal", () => signals[nth]?.aborted === true);
+    assert.equal(await page.locator("img").count(), 0);
+    assert.equal(await page.$eval("html", (html) => html.scrollWidth), LAPTOP.width);
+  }
+  assert.deepEqual([errors, signals.length], [[], 2]);
 });

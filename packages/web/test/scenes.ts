@@ -178,14 +178,21 @@ export const SCENES: Readonly<Record<string, Scene>> = {
     },
   },
   empty: { headline: AGREE },
-  history: { headline: AGREE, click: 'text="flags/new-checkout"' },
+  history: {
+    headline: AGREE,
+    prepare({ store }) {
+      store.application = {};
+    },
+    click: 'text="flags/new-checkout"',
+  },
   locks: { headline: AGREE, click: "#tab-locks" },
   jobs: {
     headline: /^The job cleanup is overdue\.$/,
     prepare({ store }) {
-      store.application = { ...store.application, schedules: SCHEDULES };
+      const text = 'The job "cleanup" is overdue by 3 h. Start a process that has its schedule.';
+      const problems = [{ kind: "job", name: "cleanup", state: "overdue", text }] as const;
+      store.application = { ...store.application, schedules: SCHEDULES, problems };
     },
-    click: "#tab-jobs",
   },
   "cut-off": {
     headline: /^Member 3 is missing\. The others go on\.$/,

@@ -1,7 +1,7 @@
 /** `holdfast jobs`: how the schedules are doing, and what an operator can do about one. */
 
 import type { ScheduleStatus } from "holdfast";
-import { shown } from "holdfast/internal";
+import { duration, shown } from "holdfast/internal";
 import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
@@ -142,14 +142,4 @@ function utc(at: number): string {
 
 function relative(at: number, now: number): string {
   return at > now ? `in ${duration(at - now)}` : `${duration(now - at)} ago`;
-}
-
-/** In the largest unit of which it has at least two. */
-function duration(ms: number): string {
-  const seconds = Math.max(0, ms) / 1000;
-  if (seconds < 120) return `${Math.round(seconds)} s`;
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
-  return seconds < 172_800
-    ? `${Math.round(seconds / 3600)} h`
-    : `${Math.round(seconds / 86_400)} days`;
 }

@@ -1,10 +1,21 @@
 /** `holdfast locks`: who holds locks, leaderships and semaphores, and who waits for them. */
 
-import { type HeldName, type NameClaim, readHeldNames, storeOf } from "holdfast/internal";
+import {
+  callAt,
+  duration,
+  type HeldName,
+  type LockAges,
+  type NameClaim,
+  readHeldNames,
+  storeOf,
+} from "holdfast/internal";
 import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
 import { cell, printLine, table } from "../program/output.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
+import { clusterTls } from "../remote/cluster-flags.ts";
+
+const AGES_MS = 2000;
 
 export const locks: Command = {
   call: "holdfast locks",
@@ -13,19 +24,46 @@ export const locks: Command = {
   flags: CLIENT_FLAGS,
   examples: ["holdfast locks", "holdfast locks order: --json"],
   async run(settings, [prefix = ""]) {
-    const names = await withClient(settings, (client, limits) =>
-      readHeldNames(storeOf(client), prefix, limits),
-    );
-    const header = ["name", "kind", "state", "holder", "token", "lease"];
+    const names = await withClient(settings, async (client, limits) => {
+      const held = await readHeldNames(storeOf(client), prefix, limits);
+      const { member = "" } = client.status();
+      const asked = callAt(member, { call: "lock-ages", prefix }, clusterTls(settings), AGES_MS);
+      // A member before version 0.8 knows no ages.
+      return asked.then(
+        (ages) => withAges(held, ages as LockAges),
+        () => held,
+      );
+    });
+    const header = ["name", "kind", "state", "holder", "token", "lease", "for at least"];
     printLine(settings.has("json") ? jsonOf(names) : table(header, names.flatMap(rowsOf)));
     return 0;
   },
 };
 
+/** A holder or waiter that the member hasn't noticed yet has the age 0. */
+function withAges(names: readonly HeldName[], ages: LockAges): readonly HeldName[] {
+  const known = new Map(ages.map(([token, holds, ageMs]) => [`${token} ${holds}`, ageMs]));
+  const aged = (claims: readonly NameClaim[], holds: boolean): readonly NameClaim[] =>
+    claims.map((one) => ({ ...one, ageMs: known.get(`${one.token} ${holds}`) ?? 0 }));
+  return names.map((one) => ({
+    ...one,
+    holders: aged(one.holders, true),
+    waiters: aged(one.waiters, false),
+  }));
+}
+
 /** One for each holder and each waiter. */
 function rowsOf({ name, kind, permits, holders, waiters }: HeldName): (readonly string[])[] {
   const what = kind === "semaphore" ? `${kind}(${permits})` : kind;
-  const row = (state: string, { holder, token, lease }: NameClaim): readonly string[] =>
-    [name, what, state, holder || "-", String(token), lease].map(cell);
+  const row = (state: string, { holder, token, lease, ageMs }: NameClaim): readonly string[] =>
+    [
+      name,
+      what,
+      state,
+      holder || "-",
+      String(token),
+      lease,
+      ageMs === undefined ? "-" : duration(ageMs, Math.floor),
+    ].map(cell);
   return [...holders.map((one) => row("holds", one)), ...waiters.map((one) => row("waits", one))];
 }

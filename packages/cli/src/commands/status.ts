@@ -1,7 +1,7 @@
 /** `holdfast status`: shows the leader and the progress of each node. */
 
 import { listed } from "@holdfast/replica/internal";
-import { PRIORITY_DEFAULT, type StatusSummary } from "holdfast/internal";
+import { PRIORITY_DEFAULT, type StatusSummary, type WorkProblem } from "holdfast/internal";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
@@ -14,7 +14,11 @@ import {
   UNNAMED_REMEDY,
 } from "../remote/cluster-flags.ts";
 import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
+import { workProblemsOf } from "../remote/work-problems.ts";
 import { withPriorities } from "./priority-column.ts";
+
+/** One outage can make thousands of jobs overdue. */
+const LINES_PER_STATE_MAX = 5;
 
 export const status: Command = {
   call: "holdfast status",
@@ -39,7 +43,8 @@ export const status: Command = {
       printLine(JSON.stringify(all, undefined, 2));
     } else {
       printLine(render(statuses));
-      for (const line of [...versionLines(statuses), ...problemsOf(statuses)])
+      const work = workLines(await workProblemsOf(statuses, clusterTls(settings)));
+      for (const line of [...versionLines(statuses), ...problemsOf(statuses), ...work])
         printLine(oneLine(line));
       if (leader === undefined) printLine(leaderlessText(statuses, settings));
       else if (spareVoters !== undefined) printLine(spareText(spareVoters));
@@ -112,6 +117,22 @@ function problemsOf(statuses: readonly EndpointStatus[]): readonly string[] {
       text ? `${endpoint}: ${text}` : [],
     ),
   );
+}
+
+function workLines(problems: readonly WorkProblem[]): readonly string[] {
+  return [...new Set(problems.map(({ state }) => state))].flatMap((state) => {
+    const all = problems.filter((one) => one.state === state);
+    const lines = all.slice(0, LINES_PER_STATE_MAX).map(({ text }) => text);
+    if (lines.length === all.length) return lines;
+    const more = `At least ${all.length - lines.length} more`;
+    const kinds = `${all[0]?.kind}s`;
+    return [
+      ...lines,
+      state === "lost"
+        ? `${more} leases were lost.`
+        : `${more} ${kinds} are ${state}: see \`holdfast ${kinds}\`.`,
+    ];
+  });
 }
 
 /** To Raft, a learner is a follower like any other. */

@@ -21,6 +21,8 @@ const OLDER_RELEASE = "runs an older release: use holdfast member list";
 export interface EndpointStatus {
   readonly endpoint: string;
   readonly status?: StatusSummary;
+  /** The status has come from an HTTP port. */
+  readonly isHttp?: true;
   readonly error?: string;
   /** Of the error, as in `CallError`. It isn't printed. */
   readonly reason?: string | undefined;
@@ -69,6 +71,6 @@ async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<E
 
 async function askServer(endpoint: string): Promise<EndpointStatus> {
   const answer = await fetchStatus(endpoint, RESPONSE_TIMEOUT_MS);
-  if (typeof answer !== "string") return { endpoint, status: answer };
+  if (typeof answer !== "string") return { endpoint, status: answer, isHttp: true };
   return { endpoint, error: answer, reason: answer === NEEDS_AUTH ? "forbidden" : undefined };
 }

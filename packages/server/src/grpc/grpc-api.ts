@@ -1,9 +1,8 @@
 /** Serves the table of methods by gRPC, on the streams of HTTP/2 that ask for it. */
 
 import type { Socket } from "node:net";
-import { performance } from "node:perf_hooks";
 import { Chain } from "@holdfast/replica/internal";
-import { clearInterval, setInterval } from "holdfast/internal";
+import { clearInterval, performance, setInterval } from "holdfast/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Peer } from "../rpc/call.ts";
 import type { Method } from "../rpc/method.ts";

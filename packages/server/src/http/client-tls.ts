@@ -1,7 +1,6 @@
 /** TLS for clients. New certificates are used without a restart. */
 
 import type { Socket } from "node:net";
-import { performance } from "node:perf_hooks";
 import type { Server, TLSSocket } from "node:tls";
 import { TlsError, type TlsRules } from "holdfast";
 import {
@@ -9,6 +8,7 @@ import {
   clientFault,
   type Pem,
   type Prepared,
+  performance,
   protocolOf,
   serverWith,
   trustIn,

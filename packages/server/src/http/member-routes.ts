@@ -6,6 +6,7 @@ import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 import { eventStream } from "./event-stream.ts";
 import { healthRoutes } from "./health-routes.ts";
+import { actOnJob, JOB_PATHS } from "./job-actions.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse } from "./response-writer.ts";
 import { getRoute, type Route } from "./routes.ts";
@@ -34,6 +35,16 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
         },
       },
     ],
+    ...JOB_PATHS.map((path): [string, Route] => [
+      path,
+      {
+        method: "POST",
+        handle: async (body, { signal }) => ({
+          status: 200,
+          body: await actOnJob(service.store, path, body, { signal }),
+        }),
+      },
+    ]),
     getRoute("/events", ({ headers }, { signal }) =>
       eventStream(node.eventLog, headers["last-event-id"]?.toString(), signal),
     ),

@@ -1,11 +1,11 @@
 /** The engine on our `Session`: connects it to a socket and to the clock. */
 
-import { performance } from "node:perf_hooks";
 import type { Duplex } from "node:stream";
 import {
   clearInterval,
   clearTimeout,
   nextTick,
+  performance,
   setImmediate,
   setInterval,
   setTimeout,

@@ -1,5 +1,6 @@
 /** Sends requests of the key-value API to whichever server answers. */
 
+import type { JobPath } from "../http/job-actions.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { codeOf } from "./fetch-status.ts";
 import type { WatchedServer } from "./watched-server.ts";
@@ -8,7 +9,7 @@ import type { WatchedServers } from "./watched-servers.ts";
 /** Reads can be sent to another server if one doesn't answer. */
 export type ReadPath = "/v3/kv/range" | "/history" | "/keys";
 
-export type KvPath = ReadPath | "/v3/kv/put" | "/v3/kv/deleterange";
+export type KvPath = ReadPath | JobPath | "/v3/kv/put" | "/v3/kv/deleterange";
 
 export interface SendOptions {
   /** Time limit for each server to begin its answer. */

@@ -2,6 +2,7 @@
 
 import { DELETE_RANGE_REQUEST } from "@holdfast/kv/internal";
 import { EVENT_STREAM } from "../http/event-stream.ts";
+import { JOB_PATHS } from "../http/job-actions.ts";
 import { readJson } from "../http/request-json.ts";
 import { getRoute, type Route, type Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
@@ -27,6 +28,7 @@ export function pageRoutes(page: LivePage, controls: ClusterControls | undefined
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
     ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],
     ["/v3/kv/deleterange", forward(client, "/v3/kv/deleterange", test !== undefined)],
+    ...JOB_PATHS.map((path): [string, Route] => [path, forward(client, path)]),
     ...(controls && test ? controlRoutes(servers.ids(), controls, test) : []),
   ]);
   return withPage(routes, () => page);

@@ -1,6 +1,6 @@
 /** For the tables of the page: locks, leases, watchers and the machine of a whole cluster. */
 
-import type { MachineState, StorePage } from "holdfast/internal";
+import { type MachineState, type StorePage, scheduleProblem } from "holdfast/internal";
 import { RpcError } from "../service/rpc-error.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
@@ -30,8 +30,11 @@ export async function storeOf(servers: WatchedServers): Promise<StorePage> {
     // A member that keeps its data to itself still says its version.
     return page && status?.machine ? [{ id: status.id, ...status.machine, failures: [] }] : [];
   });
+  // A member before version 0.8 shows its schedules, but doesn't judge them.
+  const { first = [], at = 0 } = newest.schedules ?? {};
   return {
     ...newest,
+    problems: newest.problems ?? first.flatMap((one) => scheduleProblem(one, at)),
     watcherCount: all.reduce((sum, { watcherCount }) => sum + watcherCount, 0),
     watchers: all.flatMap(({ watchers }) => watchers),
     machines: machines.sort((a, b) => a.id - b.id),

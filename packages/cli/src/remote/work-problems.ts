@@ -1,0 +1,44 @@
+/** Asks the members what is wrong with jobs and locks. They answer even without a leader. */
+
+import { callAt, type WorkProblem } from "holdfast/internal";
+import type { TlsOptions } from "holdfast/replica";
+import type { EndpointStatus } from "./endpoint-status.ts";
+
+const ANSWER_MS = 2000;
+
+/**
+ * Asks all members, because one that has just restarted doesn't know the age of a lock, and only a
+ * lease's own member may know of its loss. Never rejects: a member of 0.7 just adds nothing.
+ */
+export async function workProblemsOf(
+  statuses: readonly EndpointStatus[],
+  tls: TlsOptions | undefined,
+): Promise<readonly WorkProblem[]> {
+  const answering = statuses
+    .filter(({ status }) => status !== undefined)
+    .sort((one, other) => (other.status?.applied ?? 0) - (one.status?.applied ?? 0));
+  const lists = await Promise.all(
+    answering.map(async (one, nth) => {
+      const answer = await ask(one, tls).catch(() => undefined);
+      const problems: readonly WorkProblem[] = Array.isArray(answer) ? answer : [];
+      // To a member that is cut off, every schedule seems overdue.
+      const isCurrent = nth === 0 || one.status?.trouble === undefined;
+      return problems.filter(({ state }) => isCurrent || state === "lost");
+    }),
+  );
+  const byKey = new Map<string, WorkProblem>();
+  for (const one of lists.flat()) {
+    const key = `${one.state} ${one.name}`;
+    if (!byKey.has(key)) byKey.set(key, one);
+  }
+  return [...byKey.values()];
+}
+
+async function ask(
+  { endpoint, isHttp }: EndpointStatus,
+  tls: TlsOptions | undefined,
+): Promise<unknown> {
+  if (!isHttp) return await callAt(endpoint, { call: "problems" }, tls, ANSWER_MS);
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  return Object(await (await fetch(`http://${endpoint}/store`, { signal })).json()).problems;
+}
