@@ -117,7 +117,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The last run of {{ $labels.schedule }} has failed in all attempts.
-          description: Run `holdfast jobs` for the error, correct it, and repeat the run with `holdfast jobs run`.
+          description: >-
+            Run `holdfast status` for the error and its process. Correct it, and repeat the run with
+            `holdfast jobs run`.
 
       # `min` leaves out a member that is cut off.
       - alert: HoldfastScheduleOverdue
@@ -127,8 +129,8 @@ groups:
         annotations:
           summary: "{{ $labels.schedule }} should have run {{ $value | humanizeDuration }} ago."
           description: >-
-            Start a process that has the schedule, or restart the one whose run hangs. If it is no
-            longer needed, use `holdfast jobs remove`.
+            Run `holdfast status` to see whether a run hangs, and in which process. If none does, start
+            a process that has the schedule, or drop it with `holdfast jobs remove`.
 
       # Most members must agree, as each goes by its own clock. One alert stands for all schedules.
       - alert: HoldfastSchedulesStuck
@@ -140,3 +142,61 @@ groups:
         annotations:
           summary: A wrong clock has moved schedules into the future, so they don't run.
           description: Correct the clocks of all processes, and run `holdfast jobs repair`.
+
+      # A member that isn't ready may still see a lock that was released long ago.
+      - alert: HoldfastLockBlocked
+        expr: max by (cluster, namespace, job) (holdfast_lock_longest_wait_seconds and holdfast_healthy == 1) > 60
+        for: 4m
+        labels: { severity: warning }
+        annotations:
+          summary: Calls have waited {{ $value | humanizeDuration }} behind one holder of a lock of {{ $labels.job }}.
+          description: Run `holdfast status` for the lock and its process. If the task hangs, restart that process.
+
+      - alert: HoldfastLeaseLost
+        expr: max by (cluster, namespace, job) (increase(holdfast_leases_lost_total[15m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A process of {{ $labels.job }} has lost a lease, so its task was cut off or may have overlapped.
+          description: Run `holdfast status` for the name and the process, and read the log of that process.
+
+      # A caller's own signal, a lock that is taken and a shutdown are no faults.
+      - alert: HoldfastCallsFail
+        expr: rate(holdfast_calls_failed_total{reason!~"aborted|busy|closed|lease-ended"}[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Calls of {{ $labels.instance }} keep failing with the reason {{ $labels.reason }}.
+          description: Run `holdfast status`, and look the reason up in docs/reference/errors.md.
+
+      - alert: HoldfastCertificate
+        expr: holdfast_condition{code="certificate"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate of {{ $labels.instance }} expires soon, or can't be used.
+          description: Run `holdfast status` for the details, and renew or correct the TLS files.
+
+      - alert: HoldfastMemberSlow
+        expr: holdfast_condition{code=~"disk-slow|process-slow"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps reporting {{ $labels.code }}."
+          description: Give it a faster disk or more CPU, or move long work off its event loop.
+
+      # This rule takes what the others leave, and so also the codes that later releases add.
+      - alert: HoldfastMemberCondition
+        expr: |
+          (
+            holdfast_condition{code!~"backup-failed|certificate|differs|disk-slow|process-slow|peer-unreachable|quota"} == 1
+            or holdfast_condition{code="peer-unreachable"} == 1
+              unless on (cluster, namespace, job) max by (cluster, namespace, job, peer) (holdfast_peer_connected) == 0
+            or holdfast_condition{code="quota"} == 1
+              unless ignoring (code) holdfast_store_bytes / (holdfast_store_quota_bytes > 0) > 0.8
+          ) and ignoring (code) holdfast_healthy == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is still ready, but reports {{ $labels.code }}."
+          description: Run `holdfast status` for the details, and see docs/reference/conditions.md for the remedy.

@@ -1,11 +1,13 @@
 /** Makes each of our alerts fire and end, on three servers and on three members of a program. */
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { mkdirSync, renameSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { freeAddresses, freePorts } from "@holdfast/testkit";
-import { machine, open } from "holdfast";
+import { promisify } from "node:util";
+import { CLI, freeAddresses, freePorts } from "@holdfast/testkit";
+import { connect, machine, open } from "holdfast";
 import { RunningMember } from "holdfast/internal";
 import { Prometheus } from "./prometheus.ts";
 import type { Scene } from "./scene.ts";
@@ -40,9 +42,14 @@ export async function runAlerts(scene: Scene): Promise<void> {
   });
   await checkStorage(scene, prometheus, servers, backups);
   await checkMembers(scene, prometheus, shop);
+  await checkWork(scene, prometheus, shop);
   await checkProgram(scene, prometheus, shop);
   await checkLosses(scene, prometheus, servers);
-  assert.deepEqual([...prometheus.unseen], []);
+  // The test `alert-rules` raises these for each code of a condition.
+  assert.deepEqual(
+    [...prometheus.unseen],
+    ["HoldfastCertificate", "HoldfastMemberSlow", "HoldfastMemberCondition"],
+  );
 }
 
 async function checkStorage(
@@ -85,6 +92,49 @@ async function checkMembers(scene: Scene, prometheus: Prometheus, shop: Shop): P
     // One that fails is followed by the next.
     const changes = setInterval(() => member.members.lead(other()).catch(() => {}), 500);
     await prometheus.fires("HoldfastLeaderChangesOften shop").finally(() => clearInterval(changes));
+    await prometheus.fires();
+  });
+}
+
+/** Each alert says to run `holdfast status`, which must then name the culprit and its process. */
+async function checkWork(scene: Scene, prometheus: Prometheus, shop: Shop): Promise<void> {
+  const [{ member, instance } = assert.fail()] = shop;
+  const members = shop.map((one) => one.member.status().address);
+  const names = async (name: string): Promise<void> => {
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      CLI,
+      "status",
+      `--members=${members}`,
+    ]);
+    assert.match(stdout, new RegExp(`"${name}" .* ${process.pid} `));
+  };
+  await scene.check("a client has a hung lock, a hung schedule and a failing one", async () => {
+    const client = await connect({ members, log: QUIET });
+    const hang = (): Promise<void> => new Promise(() => {});
+    for (let nth = 0; nth < 15; nth++) client.lock("order:42", hang).catch(() => {});
+    client.schedule("report", { everyMs: 1000 }, hang);
+    client.schedule("mail", { everyMs: 1000 }, () => Promise.reject(new Error("No stamp")), {
+      attempts: 1,
+    });
+    await prometheus.finds("holdfast_lock_longest_wait_seconds > 30");
+    await prometheus.fires(
+      "HoldfastLockBlocked shop",
+      "HoldfastScheduleOverdue shop report",
+      "HoldfastScheduleFailed shop mail",
+    );
+    for (const name of ["order:42", "report", "mail"]) await names(name);
+    await client.close({ graceMs: 0 });
+    for (const name of ["report", "mail"]) await member.schedules.remove(name);
+  });
+  await scene.check("a client loses its lease, and calls fail", async () => {
+    // This is all that the members see of a client that has stopped renewing.
+    const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
+    await store.execute({ kind: "lease-grant", id: 7n, ttl: 5 });
+    const [key, value] = [Buffer.from("order:43/7"), Buffer.from(`web ${process.pid}`)];
+    await store.execute({ kind: "put", key, value, lease: 7n });
+    await assert.rejects(member.kv.put("key", "value", { timeoutMs: 0 }));
+    await prometheus.fires("HoldfastLeaseLost shop", `HoldfastCallsFail shop ${instance}`);
+    await names("order:43");
     await prometheus.fires();
   });
 }

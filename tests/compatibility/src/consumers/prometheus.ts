@@ -11,6 +11,9 @@ import { textAt } from "./servers.ts";
 
 const RULES = join(WORKING_TREE, "examples/prometheus/alerts.yml");
 
+/** With seconds for minutes, this one depends on the load of the host. */
+const OF_HOST = "HoldfastMemberSlow";
+
 interface Alert {
   readonly state: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -26,7 +29,7 @@ export class Prometheus {
   /** `jobs` has the addresses to scrape, by the name of their job. */
   static async start(scene: Scene, jobs: Record<string, readonly string[]>): Promise<Prometheus> {
     const rules = readFileSync(RULES, "utf8");
-    const quick = rules.replaceAll(/\bfor: \d+m/g, "for: 4s").replaceAll("[15m]", "[20s]");
+    const quick = rules.replaceAll(/\bfor: \d+m/g, "for: 4s").replaceAll(/\[1?5m\]/g, "[20s]");
     writeFileSync(join(scene.dir, "alerts.yml"), quick);
     const config = {
       global: { scrape_interval: "1s", evaluation_interval: "1s" },
@@ -69,7 +72,10 @@ export class Prometheus {
     const texts = (): string[] => firing.map(textOf).sort();
     const holds = async (): Promise<boolean> => {
       const data = await this.#get<{ alerts: Alert[] }>("alerts");
-      firing = data?.alerts.filter(({ state }) => state === "firing") ?? [];
+      firing =
+        data?.alerts.filter(
+          ({ state, labels }) => state === "firing" && labels["alertname"] !== OF_HOST,
+        ) ?? [];
       return data !== undefined && texts().join() === expected.toSorted().join();
     };
     await this.#scene.processes.until("the alerts fire", holds, 200).catch((cause: unknown) => {
