@@ -24,6 +24,8 @@ export interface Traits {
   readonly hasSnapshots: boolean;
   /** Whether `applyCh` may repeat an index even with snapshots. Without them, it always may. */
   readonly mayRepeat: boolean;
+  /** Whether the tests always start a command again after 2 s, as before 2018. Default false. */
+  readonly alwaysRetries?: boolean;
 }
 
 /** A line of the student's code, such as `raft.go:212`. */

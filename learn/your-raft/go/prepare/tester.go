@@ -13,6 +13,7 @@ type edition struct {
 	HasSnapshots      bool `json:"hasSnapshots"`
 	MayRepeat         bool `json:"mayRepeat"`
 	AsksBeforeInstall bool `json:"asksBeforeInstall"`
+	AlwaysRetries     bool `json:"alwaysRetries,omitempty"`
 }
 
 // isTester also looks at the text, because students give their own files these names, too.
@@ -35,6 +36,7 @@ func editionOf(own, tester []*source) edition {
 		HasSnapshots:      mentions(tester, "SnapshotValid"),
 		MayRepeat:         !mentions(tester, "ingestSnap") && !mentions(own, "raftapi"),
 		AsksBeforeInstall: mentions(tester, "CondInstallSnapshot"),
+		AlwaysRetries:     !mentions(tester, "CommandValid"),
 	}
 }
 

@@ -32,7 +32,6 @@ type labRaft interface {
 
 type labPersister interface {
 	ReadRaftState() []byte
-	ReadSnapshot() []byte
 }
 
 var (
@@ -47,9 +46,7 @@ func main() {
 	// A collection reorders goroutines, so the host asks for one while they all wait.
 	debug.SetGCPercent(-1)
 	runtime.MemProfileRate = 0
-	if _, ok := reflect.TypeOf(student.Make).In(3).Elem().FieldByName("CommandValid"); !ok {
-		panic("ApplyMsg has no CommandValid, so this lab is older than 2018")
-	}
+	findIndexField(reflect.TypeOf(student.Make).In(3).Elem())
 	labrpc.Register(reflect.TypeOf(&student.Raft{}))
 	// Every life starts from a copy of this memory, so the caches of the encoders are filled now.
 	sim.JSON(life)
@@ -87,7 +84,10 @@ func step(input string) {
 		// the runtime would release the memory bit by bit, with timers of its own.
 		debug.FreeOSMemory()
 	case "disk":
-		state, snapshot := persister.ReadRaftState(), persister.ReadSnapshot()
+		state, snapshot := persister.ReadRaftState(), []byte(nil)
+		if reader, ok := persister.(interface{ ReadSnapshot() []byte }); ok {
+			snapshot = reader.ReadSnapshot()
+		}
 		sim.Emit(sim.Origin{}, "answer", `"state":%s,"snapshot":%s`, sim.JSON(state), sim.JSON(snapshot))
 	case "stacks":
 		dump := make([]byte, 8<<20)
@@ -107,8 +107,13 @@ func launch(text string) {
 		persister.Save(life.Disk.State, life.Disk.Snapshot)
 	case interface{ SaveStateAndSnapshot(_, _ []byte) }:
 		persister.SaveStateAndSnapshot(life.Disk.State, life.Disk.Snapshot)
+	case interface{ SaveRaftState([]byte) }:
+		persister.SaveRaftState(life.Disk.State)
+		if saver, ok := persister.(interface{ SaveSnapshot([]byte) }); ok {
+			saver.SaveSnapshot(life.Disk.Snapshot)
+		}
 	default:
-		panic("the persister has neither Save nor SaveStateAndSnapshot")
+		panic("the persister has none of Save, SaveStateAndSnapshot and SaveRaftState")
 	}
 	peers := make([]*labrpc.ClientEnd, life.Size)
 	for to := range peers {

@@ -5,13 +5,37 @@ package main
 import (
 	"bytes"
 	"encoding/gob"
+	"reflect"
 
 	"lab/sim"
 )
 
 const servicePlace = 0
 
-var commands []interface{}
+var (
+	commands []interface{}
+	// indexField is the name of the field of ApplyMsg that has a command's index.
+	indexField string
+)
+
+// findIndexField also knows the name that MIT used before 2018, and that Princeton still uses.
+func findIndexField(message reflect.Type) {
+	for _, indexField = range []string{"CommandIndex", "Index"} {
+		if _, ok := message.FieldByName(indexField); ok {
+			return
+		}
+	}
+	panic("ApplyMsg has neither CommandIndex nor Index")
+}
+
+// hasCommand reads CommandValid. The older ApplyMsg marks only the snapshots instead.
+func hasCommand(message reflect.Value) bool {
+	if valid := message.FieldByName("CommandValid"); valid.IsValid() {
+		return valid.Bool()
+	}
+	snapshot := message.FieldByName("UseSnapshot")
+	return !snapshot.IsValid() || !snapshot.Bool()
+}
 
 func serve() {
 	// Only the editions without snapshots read applyCh while Make runs.
@@ -23,8 +47,8 @@ func serve() {
 		sim.Pause(servicePlace)
 		if life.SnapshotEvery > 0 && field("SnapshotValid").Bool() {
 			install(sender, int(field("SnapshotTerm").Int()), int(field("SnapshotIndex").Int()), field("Snapshot").Bytes())
-		} else if field("CommandValid").Bool() {
-			apply(sender, int(field("CommandIndex").Int()), field("Command").Interface())
+		} else if hasCommand(message) {
+			apply(sender, int(field(indexField).Int()), field("Command").Interface())
 		}
 	}
 }
