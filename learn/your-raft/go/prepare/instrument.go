@@ -31,7 +31,7 @@ var (
 var standIns = map[string]struct{ names, from, keep string }{
 	"fmt":          {"Print(f|ln)?", "_sim", "Sprint"},
 	"log":          {"Fatal(f|ln)?", "_sim", "Flags"},
-	"os":           {"Stdout|Stderr|File|Create|OpenFile|(Mkdir|Remove)(All)?|Exit", "_sim", "Getenv"},
+	"os":           {"Stdout|Stderr|File|Create|OpenFile|(Mkdir|Remove)(All)?|Exit|Getenv|(Lookup|Expand)Env", "_sim", "Getenv"},
 	"math/rand":    {"Seed|NewSource", "_sim", "Int"},
 	"math/rand/v2": {`N|(Int|Uint|\w*Float)\w*|Perm|Shuffle`, "_sim.Random", "Int"},
 }

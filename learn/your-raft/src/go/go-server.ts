@@ -5,7 +5,7 @@ import { Random } from "@holdfast/virtual";
 import { NoVerdict } from "../no-verdict.ts";
 import type { Body, Disk, Goroutine, Input, Make, Output, Server, Subject } from "../subject.ts";
 import type { Program } from "./build.ts";
-import { Instance } from "./instance.ts";
+import { type Environment, Instance } from "./instance.ts";
 import { goroutinesOf, type HeldLock, panicOf } from "./stacks.ts";
 
 /** Begins each write that is an output instead of a print. `go/sim/output.go` has it, too. */
@@ -24,17 +24,19 @@ export interface HostOptions {
   /** Gives every life a new instance instead of a restored one, which is slower. */
   readonly isFresh?: boolean;
   readonly onStep?: () => void;
+  /** By default, the program finds no variable. */
+  readonly environment?: Environment;
 }
 
 /** Its servers throw {@link NoVerdict} if they exceed a limit. */
-export function goSubject(program: Program, { isFresh, onStep }: HostOptions = {}): Subject {
+export function goSubject(program: Program, options: HostOptions = {}): Subject {
   const used: Instance[] = [];
   return {
     traits: program.edition,
     places: program.places,
     spawn(id) {
-      const server = new GoServer(program, id, used[id], onStep);
-      if (!isFresh) used[id] = server.instance;
+      const server = new GoServer(program, id, used[id], options);
+      if (!options.isFresh) used[id] = server.instance;
       return server;
     },
   };
@@ -55,20 +57,20 @@ class GoServer implements Server {
   #printedLength = 0;
   #collectedAtBytes = COLLECTED_BYTES_MIN;
 
-  constructor(program: Program, id: number, used?: Instance, onStep?: () => void) {
+  constructor(
+    program: Program,
+    id: number,
+    used: Instance | undefined,
+    { onStep, environment = {} }: HostOptions,
+  ) {
     this.#onStep = onStep;
     const onWrite = (text: string): void =>
       text.startsWith(MARKER) ? this.#onOutput(text.slice(MARKER.length)) : this.#onPrint(text);
-    this.instance = used?.rewind() ? used : new Instance(program, id, onWrite);
+    this.instance = used?.rewind() ? used : new Instance(program, id, onWrite, environment);
     this.instance.onWrite = onWrite;
     this.#program = program;
     this.#id = id;
-    if (this.instance.isRunning) return;
-    const { message, stack } = panicOf(this.#lastWords);
-    const where = stack[0] === undefined ? "" : ` at ${stack[0].line}`;
-    throw new NoVerdict(
-      `Your program stops${where} before Make is called (${message}). Its init functions can't wait, read files or use the network here`,
-    );
+    if (!this.instance.isRunning) throw new NoVerdict(this.#failedStartText());
   }
 
   get wakeAtMs(): number {
@@ -109,6 +111,16 @@ class GoServer implements Server {
     this.#send("stacks");
     const { dump, held } = this.#answer as { dump: string; held: HeldLock[] };
     return goroutinesOf(dump, held);
+  }
+
+  #failedStartText(): string {
+    if (!this.#isPanicking) {
+      return "The program waits or exits before Make is called. If any code sleeps or waits that early, move it into Make";
+    }
+    const { message, stack } = panicOf(this.#lastWords);
+    return stack[0] === undefined
+      ? `The simulator can't start your program (${message}). Check that Make and ApplyMsg are as in the lab's skeleton, and please report this if they are`
+      : `Your program stops at ${stack[0].line} before Make is called (${message}). Its init functions can't wait, read files or use the network here`;
   }
 
   #deliver(input: Input): void {

@@ -20,6 +20,9 @@ const REUSED_BYTES_MAX = 96 * MIB;
 const TIMER_LATENESS_MS = 0.015_629;
 const EPOCH_SECONDS = 1_700_000_000;
 
+/** The variables that a program can read by name. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 type Imports = Record<string, (stackPointer: number) => void>;
 
 /** The glue's tables of the JavaScript values and timers that the program refers to. */
@@ -59,7 +62,13 @@ export class Instance {
   readonly #restore: (() => void) | undefined;
 
   /** Runs the program until it waits for inputs. The `id` seeds its `init` functions. */
-  constructor(program: Program, id: number, onWrite: (text: string) => void) {
+  constructor(
+    program: Program,
+    id: number,
+    onWrite: (text: string) => void,
+    environment: Environment,
+  ) {
+    Object.assign(this.#global, { environment });
     this.onWrite = onWrite;
     this.#random = new Random(id);
     this.#wallOffsetNs = this.#random.below(1e9);
