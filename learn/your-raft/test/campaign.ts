@@ -8,11 +8,15 @@ import { hintsOf } from "../src/story/hints.ts";
 import { storyOf, storyText } from "../src/story/story.ts";
 import { BUGS, search, shortened } from "./control/bugs.ts";
 import { control } from "./control/control.ts";
+import { STALLS } from "./control/stalls.ts";
 
 const [runsMax = 20_000, firstSeed = 1] = process.argv.slice(2).map(Number);
 
-const rows = Object.entries(BUGS).map(([name, bug]) => {
-  const subject = control(bug);
+const planted = [
+  ...Object.entries(BUGS).map(([name, bug]) => ({ name, subject: control(bug) })),
+  ...Object.entries(STALLS).map(([name, { subject }]) => ({ name, subject })),
+];
+const rows = planted.map(({ name, subject }) => {
   const { runs, run } = search(subject, 1000, firstSeed);
   if (run?.verdict !== "failed") {
     process.exitCode = 1;

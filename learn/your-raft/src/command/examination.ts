@@ -18,6 +18,8 @@ import { type Search, search, type Tally } from "./search.ts";
 import { counted, progress, quoted, say } from "./terminal.ts";
 
 const NEARBY_RUNS = 200;
+/** A scenario takes much longer to play than a shortened run. */
+const NEARBY_SCENARIOS = 20;
 const SHRINK_MS_MAX = 60_000;
 
 /** The exit codes. */
@@ -62,13 +64,19 @@ export class Examination {
       await tell(watched, name);
       return EXIT.failed;
     }
+    const { sample } = watched.run;
+    const runs = plan.scenario === undefined ? NEARBY_RUNS : NEARBY_SCENARIOS;
     const result = watched.run.verdict === "passed" ? "passes" : "has no verdict";
-    say(`The saved run ${result} now. An edit can merely shift the timing, so nearby runs follow.`);
-    const tally = await this.#search(NEARBY_RUNS, (runner, number, signal) =>
+    say(
+      sample
+        ? `The saved run stalls, but only ${sample.stalls} of ${sample.seeds} seeds do. That can be bad luck, so nearby runs follow.`
+        : `The saved run ${result} now. An edit can merely shift the timing, so nearby runs follow.`,
+    );
+    const tally = await this.#search(runs, (runner, number, signal) =>
       runner.run("nearby", [plan, number + 1], { signal }),
     );
     if (tally.failing === undefined) return this.#sayNoFailure(tally, "nearby run");
-    say(`Nearby run ${tally.runs} of ${NEARBY_RUNS} fails.`);
+    say(`Nearby run ${tally.runs} of ${runs} fails.`);
     return await this.#report(tally.failing, `${name}-${tally.runs}`);
   }
 
@@ -88,7 +96,7 @@ export class Examination {
     const isStopped = this.#interrupt.aborted;
     if (undecided > 0) {
       say(
-        `No verdict in ${counted(undecided, noun)}, because of too many steps. Look for RPCs that are sent without a pause, or for very short sleeps.`,
+        `No verdict in ${counted(undecided, noun)}, because of too many steps or too much output. Look for RPCs that are sent without a pause, or for very short sleeps.`,
       );
     }
     if (undecided > runs / 2) return EXIT.none;
@@ -115,7 +123,7 @@ export class Examination {
     const onResult = (plan: Plan): void => {
       best = plan;
       progress(
-        `Shortening: ${counted(plan.moves.length, "move")}. Ctrl-C gives the result so far.`,
+        `Shortening${plan.scenario ? "" : `: ${counted(plan.moves.length, "move")}`}. Ctrl-C gives the result so far.`,
       );
     };
     const limit = new AbortController();
@@ -138,6 +146,11 @@ export class Examination {
     progress("Recording the run.");
     const [watched] = await this.#runners[0].run("watch", [plan]);
     assert(watched !== undefined, "examination: no watched run");
+    if (watched.ignored.length > 0) {
+      say(
+        `Ignored ${printable(watched.ignored.join(", "))} from your environment, because the run would not repeat otherwise. Set the value in your code instead.`,
+      );
+    }
     return watched;
   }
 }

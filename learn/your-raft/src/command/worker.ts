@@ -10,7 +10,8 @@ const { program, steps }: WorkerData = workerData;
 const onStep = (): void => void Atomics.add(steps, 0, 1);
 const jobs = new Jobs(
   goSubject(program, { onStep }),
-  goSubject(program, { onStep, isFresh: true }),
+  (environment) => goSubject(program, { onStep, isFresh: true, environment }),
+  process.env,
 );
 const answer = (message: Answer): void => parentPort?.postMessage(message);
 

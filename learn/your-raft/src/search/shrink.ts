@@ -14,7 +14,21 @@ const HASTY_PROGRESS_MS = 3000;
 
 /** Yields the best run so far after each attempt, so the caller can stop at any time. */
 export function shrink(subject: Subject, run: Run): Generator<Run> {
+  if (run.plan.scenario !== undefined) return shrinkScenario(subject, run);
   return new Shrinker(subject, run).attempts();
+}
+
+/** A scenario has no moves to remove, but it may fail sooner with another seed. */
+function* shrinkScenario(subject: Subject, run: Run): Generator<Run> {
+  // A stall has been confirmed for its seed only, and its story tells just the end anyway.
+  if (run.failure?.demand !== undefined) return;
+  let best = run;
+  for (let seed = 1, steps = 0; steps < STEPS_MAX.shorten; seed++) {
+    const other = play(subject, { ...run.plan, seed }, { stepsMax: best.steps - 1 });
+    steps += other.steps + STEPS_PER_START;
+    if (other.failure?.check === run.failure?.check) best = other;
+    yield best;
+  }
 }
 
 class Shrinker {

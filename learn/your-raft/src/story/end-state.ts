@@ -102,7 +102,8 @@ const WAITS: Record<Goroutine["waitsFor"], string> = {
   ended: "has ended after the Lock",
 };
 
-function waitText(id: number, { isService, waitsFor, stack, holds }: Goroutine): string {
+/** Says where a goroutine of a server waits, and which locks it holds. */
+export function waitText(id: number, { isService, waitsFor, stack, holds }: Goroutine): string {
   const who = isService ? "the service can't read applyCh, as it" : "a goroutine";
   const lock = holds.length > 0 ? ` It holds the lock from ${holds.join(", ")}.` : "";
   return `On S${id}, ${who} ${WAITS[waitsFor]} at ${stackText(stack)}.${lock}`;

@@ -7,6 +7,7 @@ import { type Call, type EventOf, type RunEvent, WORLD } from "../world/run.ts";
 import type { Change, Scene } from "./scenes.ts";
 
 const VALUE_LENGTH_MAX = 48;
+const SERVER_LIST = new Intl.ListFormat("en");
 
 /** A scene in full: what it begins with, and then what the server does. */
 export function describe(
@@ -42,9 +43,14 @@ export function outline(event: RunEvent): string[] {
   if (event.kind === "started") return [`${server}.Start(${event.command}) = ${event.index}.`];
   if (event.kind === "restart") return [`${server} restarts.`];
   if (event.kind !== "partition") return [];
-  const names = event.side.map((id) => `S${id}`);
-  if (names.length === 0) return ["The network heals."];
-  return [`Only ${names.join(" and ")} ${names.length === 1 ? "is" : "are"} cut off.`];
+  const { side } = event;
+  if (side.length === 0) return ["The network heals."];
+  return [`Only ${serversText(side)} ${side.length === 1 ? "is" : "are"} cut off.`];
+}
+
+/** Such as "S0 and S2", or "no server". */
+export function serversText(ids: readonly number[]): string {
+  return SERVER_LIST.format(ids.map((id) => `S${id}`)) || "no server";
 }
 
 /** How much longer than usual the message of an event has taken, in whole ms. */

@@ -7,8 +7,11 @@ import { cluesOf } from "./clues.ts";
 import { applyText, describe, latenessOf, outline } from "./phrases.ts";
 import { printable } from "./printable.ts";
 import { type Scene, scenesOf } from "./scenes.ts";
+import { demandClues } from "./unmet-demand.ts";
 
 const LINES_MAX = 25;
+/** The findings of a scenario leave the rest of the screen to the timeline. */
+const FINDING_LINES_MAX = 17;
 const COLUMNS = 120;
 const TIME_COLUMNS = 10;
 
@@ -38,11 +41,20 @@ export function storyOf({ places }: Subject, run: Run): Story {
   const { failure } = run;
   assert(failure !== undefined, "storyOf: the run has not failed");
   const scenes = scenesOf(run);
-  const { findings, essential, helpful } = cluesOf(run, failure, scenes, places);
+  const {
+    findings: all,
+    essential,
+    helpful,
+  } = failure.demand
+    ? demandClues(run, failure.demand, scenes)
+    : cluesOf(run, failure, scenes, places);
+  const findings = failure.demand ? fitting(all) : all;
   const headline = `${failure.check}: ${failure.text}.`;
   const caveats = caveatsOf(run);
   const tell = (told: readonly Scene[]): Story => {
-    return { headline, findings, timeline: timelineOf(run, scenes, told, places), caveats, places };
+    const timeline = timelineOf(run, scenes, told, places);
+    const story = { headline, findings, timeline, caveats, places };
+    return run.plan.scenario === undefined ? story : trimmed(story);
   };
   const told = [...essential];
   for (const scene of helpful.slice(0, LINES_MAX)) {
@@ -80,6 +92,24 @@ export function printsText(run: Run): string {
   return printable(lines.join("\n"));
 }
 
+function fitting(findings: readonly string[]): string[] {
+  let lines = 0;
+  return findings.filter((text) => {
+    lines += fill(text.split(" "), COLUMNS).length;
+    return lines <= FINDING_LINES_MAX;
+  });
+}
+
+/** A scenario is too long to outline, so its story keeps only the latest outlines that fit. */
+function trimmed(story: Story): Story {
+  const kept = story.timeline.filter(({ details }) => !details).slice(-LINES_MAX);
+  for (;;) {
+    const timeline = story.timeline.filter((passage) => passage.details || kept.includes(passage));
+    const shorter = { ...story, timeline };
+    if (storyText(shorter).split("\n").length <= LINES_MAX || !kept.shift()) return shorter;
+  }
+}
+
 function timelineOf(
   run: Run,
   scenes: readonly Scene[],
@@ -91,6 +121,7 @@ function timelineOf(
   const repeatsAt =
     (run.events.find(({ kind }) => kind === "calm")?.at ?? Number.POSITIVE_INFINITY) + 2000;
   const sentencesOf = (event: RunEvent): string[] => {
+    if (event.at < (run.failure?.demand?.since ?? 0)) return [];
     const isWitness = run.failure?.witnesses.includes(event);
     if (isWitness && event.kind === "apply") return [`S${event.on} ${applyText(event)}.`];
     return isWitness || event.at < repeatsAt ? outline(event) : [];

@@ -3,19 +3,18 @@
 import { assert } from "@holdfast/raft/internal";
 import { Random, Scheduler } from "@holdfast/virtual";
 import type { Body, Disk, Input, Origin, Output, Server, Subject } from "../subject.ts";
+import { CourseNetwork } from "./course-network.ts";
 import { Judge } from "./judge.ts";
 import { Network } from "./network.ts";
 import type { Plan } from "./plan.ts";
 import type { Call, Failure, Happening, RunEvent } from "./run.ts";
 
-/** A call whose request or reply is lost returns false after this long. */
-const LOSS_NOTICED_MS = 50;
 /** The lab wants a new leader within five seconds, so no election timeout is longer. */
 const TIMEOUT_MS_MAX = 5000;
 
 /** How a run is played. */
 export interface PlayOptions {
-  /** A run that needs more steps has no verdict. Default 60,000. */
+  /** A run that needs more steps has no verdict. Default 60,000, or 400,000 in a scenario. */
   readonly stepsMax?: number;
   /** Whether to record fields, prints and lines. Default false. */
   readonly isWatched?: boolean;
@@ -58,11 +57,16 @@ export class Cluster {
   readonly #counts = new Map<RunEvent["kind"], number>();
   #commands = 0;
 
-  constructor(subject: Subject, plan: Plan, { stepsMax = 60_000, isWatched = false }: PlayOptions) {
+  constructor(subject: Subject, plan: Plan, options: PlayOptions) {
+    const { stepsMax = plan.scenario === undefined ? 60_000 : 400_000, isWatched = false } =
+      options;
     this.#subject = subject;
     this.#options = { stepsMax, isWatched };
     this.plan = plan;
-    this.network = new Network(plan, this.#scheduler);
+    this.network = new (plan.scenario === undefined ? Network : CourseNetwork)(
+      plan,
+      this.#scheduler,
+    );
     this.judge = new Judge(subject.traits, plan.snapshotEvery);
     for (let id = 0; id < plan.size; id++) this.#boot(id, undefined);
   }
@@ -101,9 +105,9 @@ export class Cluster {
   }
 
   /** Gives a new command to each server that thinks it leads, and returns the commands. */
-  start(): string[] {
+  start(among: readonly number[] = [...this.lives.keys()]): string[] {
     return this.lives
-      .filter(({ isLeader }) => isLeader)
+      .filter(({ id, isLeader }) => isLeader && among.includes(id))
       .map((life) => {
         const number = this.#commands++;
         const command = `${String.fromCharCode(65 + (number % 26))}${Math.floor(number / 26) || ""}`;
@@ -232,6 +236,6 @@ export class Cluster {
   }
 
   #lose(open: OpenCall): void {
-    this.#scheduler.after(LOSS_NOTICED_MS, () => open.finish());
+    this.#scheduler.after(this.network.lossNoticedMs, () => open.finish());
   }
 }

@@ -19,6 +19,8 @@ export interface Packet {
 
 /** The network of one run. */
 export class Network {
+  /** A call whose request or reply is lost returns false after this long. */
+  readonly lossNoticedMs: number = 50;
   /** These servers reach each other, and so do all others. */
   side: readonly number[] = [];
   /** Selects packets to hold, although no partition stops them. */

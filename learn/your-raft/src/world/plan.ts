@@ -5,11 +5,25 @@ import type { Pause } from "../subject.ts";
 /** How much of the lab is written: A has elections, B commands, C crashes, and D snapshots. */
 export type Part = "A" | "B" | "C" | "D";
 
+/** The name of a script in `scenarios.ts`. */
+export type Scenario = "minority" | "elections" | "backup" | "slow-replies" | "long-logs";
+
+/** Each scenario's number of servers, the first part that gets it, and the test that it follows. */
+export const SCENARIOS: Record<Scenario, { size: number; part: Part; test: string }> = {
+  minority: { size: 3, part: "B", test: "TestFailAgree" },
+  elections: { size: 7, part: "A", test: "TestManyElections" },
+  backup: { size: 5, part: "B", test: "TestBackup" },
+  "slow-replies": { size: 5, part: "B", test: "TestFigure8Unreliable" },
+  "long-logs": { size: 3, part: "C", test: "TestFigure8Unreliable" },
+};
+
 /** The settings of a run and its moves. All faults end after the last move. */
 export interface Plan {
   /** Decides the fate of each message, and the randomness of each server. */
   readonly seed: number;
   readonly part: Part;
+  /** A scenario takes the place of the moves, and runs on the course's network. */
+  readonly scenario?: Scenario;
   readonly size: number;
   /** The service takes a snapshot at each multiple of this index, or never if it is 0. */
   readonly snapshotEvery: number;
@@ -63,8 +77,10 @@ const WAIT_MS_MAX = 60_000;
 export function isPlan(value: unknown): value is Plan {
   const plan = fieldsOf<Plan>(value);
   const { size } = plan;
+  const scenario = Object.entries(SCENARIOS).find(([name]) => name === plan.scenario)?.[1];
   return (
-    (size === 3 || size === 5) &&
+    typeof size === "number" &&
+    (plan.scenario === undefined ? size === 3 || size === 5 : size === scenario?.size) &&
     Number.isSafeInteger(plan.seed) &&
     ["A", "B", "C", "D"].some((part) => part === plan.part) &&
     typeof plan.hasEarlyTimeouts === "boolean" &&

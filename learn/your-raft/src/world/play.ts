@@ -4,6 +4,7 @@ import type { Subject } from "../subject.ts";
 import { Cluster, type PlayOptions } from "./cluster.ts";
 import type { Move, Plan } from "./plan.ts";
 import { type Failure, type Run, WORLD } from "./run.ts";
+import { playScenario } from "./scenarios.ts";
 
 /** This is twice as long as the course's tests wait for an agreement. */
 const PROGRESS_MS = 20_000;
@@ -13,6 +14,8 @@ const RETRY_MS = 2000;
 /** The same subject and plan always give the same run. What the subject throws passes through. */
 export function play(subject: Subject, plan: Plan, options: PlayOptions = {}): Run {
   const cluster = new Cluster(subject, plan, options);
+  if (plan.scenario !== undefined)
+    return runOf(cluster, plan, playScenario(cluster, plan.scenario, subject.traits), options);
   const moves: Move[] = [];
   for (const { isRelative, ...move } of plan.moves) {
     if (cluster.isOver) break;
@@ -24,13 +27,22 @@ export function play(subject: Subject, plan: Plan, options: PlayOptions = {}): R
   endFaults(cluster);
   const awaitProgress = plan.part === "A" ? awaitLeader : awaitAgreement;
   const stall = awaitProgress(cluster, options.progressMs ?? PROGRESS_MS);
+  return runOf(cluster, { ...plan, moves }, stall, options);
+}
+
+function runOf(
+  cluster: Cluster,
+  plan: Plan,
+  stall: Failure | undefined,
+  options: PlayOptions,
+): Run {
   const { events, steps, isOver, lives } = cluster;
   const failure = isOver ? cluster.failure : stall;
   const needsStacks = options.isWatched && failure?.check === "No progress";
   const waiting = needsStacks ? lives.map(({ server }) => server.waiting()) : [];
   const otherwise = isOver ? "none" : "passed";
   const verdict = failure === undefined ? otherwise : "failed";
-  return { plan: { ...plan, moves }, verdict, failure, events, steps, waiting };
+  return { plan, verdict, failure, events, steps, waiting };
 }
 
 function makeMove(cluster: Cluster, { kind, servers, waitMs, until }: Move): void {

@@ -15,6 +15,8 @@ export interface Run {
   readonly steps: number;
   /** The goroutines of each server, if the run is watched and makes no progress. */
   readonly waiting: readonly (readonly Goroutine[])[];
+  /** If a scenario has stalled: how many seeds were tried, and how many of them stall. */
+  readonly sample?: { readonly stalls: number; readonly seeds: number };
 }
 
 /** A promise of the lab's interface that doesn't hold. */
@@ -30,6 +32,15 @@ export interface Failure {
   readonly text: string;
   /** The events that contradict each other, in their order. A stall has none. */
   readonly witnesses: readonly RunEvent[];
+  /** Only the stall of a scenario has this. */
+  readonly demand?: Demand;
+}
+
+/** The time, in ms, during which a scenario has waited for progress, and the connected servers. */
+export interface Demand {
+  readonly since: number;
+  readonly until: number;
+  readonly servers: readonly number[];
 }
 
 /** An RPC, which all its events share. */

@@ -18,6 +18,21 @@ const PLAIN = {
     func extra() interface{} { return nil }`,
 };
 
+/** A server that doesn't hear server 0 leads a term of its own, so this list passes part A. */
+const TAKING_OVER = {
+  ...PLAIN,
+  "list.go": `${LIST.replace("return 1, rf.me == 0", "return state(rf.me)").replace("reply *Note) {", "reply *Note) { heardAt = time.Now()").replace("go rf.run()", "go rf.run(); go rf.ping()")}
+    var heardAt time.Time
+    func state(me int) (int, bool) {
+      if me == 0 || time.Since(heardAt) > time.Second { return 1 + me, true }
+      return 1, false
+    }
+    func (rf *Raft) Ping(int, *int) {}
+    func (rf *Raft) ping() {
+      for range time.Tick(time.Second) { go rf.peers[0].Call("Raft.Ping", 1, new(int)) }
+    }`,
+};
+
 /** Starts the command as npm does when the user is in `top`. */
 function launch(t: TestContext, top: string, args: string[], env = {}): Program {
   return new Program([process.execPath, MAIN, ...args], {
@@ -61,7 +76,13 @@ describe("your-raft", { skip: missing("go") }, () => {
 
   it("gives the result so far at Ctrl-C", async (t) => {
     const top = tmpDir(t);
-    const command = launch(t, top, [layOut(top, 2020, PLAIN), "--runs", "1000000"]);
+    const command = launch(t, top, [
+      layOut(top, 2020, TAKING_OVER),
+      "--part",
+      "A",
+      "--runs",
+      "1000000",
+    ]);
     await eventually("progress", () => command.hasExited || /Tried \d+ of/.test(command.stderr));
     command.child.kill("SIGINT");
     await ends(command, 2, /Stopped\. No failure in [1-9]/);
