@@ -3,6 +3,7 @@
 export { OWNER } from "@holdfast/kv/internal";
 export { askMember, callMember } from "./client/ask-member.ts";
 export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
+export type { CallsOptions } from "./client/calls.ts";
 export { ClientPort } from "./client/client-port.ts";
 export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
@@ -27,6 +28,7 @@ export type { QueriesOf } from "./handle/cluster.ts";
 export {
   ClusterHandle,
   type ClusterHandleOptions,
+  graceOf,
   type HandlePlatform,
 } from "./handle/cluster-handle.ts";
 export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./handle/contexts.ts";
@@ -110,5 +112,5 @@ export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
 export { CallWindow } from "./waiting/call-window.ts";
 export { type CallOptions, Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
-export { firesWithin, JoinedSignal, pause, settles } from "./waiting/signals.ts";
+export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";
 export { Turns } from "./waiting/turns.ts";

@@ -3,12 +3,14 @@
 import { randomInt } from "node:crypto";
 import type { Cluster, Machine, NoCalls } from "@holdfast/cluster";
 import {
+  type CallsOptions,
   ClientPort,
   ClusterHandle,
   type ClusterHandleOptions,
   checkMachine,
   type Observe,
   type QueriesOf,
+  type StandIn,
   type StorePort,
 } from "@holdfast/cluster/internal";
 import { ClientDialer } from "./clients/client-lane.ts";
@@ -116,10 +118,27 @@ async function openClient<S extends object, C extends object, Q extends object>(
   const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
   const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
+  const clientLog = new ClientLog(log);
+  const parts: ClientParts<S, C, Q> = await openClientParts(
+    { machine, tls, log, clientLog, openStandIn: () => openStandIn(parts.port.members, tls) },
+    {
+      members,
+      ...(name && { lookUp: () => lookUpReplicas(name) }),
+      observe: (event) => clientLog.link(event),
+    },
+  );
+  return new ConnectedClient(parts);
+}
+
+/** Opens what a client runs on. `link` says how it finds its members. */
+export async function openClientParts<S extends object, C extends object, Q extends object>(
+  settings: ClientSettings<S, C, Q>,
+  link: Omit<CallsOptions, "clock" | "dialer" | "random">,
+): Promise<ClientParts<S, C, Q>> {
+  const { machine, tls, log, clientLog } = settings;
   requireRealTimers();
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
   const transport = tls && (await openTls(tls, undefined));
-  const clientLog = new ClientLog(log);
   const { events } = clientLog;
   const reporter = new Reporter(
     (report) => clientLog.network(report),
@@ -131,23 +150,21 @@ async function openClient<S extends object, C extends object, Q extends object>(
     ...systemPlatform(),
     observe,
     debug: debugLog(log, {}),
-    openStandIn: () => openStandIn(port.members, tls),
+    openStandIn: settings.openStandIn,
   };
   const port: ClientPort = new ClientPort({
-    members,
-    ...(name && { lookUp: () => lookUpReplicas(name) }),
+    ...link,
     machineVersion: machine && (machine.version ?? 1),
     clock: platform.clock,
     dialer: new ClientDialer(transport ?? PLAIN_TCP),
     random: () => randomInt(2 ** 47) / 2 ** 47,
-    observe: (event) => clientLog.link(event),
   });
   const close = async (waitMs?: number): Promise<void> => {
     await port.close(waitMs);
     transport?.close();
     events.end();
   };
-  return new ConnectedClient({ port, platform, machine, close, events });
+  return { port, platform, machine, close, events };
 }
 
 /** The store of a client from {@link connect}, with the keys that `kv` hides. */
@@ -160,14 +177,14 @@ export function troubleReasonsOf(client: object): readonly string[] {
   return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).troubleReasons;
 }
 
-class ConnectedClient<S, C extends object, Q extends object>
+export class ConnectedClient<S, C extends object, Q extends object>
   extends ClusterHandle<S, C, Q>
   implements Client<C, Q>
 {
   readonly #port: ClientPort;
   readonly #events: EventLog;
 
-  constructor(options: ClusterHandleOptions<S, C, Q> & ClientParts) {
+  constructor(options: ClientParts<S, C, Q>) {
     super(options);
     this.#port = options.port;
     this.#events = options.events;
@@ -190,7 +207,14 @@ class ConnectedClient<S, C extends object, Q extends object>
   }
 }
 
-interface ClientParts {
+interface ClientSettings<S, C, Q> extends Pick<ConnectOptions<S, C, Q>, "machine" | "tls"> {
+  readonly log: AnyLogger;
+  readonly clientLog: ClientLog;
+  readonly openStandIn: () => Promise<StandIn | undefined>;
+}
+
+export interface ClientParts<S, C extends object, Q extends object>
+  extends ClusterHandleOptions<S, C, Q> {
   readonly port: ClientPort;
   readonly events: EventLog;
 }

@@ -89,6 +89,7 @@ export { discoverIn, numberFor, replicaNumberIn, tlsFor } from "./settings/disco
 export {
   addressesFromEnv,
   backupFromEnv,
+  DEFAULT_DIR,
   discoverFromEnv,
   priorityFromEnv,
   variableIn,
@@ -118,6 +119,8 @@ export {
   trimmed,
 } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
+export { announce } from "./sharing/announce.ts";
+export { findMember } from "./sharing/find-member.ts";
 export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
 export { performance } from "./system/performance.ts";

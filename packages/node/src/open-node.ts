@@ -6,7 +6,7 @@ import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
-import { openDirectoryDisk } from "./disk/disk.ts";
+import { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 import { ignoreInProject } from "./disk/git-ignore.ts";
 import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
 import { NodeConfigError } from "./errors.ts";
@@ -63,6 +63,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
 export async function openParts<R, M extends Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
   hooks: ReplicaHooks & ReplayHook & Pick<ReplicaOptions<R>, "segmentBytes"> = {},
+  onLocked?: (disk: DirectoryDisk) => Promise<void>,
 ): Promise<NodeParts<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);
@@ -90,6 +91,7 @@ export async function openParts<R, M extends Machine<R>>(
   let replica: Replica<R> | undefined;
   try {
     ignoreInProject(disk.dir);
+    await onLocked?.(disk);
     log.directory("open-directory", openDirectoryWarning(disk.dir));
     log.directory("build-output", buildOutputWarning(disk.dir));
     // Loaded only if needed, so that nodes start faster.

@@ -18,6 +18,7 @@ import type { NodeOptions } from "./settings/node-options.ts";
 import { hasData } from "./settings/odd-directory.ts";
 import { shown } from "./settings/written.ts";
 import { readOptions } from "./settings/written-options.ts";
+import { announce } from "./sharing/announce.ts";
 import { setTimeout } from "./system/timers.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
@@ -80,7 +81,7 @@ export async function open<
   const settings = readOptions(options as OpenOptions<S, C, Q>);
   checkOptionsOf("open", settings);
   const { id = 1, members, discover, listen, ...others } = settings;
-  if (discover !== undefined) return await openDiscovering({ ...settings, discover });
+  if (discover !== undefined) return announce(await openDiscovering({ ...settings, discover }));
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const peers = { ...members, [id]: address };
@@ -104,10 +105,11 @@ export async function open<
     if ((isRestored || wasEmpty) && member.members.list().length <= 1) return;
     warnAboutOthers(member.members, id, settings);
   });
-  return member;
+  return announce(member);
 }
 
-function checkMembers(
+/** Throws `NodeConfigError` unless the options say which member this is, and where. */
+export function checkMembers(
   options: Pick<OpenOptions<never, never, never>, "id" | "members" | "listen">,
 ): void {
   const { id = 1, members, listen } = options;

@@ -44,6 +44,12 @@ test("space-9 a member with default options stays within a small volume", {
   await runOnSmallDisk(t, "small-volume-scene.js");
 });
 
+test("a worker that takes over on a full disk says so, and goes on when there is space", {
+  skip: missing("unshare", "mount"),
+}, async (t) => {
+  await runOnSmallDisk(t, "share-full-disk-scene.js");
+});
+
 test("a new directory on a read-only file system is refused with that reason", {
   skip: missing("unshare", "mount"),
 }, (t) => {

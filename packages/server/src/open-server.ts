@@ -2,6 +2,7 @@
 
 import type { BackupOptions, Machine } from "holdfast";
 import {
+  announce,
   checkOptionsOf,
   contexts,
   type MemberSettings,
@@ -45,7 +46,7 @@ export async function openServer(
   const settings = checkServeOptions(served, "client");
   const ignoresCertificateNames = given.etcd?.ignoresCertificateNames;
   const all = { ...given, isServer: true, ignoresCertificateNames };
-  const member = await (isDiscovering(all) ? openDiscovering(all) : openMember(all));
+  const member = announce(await (isDiscovering(all) ? openDiscovering(all) : openMember(all)));
   try {
     return await contexts.detach(() => startServer(member, settings, () => member.close()));
   } catch (error) {

@@ -17,6 +17,13 @@ import { Move } from "./move.ts";
 import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
 import { ServiceRecord } from "./service-record.ts";
 
+export interface CallsOptions extends MemberLinkOptions {
+  /** What else is known about the member, for the error of a call that has no answer. */
+  readonly whereabouts?: () => string;
+  /** Whether a call waits for a rollout if the member's machine lacks its name. Default: no. */
+  readonly awaitsNames?: () => boolean;
+}
+
 export type Call = readonly [word: string, ...args: unknown[]];
 
 /**
@@ -92,6 +99,7 @@ const LOOK_MS = 10;
 export class Calls {
   readonly link: MemberLink;
   readonly clock: Clock;
+  readonly #options: CallsOptions;
   readonly #alarm: Alarm;
   readonly #hedges: Hedges;
   readonly #record: ServiceRecord;
@@ -108,7 +116,8 @@ export class Calls {
   #lastId = 0;
   #isClosed = false;
 
-  constructor(options: MemberLinkOptions) {
+  constructor(options: CallsOptions) {
+    this.#options = options;
     this.clock = options.clock;
     this.#record = new ServiceRecord(options.clock);
     this.#alarm = new Alarm(options.clock, () => this.#look());
@@ -334,7 +343,7 @@ export class Calls {
   }
 
   #onPacket(packet: Packet): void {
-    const [id, word, first, second] = packet;
+    const [id, word, first, second] = this.#orLater(packet);
     const waiting = this.#waiting.get(id);
     // Late answers to calls that were given up.
     if (waiting === undefined) return;
@@ -353,6 +362,14 @@ export class Calls {
     }
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
+  }
+
+  /** A member with the old code can't know that a name is new, and refuses the call. */
+  #orLater(packet: Packet): Packet {
+    const isUnknown = packet[1] === "refused" && packet[2] === "unknown-name";
+    if (!isUnknown || this.#options.awaitsNames?.() !== true) return packet;
+    const [id, , , message] = packet;
+    return [id, "later", OLD_MEMBERS, `${message}: restart the processes that have older code`];
   }
 
   #noteAnswer({ sentAt }: Waiting): void {
@@ -430,8 +447,10 @@ export class Calls {
   /** Why a call has no answer. */
   get whyLate(): string {
     const { member, trouble } = this.link;
-    if (member !== undefined) return `${member} hasn't answered in time`;
-    return `No member can be reached: ${trouble}`;
+    const { whereabouts } = this.#options;
+    const more = whereabouts === undefined ? "" : `; ${whereabouts()}`;
+    if (member !== undefined) return `${member} hasn't answered in time${more}`;
+    return `No member can be reached: ${trouble}${more}`;
   }
 }
 

@@ -16,9 +16,8 @@ import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
-import { CallEnded, Calls } from "./calls.ts";
+import { CallEnded, Calls, type CallsOptions } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
-import type { MemberLinkOptions } from "./member-link.ts";
 import { Pacing } from "./pacing.ts";
 import { watchQuery } from "./query-watch.ts";
 import { WatchStarts } from "./watch-starts.ts";
@@ -40,7 +39,7 @@ export class ClientPort implements ClusterPort {
   readonly #pacing: Pacing;
 
   /** Connects at once. Calls wait until a member answers. */
-  constructor(options: MemberLinkOptions) {
+  constructor(options: CallsOptions) {
     this.#calls = new Calls(options);
     this.#pacing = new Pacing(this.#calls, options.observe);
     const session = new ClientSession(this.#calls, this.#pacing, options.random);
@@ -66,6 +65,11 @@ export class ClientPort implements ClusterPort {
 
   get troubleReasons(): readonly string[] {
     return this.#calls.link.troubleReasons;
+  }
+
+  /** See `MemberLink.redirect`. */
+  redirect(members: readonly string[], clusterId: number): void {
+    this.#calls.link.redirect(members, clusterId);
   }
 
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */

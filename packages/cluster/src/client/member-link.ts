@@ -57,6 +57,8 @@ const SILENT = "it doesn't answer any more";
 export class MemberLink {
   readonly #options: MemberLinkOptions;
   readonly #events: LinkEvents;
+  /** The addresses in the options, or those of the last `redirect`. */
+  #given: readonly string[];
   #members: readonly string[];
   /** The last answer of `lookUp`. */
   #found: readonly string[] = [];
@@ -90,6 +92,7 @@ export class MemberLink {
   constructor(options: MemberLinkOptions, events: LinkEvents) {
     this.#options = options;
     this.#events = events;
+    this.#given = options.members;
     this.#members = options.members;
     this.#moves = new MoveSchedule(options.clock, options.random);
     this.#outages = new Outages(options.clock);
@@ -190,6 +193,20 @@ export class MemberLink {
     if (this.#current !== undefined) this.#end(this.#current, why, reason);
     if (reason === "no-leader" && this.#outages.unserved(why))
       this.#options.observe?.({ kind: "unserved", why });
+  }
+
+  /** Replaces the given addresses, and accepts only this cluster there. Dials without a backoff. */
+  redirect(given: readonly string[], clusterId: number): void {
+    const learned = this.#members.filter((one) => !this.#given.includes(one));
+    this.#members = [...new Set([...given, ...learned])];
+    this.#given = given;
+    this.#clusterId ||= clusterId;
+    this.#failures = 0;
+    if (this.#isClosed || this.isConnected) return;
+    this.#problems.clear();
+    this.#isInTrouble = false;
+    this.#next = [...this.#members];
+    this.#dialIn(0);
   }
 
   close(): void {
@@ -378,7 +395,7 @@ export class MemberLink {
   #learn(attempt: Attempt, [members, leader, isBehind]: readonly unknown[]): void {
     if (!Array.isArray(members)) return;
     const addresses = members.filter((one) => typeof one === "string" && one !== "");
-    this.#members = [...new Set<string>([...addresses, ...this.#options.members])];
+    this.#members = [...new Set<string>([...addresses, ...this.#given])];
     attempt.leader = leader === true || this.#members.find((address) => address === leader);
     attempt.behindSince =
       isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;

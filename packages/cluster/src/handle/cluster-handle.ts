@@ -286,7 +286,7 @@ function checkCall(options: CallOptions): void {
  * Throws `ConfigError`. As a listener, `close` gets a signal's name, a code, an error or an event,
  * and must close all the same.
  */
-function graceOf(options: CloseOptions | undefined): number | undefined {
+export function graceOf(options: CloseOptions | undefined): number | undefined {
   if (options === undefined || options === null) return undefined;
   // The code of an exit. A grace period would be longer.
   if (typeof options === "number" && options < 256) return undefined;

@@ -45,6 +45,15 @@ export class ClientLog {
     }
   }
 
+  /** Reports what has become of the member in a shared directory. Never throws. */
+  worker(kind: "host" | "failed", text: string): void {
+    try {
+      this.#write(kind === "failed" ? "error" : "info", kind, text);
+    } catch {
+      // The user's logger has failed, and there is no other.
+    }
+  }
+
   #write(level: "info" | "warn" | "error", kind: string, text: string, thrown?: unknown): void {
     const error = isError(thrown) ? { error: thrown } : {};
     writeLog(this.#log, level, { event: kind, ...error }, `client: ${text}`, thrown);

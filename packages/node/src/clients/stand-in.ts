@@ -13,7 +13,14 @@ export async function openStandIn(
   members: readonly string[],
   tls: TlsOptions | undefined,
 ): Promise<StandIn | undefined> {
-  if (members.length === 0) return undefined;
+  return members.length === 0 ? undefined : await openBackgroundPort(members, tls);
+}
+
+/** Opens a client that doesn't keep the process alive. */
+export async function openBackgroundPort(
+  members: readonly string[],
+  tls: TlsOptions | undefined,
+): Promise<StandIn & { readonly port: ClientPort }> {
   const transport = tls && (await openTls(tls, undefined));
   const clock = backgroundClock();
   const port = new ClientPort({
@@ -22,5 +29,10 @@ export async function openStandIn(
     dialer: new ClientDialer(transport ?? PLAIN_TCP, { isBackground: true }),
     random: () => randomInt(2 ** 47) / 2 ** 47,
   });
-  return { store: port.store, clock, close: () => port.close().finally(() => transport?.close()) };
+  return {
+    port,
+    store: port.store,
+    clock,
+    close: () => port.close().finally(() => transport?.close()),
+  };
 }

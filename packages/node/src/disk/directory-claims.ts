@@ -199,7 +199,7 @@ export function accepts(path: string): Promise<boolean> {
 }
 
 /** A claim that can't be removed is harmless. The next start tries again. */
-function removeClaim(dir: string, name: string): void {
+export function removeClaim(dir: string, name: string): void {
   try {
     unlinkSync(join(dir, name));
   } catch {
@@ -241,7 +241,7 @@ function namesIn(dir: string): readonly string[] {
 /**
  * Socket paths are limited to 103 bytes (107 on Linux), and Node silently truncates longer ones.
  */
-function shortPathTo(dir: string): ShortPath {
+export function shortPathTo(dir: string): ShortPath {
   return existsSync("/proc/self/fd") ? shortPathByDescriptor(dir) : shortPathByLink(dir);
 }
 

@@ -19,7 +19,8 @@ import {
 
 /**
  * The directory is open already. Two members would overwrite each other's log. Stop the process
- * that the message names, or use another directory. If it is this process, share the first handle.
+ * that the message names, or use another directory. If it is this process, reuse the first handle.
+ * To use one directory from several processes, as under pm2, call `share` instead of `open`.
  *
  * @example
  * ```ts
@@ -34,7 +35,7 @@ export class DirectoryInUseError extends Error {
     const remedy =
       options.holder === THIS_PROCESS
         ? "open it once and share the handle, or close that first"
-        : "stop it, or use another directory";
+        : "stop it, or use another directory; for several workers, call share instead of open";
     super(`Directory ${dir} is in use by ${options.holder}: ${remedy}`, options);
     this.name = "DirectoryInUseError";
     this.dir = dir;
@@ -105,16 +106,16 @@ const NAMES: Partial<Record<NodeJS.Platform, string>> = {
   linux: "\0holdfast-",
   win32: "\\\\.\\pipe\\holdfast-",
 };
+export const NAME_PREFIX: string | undefined = NAMES[process.platform];
 
 /**
  * A hash of device and inode, so all paths to the directory have the same name. It must not change:
  * version 0.1 locks by this name alone.
  */
 function nameOf(dir: string): string | undefined {
-  const prefix = NAMES[process.platform];
-  if (prefix === undefined) return undefined;
+  if (NAME_PREFIX === undefined) return undefined;
   const { dev, ino } = statSync(dir, { bigint: true });
-  return prefix + createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
+  return NAME_PREFIX + createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
 }
 
 /** The first step is cheap, and decides at once between processes that see the same names. */

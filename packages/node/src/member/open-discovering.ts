@@ -30,10 +30,7 @@ export async function openDiscovering<S extends object, C extends object, Q exte
   options: DiscoveringOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
   const { dir, tls, log = standardErrorLog() } = options;
-  const name = discoverIn(options.discover, (problem) => new NodeConfigError("discover", problem));
-  if (["members", "peers"].some((list) => Reflect.get(options, list) !== undefined)) {
-    throw new NodeConfigError("discover", "replaces the list of members: leave out one of the two");
-  }
+  const name = checkDiscover(options);
   need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
   const listen = listenFor(name, options.listen);
   const address = isHidden(listen) || isIP(parseAddress(listen).host) === 0 ? undefined : listen;
@@ -53,6 +50,15 @@ export async function openDiscovering<S extends object, C extends object, Q exte
   if (!(await isNumberTaken(discovery))) return member;
   await member.close();
   return await openDiscovering({ ...options, id: numberFor(dir, id) });
+}
+
+/** Returns the option `discover` as `name:port`. Throws `NodeConfigError`. */
+export function checkDiscover(options: { readonly discover?: string | undefined }): string {
+  const name = discoverIn(options.discover, (problem) => new NodeConfigError("discover", problem));
+  if (["members", "peers"].some((list) => Reflect.get(options, list) !== undefined)) {
+    throw new NodeConfigError("discover", "replaces the list of members: leave out one of the two");
+  }
+  return name;
 }
 
 function listenFor(name: string, given: string | undefined): string {

@@ -19,7 +19,7 @@ import {
 } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Machine as ReplicaMachine } from "@holdfast/replica";
-import { type ReplayHook, VERIFY_NAME } from "@holdfast/replica/internal";
+import { messageOf, type ReplayHook, VERIFY_NAME } from "@holdfast/replica/internal";
 import { checkBackup } from "../backups/backup-settings.ts";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
@@ -27,10 +27,11 @@ import { openStandIn } from "../clients/stand-in.ts";
 import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import type { TcpNetwork } from "../network/network.ts";
-import { debugLog, standardErrorLog } from "../observing/logger.ts";
+import { debugLog, standardErrorLog, writeLog } from "../observing/logger.ts";
 import { openParts } from "../open-node.ts";
 import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
+import { Announcer } from "../sharing/announcer.ts";
 import { contexts } from "../system/contexts.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
@@ -61,7 +62,13 @@ export async function openMember<S extends object, C extends object, Q extends o
   options: MemberOptions<S, C, Q>,
   discovery?: MemberHost["discovery"],
 ): Promise<RunningMember<S, C, Q>> {
-  const start = (): Promise<RunningMember<S, C, Q>> => openOnce(options, discovery);
+  const start = (): Promise<RunningMember<S, C, Q>> => {
+    const announcer = new Announcer();
+    return openOnce(options, discovery, announcer).catch((error: unknown) => {
+      announcer.close();
+      throw error;
+    });
+  };
   try {
     return await contexts.detach(start);
   } catch (error) {
@@ -75,6 +82,7 @@ export async function openMember<S extends object, C extends object, Q extends o
 async function openOnce<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
   discovery: MemberHost["discovery"],
+  announcer: Announcer,
 ): Promise<RunningMember<S, C, Q>> {
   const { machine: declared, ignoresCertificateNames, snapshot = {} } = options;
   const backups = backupsOf(options);
@@ -114,6 +122,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
         hooks,
+        (disk) => announcer.listen(disk).catch((error) => warnOfSocket(options, error)),
       );
       return parts.replica;
     },
@@ -138,7 +147,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const node = new HoldfastNode(parts, { member, application });
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
-  const { log = standardErrorLog(), tls } = options;
+  const { log = standardErrorLog(), tls, peers } = options;
   const { disk } = parts;
   const keepNames = async (): ReturnType<typeof openStandIn> => {
     const others = otherAddressesOf(node);
@@ -147,7 +156,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   };
   const debug = debugLog(log, { node: options.id });
   running = new RunningMember(
-    { node, port: member, inspector, fronts: new Fronts(), log, tls },
+    { node, port: member, inspector, fronts: new Fronts(), announcer, peers, log, tls },
     { platform: { ...platform, observe, debug, openStandIn: keepNames }, machine: declared },
   );
   if (earlyFailure !== undefined) {
@@ -156,6 +165,15 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
   return running;
+}
+
+/** The member works without the socket in its directory. */
+function warnOfSocket(
+  { id, log = standardErrorLog() }: Pick<NodeOptions<unknown>, "id" | "log">,
+  error: unknown,
+): void {
+  const text = "can't be found through its directory by workers or the holdfast command";
+  writeLog(log, "warn", { node: id, event: "not-announced" }, `${text}: ${messageOf(error)}`);
 }
 
 function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {

@@ -14,6 +14,7 @@ import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { checkObject } from "../settings/check-options.ts";
+import type { Announcer } from "../sharing/announcer.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import type { Fronts } from "./fronts.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
@@ -54,6 +55,9 @@ export interface MemberParts {
   readonly port: MemberPort;
   readonly inspector: Inspector;
   readonly fronts: Fronts;
+  readonly announcer: Announcer;
+  /** The addresses of the members in the options. */
+  readonly peers: Readonly<Record<number, string>>;
   readonly log: Logger;
   readonly tls: TlsOptions | undefined;
 }
@@ -66,11 +70,11 @@ export class RunningMember<S, C extends object, Q extends object>
   readonly #parts: MemberParts;
 
   constructor(parts: MemberParts, options: Omit<ClusterHandleOptions<S, C, Q>, "port" | "close">) {
-    const { node, port, fronts } = parts;
+    const { node, port, fronts, announcer } = parts;
     const close = async (): Promise<void> => {
       await fronts.close();
       await port.close();
-      await node.close();
+      await node.close().finally(() => announcer.close());
     };
     const onLeaseLost = (id: bigint, name: string): void =>
       parts.inspector.locks.noteLoss(id, name, options.platform.holder);

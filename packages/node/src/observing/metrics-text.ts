@@ -201,6 +201,11 @@ const METRICS: Readonly<Record<string, Metric>> = {
   },
 };
 
+/** What a worker reports while no member answers. These two raise the alerts for an outage. */
+export const NO_MEMBER_METRICS: string = ["holdfast_healthy", "holdfast_has_leader"]
+  .map((name) => familyText(name, "gauge", METRICS[name]?.help ?? "", [[0]]))
+  .join("");
+
 export function metricsText(source: MetricsSource): string {
   return Object.entries(METRICS)
     .map(([name, { type, help, read }]) => familyText(name, type, help, read(source)))

@@ -1,0 +1,148 @@
+/** `share`: several processes on one machine use one data directory. */
+
+import { resolve } from "node:path";
+import type { CloseOptions, NoCalls } from "@holdfast/cluster";
+import { graceOf } from "@holdfast/cluster/internal";
+import type { Condition } from "@holdfast/member/internal";
+import { checkBackup } from "./backups/backup-settings.ts";
+import { ClientLog } from "./clients/client-log.ts";
+import {
+  type Client,
+  type ClientParts,
+  type ClientStatus,
+  ConnectedClient,
+  openClientParts,
+} from "./connect.ts";
+import { checkDiscover } from "./member/open-discovering.ts";
+import { addressFlaw } from "./network/address.ts";
+import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
+import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
+import type { NodeStatus } from "./observing/node-status.ts";
+import { checkMembers, type OpenOptions } from "./open.ts";
+import { checkLog, checkOptionsOf, need } from "./settings/check-options.ts";
+import { tlsFor } from "./settings/discover.ts";
+import { readOptions } from "./settings/written-options.ts";
+import { Worker, type WorkerSettings } from "./sharing/worker.ts";
+import { contexts } from "./system/contexts.ts";
+import type { TlsOptions } from "./tls-credentials.ts";
+
+// These two are aliases, so that a user's declaration files can spell them out without an import.
+type WorkerStatus = ClientStatus & {
+  /** The member in the directory, and the process that runs it. Undefined while none answers. */
+  readonly host:
+    | {
+        readonly pid: number;
+        readonly id: number;
+        readonly role: NodeStatus["role"];
+        readonly conditions: readonly Condition[];
+      }
+    | undefined;
+};
+
+type WorkerCalls = {
+  /** `trouble` is that of the member in the directory, or says why this worker can't reach it. */
+  status(): WorkerStatus;
+  /** The member's measurements in the text format of Prometheus. They may be a second old. */
+  metrics(): string;
+};
+
+/**
+ * Shares a data directory among the workers of pm2, `node:cluster` or any other process manager. It
+ * takes the options of `open`, and has the calls of a client.
+ *
+ * Every process is a client. The one that gets the directory also runs the member, and another
+ * takes over when it ends. Calls wait meanwhile. Rejects like `open` if no process can open the
+ * directory, and with `HOLDFAST_CONFIG` if the running member has another ID, list or TLS setting.
+ * If that happens later, or the member stops in this process, `onFailure` gets the error.
+ *
+ * @example
+ * ```ts
+ * const cluster = await share({ dir: "data" });
+ * cluster.schedule("report", { everyMs: 3_600_000 }, sendReport);
+ * ```
+ */
+export async function share<
+  S extends object,
+  C extends object = NoCalls,
+  Q extends object = NoCalls,
+>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<WorkerCalls & Client<C, Q>> {
+  return await contexts.detach(() => openWorker(options));
+}
+
+async function openWorker<S extends object, C extends object, Q extends object>(
+  options: OpenOptions<S, C, Q, AnyLogger>,
+): Promise<WorkerClient<S, C, Q>> {
+  // Only `writeLog` calls the logger, and only `open` runs the machine.
+  const settings = checked(readOptions(options as unknown as WorkerSettings));
+  const { machine, log = standardErrorLog() } = options;
+  const tls = clientTlsOf(settings);
+  const clientLog = new ClientLog(log);
+  const parts = await openClientParts(
+    {
+      machine,
+      tls,
+      log,
+      clientLog,
+      openStandIn: () => worker.route.openStandIn(settings.dir, tls),
+    },
+    {
+      members: [],
+      observe: (event) => worker.onLink(event),
+      whereabouts: () => worker.whereabouts,
+      awaitsNames: () => worker.hasCurrentMachine,
+    },
+  );
+  const worker: Worker = new Worker(settings, parts.port, clientLog);
+  const client = new WorkerClient(parts, worker);
+  await worker.started().catch(async (error: unknown) => {
+    await client.close().catch(() => {});
+    throw error;
+  });
+  return client;
+}
+
+/** A worker may call `open` only after days, so a mistake in its options has to show before. */
+function checked(settings: WorkerSettings): WorkerSettings {
+  checkOptionsOf("open", settings);
+  const { dir, backup } = settings;
+  need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
+  checkLog(settings.log);
+  if (backup !== undefined) checkBackup(backup, dir);
+  const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
+  if (discover === undefined) checkMembers(settings);
+  // The program may change its working directory before it takes over.
+  return { ...settings, dir: resolve(dir), discover };
+}
+
+/** A worker may dial its member on loopback, but the certificate is for the member's own name. */
+function clientTlsOf(settings: WorkerSettings): TlsOptions | undefined {
+  const { tls, discover, members, id = 1, listen } = settings;
+  const name = discover ?? members?.[id] ?? listen;
+  return tls && name !== undefined && !addressFlaw(name) ? tlsFor(name, tls) : tls;
+}
+
+class WorkerClient<S, C extends object, Q extends object> extends ConnectedClient<S, C, Q> {
+  readonly #worker: Worker;
+
+  constructor(parts: ClientParts<S, C, Q>, worker: Worker) {
+    super({ ...parts, close: () => parts.close().finally(() => worker.close()) });
+    this.#worker = worker;
+  }
+
+  override status(): WorkerStatus {
+    const { notice, trouble } = this.#worker;
+    if (notice?.member === undefined) return { ...super.status(), trouble, host: undefined };
+    const { id, role, conditions } = notice.member;
+    return { ...super.status(), trouble, host: { pid: notice.pid, id, role, conditions } };
+  }
+
+  metrics(): string {
+    return this.#worker.metrics ?? NO_MEMBER_METRICS;
+  }
+
+  override async close(options?: CloseOptions): Promise<void> {
+    const graceMs = graceOf(options);
+    this.#worker.beginClosing(graceMs === undefined ? undefined : { graceMs });
+    await super.close(options);
+  }
+}

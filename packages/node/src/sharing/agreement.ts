@@ -1,0 +1,64 @@
+/** Any worker may run the member next, so all must describe the same member in their options. */
+
+import { DRAWN_MIN } from "@holdfast/member/internal";
+import { NodeConfigError } from "../errors.ts";
+import type { OpenOptions } from "../open.ts";
+import { identityIn } from "../settings/directory-identity.ts";
+import { shown } from "../settings/written.ts";
+import type { MemberNotice } from "./notices.ts";
+
+type Settings = Pick<
+  OpenOptions<never, never, never>,
+  "dir" | "id" | "members" | "discover" | "listen" | "tls"
+>;
+type Difference = readonly [field: string, here: string, there: string];
+
+/** The error if these options describe another member than the one in the process `pid`. */
+export function disagreement(own: Settings, member: MemberNotice, pid: number): Error | undefined {
+  const difference = inId(own, member) ?? inList(own, member) ?? inTls(own, member);
+  if (difference === undefined) return undefined;
+  const [field, here, there] = difference;
+  return new NodeConfigError(
+    field,
+    `is ${here} here, but ${there} in process ${pid}, which runs the member in ${shown(own.dir)}: ` +
+      "give all workers the same settings, and stop them all before you change those",
+  );
+}
+
+/**
+ * With discovery, `fromEnv` draws a number in each worker while the directory is empty. The first
+ * host writes its number to the directory, and later hosts must leave out theirs.
+ */
+export function idToOpenWith(own: Settings): number | undefined {
+  return isDrawn(own) && identityIn(own.dir) !== undefined ? undefined : own.id;
+}
+
+function isDrawn({ discover, id = DRAWN_MIN }: Settings): boolean {
+  return discover !== undefined && id >= DRAWN_MIN;
+}
+
+function inId(own: Settings, member: MemberNotice): Difference | undefined {
+  const { id = 1 } = own;
+  return isDrawn(own) || id === member.id ? undefined : ["id", String(id), String(member.id)];
+}
+
+function inList(own: Settings, { id, list, namedAddress }: MemberNotice): Difference | undefined {
+  const name = list === undefined ? namedAddress : undefined;
+  if (own.discover !== name) return ["discover", own.discover ?? "not set", name ?? "not set"];
+  if (list === undefined) return undefined;
+  if (own.members === undefined && Object.keys(list).length === 1) return undefined;
+  const here = own.members ? textOf({ [id]: own.listen, ...own.members }) : "not set";
+  if (here === textOf(list)) return undefined;
+  return ["members", here, namedAddress.endsWith(":0") ? "not set" : textOf(list)];
+}
+
+function inTls({ tls }: Settings, { hasTls }: MemberNotice): Difference | undefined {
+  if ((tls !== undefined) === hasTls) return undefined;
+  return hasTls ? ["tls", "not set", "set"] : ["tls", "set", "not set"];
+}
+
+function textOf(list: object): string {
+  return Object.entries(list)
+    .map(([id, address]) => `${id}=${address}`)
+    .join(",");
+}

@@ -1,0 +1,155 @@
+/**
+ * Tells the other processes that use a member's directory where the member listens, how it is
+ * doing, and in which order they should take over. It does nothing while no process listens.
+ */
+
+import type { Socket } from "node:net";
+import { latch, settles } from "@holdfast/cluster/internal";
+import type { Clock, Timer } from "@holdfast/replica";
+import { backgroundClock } from "../system/clock.ts";
+import { type LockedDirectory, listenAsHost } from "./host-socket.ts";
+import {
+  type Candidate,
+  type Hello,
+  type MemberNotice,
+  type Notice,
+  readMessages,
+  writeMessage,
+} from "./notices.ts";
+
+export interface Announced {
+  readonly notice: () => MemberNotice;
+  readonly metrics: () => string;
+}
+
+interface Listener {
+  hello?: Hello;
+  /** The last metrics that it was sent. */
+  metrics?: string;
+}
+
+const NOTICE_MS = 1000;
+/** Health checks and first calls wait for the end of a member's trouble. */
+const NOTICE_IN_TROUBLE_MS = 200;
+/** With thousands of schedules, metrics are renewed less often, to stay at this share of a core. */
+const METRICS_SHARE = 0.01;
+const METRICS_MS_MAX = 10_000;
+const HELLO_LENGTH_MAX = 4096;
+
+export class Announcer {
+  readonly #clock: Clock = backgroundClock();
+  readonly #listeners = new Map<Socket, Listener>();
+  #ownWorker: ((notice: Notice) => void) | undefined;
+  #member: Announced | undefined;
+  #metrics = { text: "", renewAt: 0 };
+  #removeSocket: (() => void) | undefined;
+  #timer: Timer | undefined;
+  #onNoneClosing: (() => void) | undefined;
+  #isClosed = false;
+
+  /** Call it as soon as the directory is locked, so that workers needn't poll during the start. */
+  async listen(directory: LockedDirectory): Promise<void> {
+    this.#removeSocket = await listenAsHost(directory, (socket) => this.#add(socket));
+  }
+
+  /** The member has started. */
+  announce(member: Announced): void {
+    this.#member = member;
+    this.#send();
+  }
+
+  /** The worker in this process needs no socket, so it works even if `listen` has failed. */
+  follow(onNotice: (notice: Notice) => void): void {
+    this.#ownWorker = onNotice;
+    this.#send();
+  }
+
+  /** Resolves when no other worker is closing, or after `timeoutMs`. */
+  async untilNoneIsClosing(timeoutMs: number): Promise<void> {
+    const { opened, open } = latch();
+    this.#onNoneClosing = open;
+    this.#send();
+    await settles(this.#clock, opened, { timeoutMs });
+  }
+
+  /** Call it after the directory was released, as the workers then try to take it. */
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#removeSocket?.();
+    for (const socket of this.#listeners.keys()) socket.destroy();
+  }
+
+  #add(socket: Socket): void {
+    const listener: Listener = {};
+    const onHello = (hello: Hello): void => {
+      listener.hello = hello;
+      this.#sendIn(0);
+    };
+    this.#listeners.set(socket, listener);
+    readMessages(socket, onHello, HELLO_LENGTH_MAX);
+    socket.once("close", () => {
+      this.#listeners.delete(socket);
+      this.#sendIn(0);
+    });
+    if (this.#isClosed) socket.destroy();
+  }
+
+  #sendIn(delayMs: number): void {
+    this.#timer?.cancel();
+    if (!this.#isClosed) this.#timer = this.#clock.setTimer(delayMs, () => this.#send());
+  }
+
+  #send(): void {
+    const candidates = [...this.#listeners.values()].flatMap(({ hello }) => hello?.candidate ?? []);
+    if (!candidates.some(({ isClosing }) => isClosing)) this.#onNoneClosing?.();
+    if (this.#listeners.size === 0 && this.#ownWorker === undefined) return;
+    const { pid } = process;
+    const member = this.#member?.notice();
+    const order = inOrderOfSuccession(candidates, member?.version ?? 0);
+    const latest = candidates.length > 0 ? this.#latestMetrics() : "";
+    for (const [socket, listener] of this.#listeners) {
+      // Notices must not pile up for a frozen worker.
+      if (listener.hello === undefined || socket.writableLength > 0) continue;
+      const { candidate } = listener.hello;
+      const metrics = candidate && listener.metrics !== latest ? latest : undefined;
+      listener.metrics = latest;
+      writeMessage(socket, {
+        pid,
+        rank: candidate ? order.indexOf(candidate) : 0,
+        member,
+        metrics,
+      });
+    }
+    this.#sendIn(member?.trouble === undefined ? NOTICE_MS : NOTICE_IN_TROUBLE_MS);
+    this.#ownWorker?.({ pid, rank: order.length, member });
+  }
+
+  #latestMetrics(): string {
+    const began = this.#clock.now();
+    if (this.#member !== undefined && began >= this.#metrics.renewAt) {
+      const text = this.#member.metrics();
+      const pauseMs = Math.min((this.#clock.now() - began) / METRICS_SHARE, METRICS_MS_MAX);
+      this.#metrics = { text, renewAt: began + pauseMs };
+    }
+    return this.#metrics.text;
+  }
+}
+
+/**
+ * The newest worker comes first, because a reload replaces all older ones. Workers that are closing
+ * come later, and those that probably can't run the machine come last.
+ */
+export function inOrderOfSuccession(
+  candidates: readonly Candidate[],
+  runningVersion: number,
+): readonly Candidate[] {
+  const isUnfit = (one: Candidate): boolean => one.hasFailed || one.version < runningVersion;
+  return candidates.toSorted(
+    (one, other) =>
+      Number(isUnfit(one)) - Number(isUnfit(other)) ||
+      Number(one.isClosing) - Number(other.isClosing) ||
+      Number(one.version === 0) - Number(other.version === 0) ||
+      other.since - one.since,
+  );
+}

@@ -1,0 +1,27 @@
+/** Asks a data directory where its member listens, for the command line. */
+
+import { clearTimeout, setTimeout } from "../system/timers.ts";
+import { dialHost } from "./host-socket.ts";
+import { type MemberNotice, type Notice, readMessages, writeMessage } from "./notices.ts";
+
+/**
+ * Waits up to `timeoutMs` for a member that is starting. Resolves with undefined if none answers.
+ * Never takes the directory's lock, and rejects if this user may not read the directory.
+ */
+export async function findMember(
+  dir: string,
+  timeoutMs: number,
+): Promise<MemberNotice | undefined> {
+  const socket = await dialHost(dir);
+  if (socket === undefined) return undefined;
+  let found: MemberNotice | undefined;
+  const timer = setTimeout(() => socket.destroy(), timeoutMs);
+  readMessages<Notice>(socket, ({ member }) => {
+    found = member;
+    if (member !== undefined) socket.destroy();
+  });
+  writeMessage(socket, {});
+  await new Promise((resolve) => socket.once("close", resolve));
+  clearTimeout(timer);
+  return found;
+}

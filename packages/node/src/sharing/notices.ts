@@ -1,0 +1,84 @@
+/**
+ * What the processes that share a directory tell each other. The host is the process that runs the
+ * member, and the workers are its clients. Each message is one line of JSON. Two releases meet here
+ * during a reload, so fields may be added, but none may change its meaning.
+ */
+
+import type { Socket } from "node:net";
+import type { Condition } from "@holdfast/member/internal";
+import type { NodeStatus } from "../observing/node-status.ts";
+
+/** A worker sends this when it connects, and again when a field changes. */
+export interface Hello {
+  /** Absent if the sender will never take over, like the command line. */
+  readonly candidate?: Candidate | undefined;
+}
+
+export interface Candidate {
+  /** When the worker called `share`, in ms since 1970. */
+  readonly since: number;
+  /** The version of its machine; 0 if it has none. */
+  readonly version: number;
+  readonly isClosing: boolean;
+  /** It has failed to run the member before. */
+  readonly hasFailed: boolean;
+}
+
+/** The host sends this at least once a second. */
+export interface Notice {
+  readonly pid: number;
+  /** How many workers should get a chance to take over before the receiver. */
+  readonly rank: number;
+  /** Absent while the member starts. */
+  readonly member?: MemberNotice | undefined;
+  /** Absent if the receiver has the latest ones, or is not a candidate. */
+  readonly metrics?: string | undefined;
+}
+
+export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterId"> {
+  /** Where processes on the same machine reach the member. */
+  readonly address: string;
+  /** The address in the member's options. Its certificate is for that name. */
+  readonly namedAddress: string;
+  /** The list of members in its options; absent with discovery. */
+  readonly list?: Readonly<Record<number, string>> | undefined;
+  readonly hasTls: boolean;
+  /** Auth is enabled, so clients need a certificate. */
+  readonly hasAuth: boolean;
+  /** The version of the machine that the cluster runs; 0 if there is none. */
+  readonly version: number;
+  readonly trouble?: string | undefined;
+  readonly conditions: readonly Condition[];
+}
+
+export function writeMessage(socket: Socket, message: Hello | Notice): void {
+  socket.write(`${JSON.stringify(message)}\n`);
+}
+
+/** Closes the connection at a line that is longer than `lengthMax`, or is not a JSON object. */
+export function readMessages<T extends Hello | Notice>(
+  socket: Socket,
+  onMessage: (message: T) => void,
+  lengthMax: number = Number.POSITIVE_INFINITY,
+): void {
+  let rest = "";
+  socket.setEncoding("utf8").on("data", (text: string) => {
+    const lines = text.split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    if (rest.length > lengthMax) socket.destroy();
+    for (const message of lines.map(objectIn)) {
+      if (message === undefined) socket.destroy();
+      if (!socket.destroyed) onMessage(message as T);
+    }
+  });
+}
+
+function objectIn(line: string): object | undefined {
+  try {
+    const value: unknown = JSON.parse(line);
+    return typeof value === "object" && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

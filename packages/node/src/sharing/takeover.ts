@@ -1,0 +1,130 @@
+/**
+ * Decides when a worker opens the member of a shared directory, and runs that member.
+ *
+ * Only the directory's lock keeps two members apart. The rank that the last host has given to each
+ * worker is just a head start, so a successor that is dead or frozen delays the others only briefly.
+ */
+
+import type { CloseOptions } from "@holdfast/cluster";
+import { latch } from "@holdfast/cluster/internal";
+import type { Clock } from "@holdfast/replica";
+import { backoffMs, isError } from "@holdfast/replica/internal";
+import { type Member, RunningMember } from "../member/running-member.ts";
+import { systemClock } from "../system/clock.ts";
+import { codeOf } from "../system/error-code.ts";
+import type { Notice } from "./notices.ts";
+
+type Hosted = Pick<Member, "close" | "metrics">;
+
+export interface TakeoverParts {
+  readonly open: (onFailure: (error: Error) => void) => Promise<Hosted>;
+  /** The notices of the member in this process, and undefined when it has ended. */
+  readonly onNotice: (notice: Notice | undefined) => void;
+  /** The member in this process has stopped, or no process can open it. This may be repeated. */
+  readonly onFailure: (error: Error) => void;
+}
+
+/** The head start of the first worker in line, and that of each later one. */
+const FIRST_MS = 400;
+const NEXT_MS = 50;
+const TURN_MS_MAX = 1000;
+/** If the directory stays free for this long, every worker has had its turn. */
+const DESERTED_MS = 2 * TURN_MS_MAX;
+/** A closing host serves other closing workers for this long. pm2 kills it after 1.6 s. */
+const LINGER_MS = 500;
+/** These causes can pass without a change to the program or its data. */
+const TRANSIENT = ["no-space", "no-descriptors", "ADDRESS_IN_USE", "ADDRESS_UNUSABLE"];
+const RETRY_MS = 1000;
+const RETRY_MS_MAX = 30_000;
+
+export class Takeover {
+  /** Set while this process is the host. */
+  member: Hosted | undefined;
+  isOpening = false;
+  /** Why this process couldn't run the member at its last try. */
+  error: Error | undefined;
+  readonly #parts: TakeoverParts;
+  readonly #clock: Clock = systemClock();
+  /** Opens at `close`, or when the member stops. This process never runs one again after that. */
+  readonly #end: ReturnType<typeof latch> = latch();
+  #hasStopped = false;
+  #closeOptions: CloseOptions | undefined;
+  /** This worker tries once the directory has been free for this time. */
+  #turnMs = 0;
+  #failures = 0;
+
+  constructor(parts: TakeoverParts) {
+    this.#parts = parts;
+  }
+
+  /** A worker that has failed gets another turn only after another process has succeeded. */
+  noteHost({ rank, member }: Notice): void {
+    if (member !== undefined) this.#failures = 0;
+    if (this.#failures > 0) return;
+    this.#turnMs = rank === 0 ? 0 : Math.min(FIRST_MS + (rank - 1) * NEXT_MS, TURN_MS_MAX);
+  }
+
+  /** Resolves with false if this worker doesn't get the directory, or else once it has left it. */
+  async onFree(forMs: number): Promise<boolean> {
+    if (forMs >= this.#turnMs && !this.#hasStopped) return await this.#try();
+    if (forMs >= DESERTED_MS && this.error !== undefined) this.#parts.onFailure(this.error);
+    return false;
+  }
+
+  /** Makes a pending `onFree` close the member. */
+  close(options: CloseOptions | undefined): void {
+    this.#closeOptions = options;
+    this.#end.open();
+  }
+
+  async #try(): Promise<boolean> {
+    this.isOpening = true;
+    try {
+      this.member = await this.#parts.open((error) => this.#onStopped(error));
+    } catch (error) {
+      if (codeOf(error) === "DIR_IN_USE") return false;
+      this.#onRefused(isError(error) ? error : new Error(String(error)));
+      return true;
+    } finally {
+      this.isOpening = false;
+    }
+    await this.#host(this.member);
+    return true;
+  }
+
+  async #host(member: Hosted): Promise<void> {
+    const announcer = RunningMember.partsOf(member)?.announcer;
+    announcer?.follow(this.#parts.onNotice);
+    await this.#end.opened;
+    try {
+      // When all workers stop, each would otherwise start the member just for its last calls.
+      if (!this.#hasStopped) await announcer?.untilNoneIsClosing(LINGER_MS);
+      await member.close(this.#closeOptions);
+    } catch (error) {
+      // A member that has stopped has reported its error already.
+      if (!this.#hasStopped) throw error;
+    } finally {
+      this.member = undefined;
+      this.#parts.onNotice(undefined);
+    }
+  }
+
+  #onRefused(error: Error): void {
+    this.error = error;
+    const retryMs = backoffMs(this.#clock, RETRY_MS, RETRY_MS_MAX, ++this.#failures);
+    this.#turnMs = isTransient(error) ? DESERTED_MS + retryMs : Number.POSITIVE_INFINITY;
+    // The options are wrong whether or not another process can open the directory.
+    if (codeOf(error) === "HOLDFAST_CONFIG") this.#parts.onFailure(error);
+  }
+
+  #onStopped(error: Error): void {
+    this.error = error;
+    this.#hasStopped = true;
+    this.#end.open();
+    this.#parts.onFailure(error);
+  }
+}
+
+function isTransient(error: unknown): boolean {
+  return isError(error) && (TRANSIENT.includes(codeOf(error)) || isTransient(error.cause));
+}

@@ -1,0 +1,208 @@
+/**
+ * One of the processes that share a directory. It keeps its client pointed at the host, which is
+ * the process that runs the member, and it reports what is wrong if there is no usable host.
+ */
+
+import { performance } from "node:perf_hooks";
+import type { CloseOptions } from "@holdfast/cluster";
+import { type ClientPort, type LinkEvent, latch, settles } from "@holdfast/cluster/internal";
+import type { Clock, Timer } from "@holdfast/replica";
+import type { ClientLog } from "../clients/client-log.ts";
+import { NodeConfigError } from "../errors.ts";
+import { type OpenOptions, open } from "../open.ts";
+import { shown } from "../settings/written.ts";
+import { systemClock } from "../system/clock.ts";
+import { nextTick } from "../system/timers.ts";
+import { disagreement, idToOpenWith } from "./agreement.ts";
+import { HostWatch } from "./host-watch.ts";
+import type { Hello, MemberNotice, Notice } from "./notices.ts";
+import { Route } from "./route.ts";
+import { Takeover } from "./takeover.ts";
+
+/** `dir` is absolute. */
+export type WorkerSettings = OpenOptions<object, object, object>;
+
+const START_CHECK_MS = 500;
+/** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
+const WARN_AFTER_MS = 5000;
+const NEEDS_TLS =
+  "is missing, but the cluster has auth enabled, and so serves workers only by their " +
+  "certificate: turn on TLS for all members, or call open in a single process";
+const REPLACED = "now belongs to another cluster, as after a restore: restart this process";
+
+export class Worker {
+  readonly route: Route;
+  readonly #settings: WorkerSettings;
+  readonly #port: ClientPort;
+  readonly #log: ClientLog;
+  readonly #takeover: Takeover;
+  readonly #watch: HostWatch;
+  readonly #clock: Clock = systemClock();
+  readonly #since: number = performance.timeOrigin + performance.now();
+  readonly #version: number;
+  /** Undefined once `share` has returned. */
+  #start: ReturnType<typeof latch> | undefined = latch();
+  #startError: Error | undefined;
+  #notice: Notice | undefined;
+  #metrics = "";
+  #runningVersion = 0;
+  /** Why this worker has no member. It is reported once, until there is a member again. */
+  #failure: Error | undefined;
+  #warning: Timer | undefined;
+  #closing: { readonly options: CloseOptions | undefined } | undefined;
+  #isClosed = false;
+
+  constructor(settings: WorkerSettings, port: ClientPort, log: ClientLog) {
+    this.#settings = settings;
+    this.#port = port;
+    this.#log = log;
+    this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
+    this.route = new Route(port);
+    this.#takeover = new Takeover({
+      open: (onFailure) => open({ ...settings, id: idToOpenWith(settings), onFailure }),
+      onNotice: (notice) => this.#onNotice(notice),
+      onFailure: (error) => this.#fail(error),
+    });
+    this.#watch = new HostWatch(settings.dir, {
+      hello: () => this.#hello(),
+      onNotice: (notice) => this.#onNotice(notice),
+      onFree: (forMs) => this.#takeover.onFree(forMs),
+      onDenied: (error) => this.#fail(error),
+    });
+  }
+
+  /** Resolves when a member runs, or its host is silent. Rejects if this worker can't use one. */
+  async started(): Promise<void> {
+    const limit = { timeoutMs: START_CHECK_MS };
+    while (this.#start !== undefined && !this.#watch.isSilent) {
+      if (await settles(this.#clock, this.#start.opened, limit)) break;
+    }
+    if (this.#startError !== undefined) throw this.#startError;
+    this.#start = undefined;
+  }
+
+  /** The last notice of a host that still answers. */
+  get notice(): Notice | undefined {
+    return this.#watch.isSilent ? undefined : this.#notice;
+  }
+
+  /** Undefined while no member answers. */
+  get metrics(): string | undefined {
+    return this.#takeover.member?.metrics() ?? (this.notice?.member && this.#metrics);
+  }
+
+  /** Why this worker can't be relied on; undefined if it can. */
+  get trouble(): string | undefined {
+    const member = this.notice?.member;
+    if (member === undefined || this.#failure !== undefined) return this.whereabouts;
+    return member.trouble ?? this.#port.trouble;
+  }
+
+  /** Which process has the member, or why none has. */
+  get whereabouts(): string {
+    if (this.#isClosed) return "this worker is closed";
+    const dir = shown(this.#settings.dir);
+    const { pid, member } = this.#notice ?? {};
+    const holder = pid === undefined ? this.#watch.holder : `process ${pid}`;
+    if (this.#watch.isSilent) return `${holder} has ${dir}, but doesn't answer: resume or stop it`;
+    if (this.#failure) return `the member in ${dir} can't be used: ${this.#failure.message}`;
+    if (member === undefined) return `${holder ?? "a worker"} is starting the member in ${dir}`;
+    const trouble = member.trouble === undefined ? "" : `, and ${member.trouble}`;
+    return `the member in ${dir} runs in ${holder}${trouble}`;
+  }
+
+  /** If not, a name that the members lack was removed by a later version, and won't come back. */
+  get hasCurrentMachine(): boolean {
+    return this.#version >= this.#runningVersion;
+  }
+
+  onLink(event: LinkEvent): void {
+    if (event.kind !== "trouble") {
+      if (event.kind === "connected") {
+        this.#warning?.cancel();
+        this.#start?.open();
+      }
+      this.#log.link(event);
+      return;
+    }
+    this.#warnLater();
+    if (this.#start === undefined || this.route.address === undefined) return;
+    if (event.why.includes("its certificate")) {
+      const remedy = `give this worker the same files as process ${this.#notice?.pid}`;
+      this.#fail(new NodeConfigError("tls", `doesn't fit the member at ${event.why}; ${remedy}`));
+    }
+    this.#start.open();
+  }
+
+  /** Lets other workers take over first. This one still may, as its last calls need a member. */
+  beginClosing(options: CloseOptions | undefined): void {
+    this.#closing ??= { options };
+    this.#watch.greet();
+  }
+
+  /** Closes the member if it runs in this process. Call it after the client has closed. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#warning?.cancel();
+    this.#takeover.close(this.#closing?.options);
+    return this.#watch.close();
+  }
+
+  #hello(): Hello {
+    const isClosing = this.#closing !== undefined;
+    const hasFailed = this.#takeover.error !== undefined;
+    return { candidate: { since: this.#since, version: this.#version, isClosing, hasFailed } };
+  }
+
+  #onNotice(notice: Notice | undefined): void {
+    const isNew = this.#notice?.member === undefined;
+    this.#notice = notice;
+    this.#metrics = notice?.metrics ?? this.#metrics;
+    if (notice !== undefined) this.#takeover.noteHost(notice);
+    const misfit = notice?.member && this.#misfit(notice.member, notice.pid);
+    this.route.leadTo(misfit ? undefined : notice?.member);
+    if (misfit !== undefined) this.#fail(misfit);
+    if (misfit !== undefined || notice?.member === undefined) return;
+    this.#runningVersion = notice.member.version;
+    // Like `open`, `share` doesn't wait for the other founders of a new cluster.
+    if (this.route.address === undefined) this.#start?.open();
+    if (!isNew) return;
+    this.#failure = undefined;
+    this.#log.worker("host", `uses the member in process ${notice.pid}`);
+  }
+
+  #misfit(member: MemberNotice, pid: number): Error | undefined {
+    const { clusterId } = this.route;
+    if (clusterId !== 0 && member.clusterId !== 0 && member.clusterId !== clusterId) {
+      return new NodeConfigError("dir", `${shown(this.#settings.dir)} ${REPLACED}`);
+    }
+    // If running workers failed and exited, no member would be left to disable auth again.
+    if (this.#start !== undefined && member.hasAuth && !member.hasTls) {
+      return new NodeConfigError("tls", NEEDS_TLS);
+    }
+    return disagreement(this.#settings, member, pid);
+  }
+
+  #fail(error: Error): void {
+    if (this.#start !== undefined) {
+      this.#startError ??= error;
+      this.#start.open();
+    } else if (this.#failure === undefined) {
+      this.#failure = error;
+      this.#log.worker("failed", `has no member: ${error.message}`);
+      // An exception in the callback must not end the search for a host.
+      nextTick(() => this.#settings.onFailure?.(error));
+    }
+  }
+
+  #warnLater(): void {
+    this.#warning?.cancel();
+    this.#warning = this.#clock.setTimer(WARN_AFTER_MS, () => {
+      const isStarting = this.#takeover.isOpening || (this.notice && !this.notice.member);
+      if (isStarting || this.#start !== undefined) this.#warnLater();
+      else if (this.#failure === undefined) {
+        this.#log.link({ kind: "trouble", why: `${this.#port.trouble}; ${this.whereabouts}` });
+      }
+    });
+  }
+}
