@@ -32,6 +32,9 @@ export const snapshotSave: Command = {
     if (dir !== undefined && givenAddresses(settings).length > 0) {
       throw new UsageError("Either --members or DIR must say where the snapshot is, not both");
     }
+    if (dir !== undefined && settings.has("dir")) {
+      throw new UsageError("Either --dir or DIR must say where the snapshot is, not both");
+    }
     if (existsSync(file)) throw new CliError(`${file} exists already: choose another name`);
     const { bytes, meta } =
       dir === undefined ? await saveFromNode(settings, file) : await saveFromDir(dir, file);

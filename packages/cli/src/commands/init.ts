@@ -6,7 +6,13 @@ import { CliError, failWith, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
-import { CLUSTER_FLAGS, clusterTls, discoverOf, givenAddresses } from "../remote/cluster-flags.ts";
+import {
+  CLUSTER_FLAGS,
+  clusterTls,
+  discoverOf,
+  type Endpoint,
+  namedEndpoints,
+} from "../remote/cluster-flags.ts";
 import { namingTlsFlags } from "../remote/tls-flags.ts";
 
 export const init: Command = {
@@ -15,9 +21,10 @@ export const init: Command = {
   flags: CLUSTER_FLAGS,
   examples: ["holdfast init", "holdfast init --discover visits:7101 --members 10.0.0.1:7101"],
   async run(settings) {
-    const address = replicaOf(settings);
+    const named = await namedEndpoints(settings);
+    const address = replicaOf(settings, named);
     // It never tries another replica: the first one may have founded a cluster all the same.
-    const answer = await callAt(address, { call: "init" }, clusterTls(settings)).catch(
+    const answer = await callAt(address, { call: "init" }, clusterTls(settings, named)).catch(
       (error: unknown) => failWith(explained(error, address)),
     );
     const { restoredFrom } = Object(answer);
@@ -29,8 +36,7 @@ export const init: Command = {
   },
 };
 
-function replicaOf(settings: Settings): string {
-  const [given, another] = givenAddresses(settings);
+function replicaOf(settings: Settings, [given, another]: readonly Endpoint[]): string {
   if (another !== undefined) {
     throw new UsageError("Only one replica may found the cluster: give --members one address");
   }

@@ -54,8 +54,8 @@ export const status: Command = {
 };
 
 async function askAll(settings: Settings): Promise<readonly EndpointStatus[]> {
-  const tls = clusterTls(settings);
   const addresses = await addressesOf(settings, "http");
+  const tls = clusterTls(settings, addresses);
   return await Promise.all(addresses.map((address) => statusAt(address, tls)));
 }
 

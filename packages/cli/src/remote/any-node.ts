@@ -21,8 +21,9 @@ export async function askAnyNode<T>(
   ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
   mayAskNext: (refusal: CallError) => boolean = () => false,
 ): Promise<T> {
-  const all = (await addressesOf(settings, "peer")).map(({ address }) => address);
-  const tls = clusterTls(settings);
+  const endpoints = await addressesOf(settings, "peer");
+  const all = endpoints.map(({ address }) => address);
+  const tls = clusterTls(settings, endpoints);
   const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, tls) : all);
   const given = new Set(addresses);
   const failures: Error[] = [];

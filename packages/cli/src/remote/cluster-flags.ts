@@ -12,6 +12,7 @@ import type { TlsOptions } from "holdfast/replica";
 import { addressesIn, refusing } from "../program/addresses.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
+import { memberIn, usedDirUnlessAt } from "./directory-member.ts";
 import { etcdPeers, etcdPeersUnlessAt } from "./etcd-variables.ts";
 import { namingTlsFlags, parseTls, TLS_FLAGS } from "./tls-flags.ts";
 
@@ -23,6 +24,8 @@ export interface Endpoint {
   readonly address: string;
   /** What to try first. It may turn out to be the other kind. */
   readonly kind: PortKind;
+  /** The address that its certificate is for, if that may be another one. */
+  readonly namedAddress?: string;
 }
 
 const LIST = "HOST:PORT,...";
@@ -42,7 +45,18 @@ export const DISCOVER_FLAG: Flag = {
   help: "DNS name with an address for each replica (default: HOLDFAST_DISCOVER)",
 };
 
-export const CLUSTER_FLAGS: readonly Flag[] = [...ADDRESS_FLAGS, DISCOVER_FLAG, ...TLS_FLAGS];
+const DIR_FLAG: Flag = {
+  name: "dir",
+  value: "DIR",
+  help: "Data directory of a member on this machine (last resort: HOLDFAST_DIR or ./data)",
+};
+
+export const CLUSTER_FLAGS: readonly Flag[] = [
+  ...ADDRESS_FLAGS,
+  DISCOVER_FLAG,
+  DIR_FLAG,
+  ...TLS_FLAGS,
+];
 
 /** What to do if no cluster was named, and that of `holdfast cluster` isn't running. */
 export const UNNAMED_REMEDY =
@@ -51,17 +65,20 @@ export const UNNAMED_REMEDY =
 /** The first port of each kind in `holdfast cluster`. */
 const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
 
+/** The commands that have found their member by its directory. */
+const byDirectory = new WeakSet<Settings>();
+
 /**
- * The addresses in the flags, or else those of the name for discovery, or those in
+ * The member in `--dir`, or else the addresses in the flags, of the name for discovery, or in
  * `HOLDFAST_MEMBERS`, or `defaults`: those of `holdfast cluster` of the kind `local`. If nothing
- * listens there, etcd's variables count. Throws `CliError`.
+ * listens there, etcd's variables count, and then the default directory. Throws `CliError`.
  */
 export async function addressesOf(
   settings: Settings,
   local: PortKind,
   defaults: readonly string[] = [0, 1, 2].map((at) => `127.0.0.1:${LOCAL_PORTS[local] + at}`),
 ): Promise<readonly Endpoint[]> {
-  const given = givenAddresses(settings);
+  const given = await namedEndpoints(settings);
   if (given.length > 0) return given;
   const name = discoverOf(settings);
   const members = name === undefined ? fromVariable(addressesFromEnv) : await replicasOf(name);
@@ -72,7 +89,15 @@ export async function addressesOf(
   }
   const peers = await etcdPeersUnlessAt(defaults);
   if (peers.length > 0) return peers.map((address) => ({ address, kind: "peer" }));
+  const dir = await usedDirUnlessAt(defaults);
+  if (dir !== undefined) return await endpointsIn(dir, settings);
   return defaults.map((address) => ({ address, kind: local }));
+}
+
+/** The member in `--dir`, or else the addresses in the flags. Throws `CliError`. */
+export async function namedEndpoints(settings: Settings): Promise<readonly Endpoint[]> {
+  const dir = settings.get(DIR_FLAG.name);
+  return dir === undefined ? givenAddresses(settings) : await endpointsIn(dir, settings);
 }
 
 /** The addresses in the flags. Throws `UsageError`. */
@@ -93,13 +118,17 @@ export function discoverOf(settings: Settings): string | undefined {
 
 /** Whether {@link addressesOf} takes the addresses from DNS. */
 export function isDiscovered(settings: Settings): boolean {
+  if (settings.has(DIR_FLAG.name)) return false;
   return givenAddresses(settings).length === 0 && discoverOf(settings) !== undefined;
 }
 
 /** With a name for discovery, certificates are for that name, also at a given address. */
-export function clusterTls(settings: Settings): TlsOptions | undefined {
+export function clusterTls(
+  settings: Settings,
+  [first]: readonly Endpoint[],
+): TlsOptions | undefined {
   const tls = parseTls(settings);
-  const name = tls && discoverOf(settings);
+  const name = tls && (first?.namedAddress ?? discoverOf(settings));
   return tls && name ? tlsFor(name, tls) : tls;
 }
 
@@ -109,10 +138,16 @@ export function unreached(settings: Settings, reasons: string): string {
   return `No cluster answers at 127.0.0.1:${LOCAL_PORTS.peer}: ${UNNAMED_REMEDY}`;
 }
 
-/** Whether a flag or a variable says where the cluster is. */
+/** Whether a flag, a variable or a directory says where the cluster is. */
 export function namesCluster(settings: Settings): boolean {
+  if (byDirectory.has(settings)) return true;
   if (givenAddresses(settings).length > 0 || isDiscovered(settings)) return true;
   return fromVariable(addressesFromEnv) !== undefined || etcdPeers().length > 0;
+}
+
+async function endpointsIn(dir: string, settings: Settings): Promise<readonly Endpoint[]> {
+  byDirectory.add(settings);
+  return [{ kind: "peer", ...(await memberIn(dir, parseTls(settings))) }];
 }
 
 async function replicasOf(name: string): Promise<readonly string[]> {

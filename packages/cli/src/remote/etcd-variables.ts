@@ -33,7 +33,7 @@ export async function etcdPeersUnlessAt(local: readonly string[]): Promise<reado
   return (await Promise.all(local.map(isListening))).includes(true) ? [] : peers;
 }
 
-function isListening(address: string): Promise<boolean> {
+export function isListening(address: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ ...parseAddress(address), timeout: CONNECT_TIMEOUT_MS });
     const end = (answer: boolean) => (): void => {

@@ -1,0 +1,68 @@
+/** Finds the member that runs in a data directory on this machine, without taking its lock. */
+
+import {
+  callAt,
+  DEFAULT_DIR,
+  findMember,
+  pathIn,
+  shown,
+  tlsFor,
+  userOf,
+  variableIn,
+} from "holdfast/internal";
+import type { TlsOptions } from "holdfast/replica";
+import { CliError, failWith, lineOf } from "../program/cli-error.ts";
+import { isListening } from "./etcd-variables.ts";
+import { namingTlsFlags } from "./tls-flags.ts";
+
+export interface DirectoryMember {
+  readonly address: string;
+  /** The address that the member's certificate is for. `address` may be on loopback instead. */
+  readonly namedAddress: string;
+}
+
+const ANSWER_MS = 5000;
+
+/**
+ * `HOLDFAST_DIR` or else `./data`, if a process has it. Earlier releases use `local` instead, so a
+ * script that relies on that must keep reaching the cluster there.
+ */
+export async function usedDirUnlessAt(local: readonly string[]): Promise<string | undefined> {
+  try {
+    const dir = pathIn(variableIn(process.env, "HOLDFAST_DIR") ?? "") || DEFAULT_DIR;
+    if ((await userOf(dir)) === undefined) return undefined;
+    return (await Promise.all(local.map(isListening))).includes(true) ? undefined : dir;
+  } catch {
+    // There is no such directory.
+    return undefined;
+  }
+}
+
+/** Throws `CliError` unless the member answers. */
+export async function memberIn(dir: string, tls: TlsOptions | undefined): Promise<DirectoryMember> {
+  const member = await findMember(dir, ANSWER_MS).catch(failWith);
+  if (member === undefined) throw new CliError(await whyNoMember(dir));
+  const { address, namedAddress, clusterId } = member;
+  const unreached = (why: string): CliError =>
+    new CliError(`A member runs in ${shown(dir)}, but ${why}`);
+  // A member in a container has a loopback interface of its own.
+  const status = await callAt(
+    address,
+    { call: "status" },
+    tls && tlsFor(namedAddress, tls),
+    ANSWER_MS,
+  ).catch((error: unknown) => {
+    // If auth forbids this call, the command says so by itself.
+    if (Object(error).code === "CALL_REFUSED" && member.hasAuth) return member;
+    throw unreached(`it can't be reached: ${namingTlsFlags(lineOf(error))}`);
+  });
+  if (Object(status).clusterId === clusterId) return { address, namedAddress };
+  throw unreached(`another cluster answers at ${address}: run this command in its container`);
+}
+
+async function whyNoMember(dir: string): Promise<string> {
+  const user = await userOf(dir).catch(() => undefined);
+  if (user === undefined) return `No member runs in ${shown(dir)}: start it, or correct the path`;
+  const why = "it is starting, is frozen, or runs a release before 0.8";
+  return `${shown(dir)} is in use by ${user}, but ${why}: try again, or use --members`;
+}

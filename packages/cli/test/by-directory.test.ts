@@ -1,0 +1,80 @@
+/** The command line finds a member by its data directory. */
+
+import assert from "node:assert/strict";
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { CertificateAuthority, freePorts, tmpDir } from "@holdfast/testkit";
+import { open, share } from "holdfast";
+import { findMember, RunningMember } from "holdfast/internal";
+import { addressesOf } from "../src/remote/cluster-flags.ts";
+import { runHere } from "./in-process.ts";
+
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+
+test("--dir wins, and HOLDFAST_DIR and ./data come after all other sources", async (t) => {
+  const [cwd, dir] = [tmpDir(t), tmpDir(t)];
+  await using inData = await open({ dir: join(cwd, "data"), log });
+  await using inDir = await open({ dir, log });
+  await using other = await open({ dir: tmpDir(t), log });
+  const [ofData, ofDir, ofOther = ""] = [inData, inDir, other].map((one) => one.status().address);
+  const before = { cwd: process.cwd(), env: process.env };
+  t.after(() => {
+    process.chdir(before.cwd);
+    process.env = before.env;
+  });
+  process.chdir(cwd);
+  const found = async (env: NodeJS.ProcessEnv, flags = {}, local: string[] = []) => {
+    process.env = env;
+    return (await addressesOf(new Map(Object.entries(flags)), "peer", local))[0]?.address;
+  };
+
+  assert.equal(await found({}), ofData);
+  assert.equal(await found({ HOLDFAST_DIR: dir }), ofDir);
+  assert.equal(await found({ HOLDFAST_DIR: "missing" }), undefined);
+  assert.equal(await found({ HOLDFAST_DIR: dir }, {}, [ofOther]), ofOther);
+  assert.equal(await found({ HOLDFAST_DIR: dir, HOLDFAST_MEMBERS: ofOther }), ofOther);
+  assert.equal(await found({ ETCD_LISTEN_PEER_URLS: `http://${ofOther}` }), ofOther);
+  assert.equal(await found({ HOLDFAST_MEMBERS: ofOther }, { dir }, [ofOther]), ofDir);
+});
+
+test("commands reach a member with TLS, whose certificate isn't for loopback", async (t) => {
+  const [dir, [port]] = [tmpDir(t), await freePorts(1)];
+  const tls = new CertificateAuthority(tmpDir(t)).sign("member", { names: "DNS:localhost" });
+  const place = { members: { 1: `localhost:${port}` }, listen: `127.0.0.1:${port}` };
+  await using worker = await share({ dir, tls, log, ...place });
+  await worker.kv.put("color", "blue");
+  const flags = ["--tls-certificate", tls.certificateFile, "--tls-key", tls.keyFile];
+  const run = (...args: string[]) =>
+    outputOf(...args, "--dir", dir, ...flags, "--tls-ca", tls.caFile);
+
+  assert.equal(await run("get", "color"), "blue");
+  assert.match(await run("status"), /leader/);
+  assert.match(await run("member", "list"), /1 +leader +localhost/);
+  assert.match(await outputOf("jobs", "--dir", dir), /add --tls-certificate/);
+});
+
+test("a directory never leads to another cluster, and looking changes nothing", async (t) => {
+  const dir = tmpDir(t);
+  await using member = await open({ dir, log });
+  await using other = await open({ dir: tmpDir(t), log });
+  // In a container, the member's loopback address is that of another program outside.
+  const own = (await findMember(dir, 60_000)) ?? assert.fail();
+  const notice = () => ({ ...own, address: other.status().address });
+  RunningMember.partsOf(member)?.announcer.announce({ notice, metrics: () => "" });
+  assert.match(await outputOf("put", "a", "b", "--dir", dir), /another cluster answers/);
+  await using worker = await share({ dir, log });
+  await assert.rejects(worker.kv.put("a", "b", { timeoutMs: 100 }), /another cluster/);
+  assert.equal(await other.kv.get("a"), undefined);
+
+  await worker.close();
+  await member.close();
+  const { mtimeMs } = statSync(dir);
+  assert.match(await outputOf("jobs", "--dir", dir), /No member runs in/);
+  assert.equal(statSync(dir).mtimeMs, mtimeMs);
+});
+
+async function outputOf(...args: string[]): Promise<string> {
+  const { stdout, stderr } = await runHere(args);
+  return stdout + stderr;
+}
