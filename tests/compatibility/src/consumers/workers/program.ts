@@ -1,0 +1,75 @@
+/**
+ * A worker that writes all the time, keeps one lock, competes for another, and has a schedule. It
+ * appends what it sees to a file that all workers share. It is copied into the project of a scene.
+ */
+
+import { appendFileSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { machine, nextVersion, share } from "holdfast";
+import type { Note, Release } from "./journal.ts";
+
+const { version, patienceMs }: Release = JSON.parse(readFileSync("release.json", "utf8"));
+let isStopping = false;
+
+function note(kind: Note["kind"], ...values: Note["values"]): void {
+  appendFileSync("journal", `${JSON.stringify({ kind, pid: process.pid, values })}\n`);
+}
+
+function append(ids: string[], id: string): number {
+  note("applied", id);
+  return ids.push(id);
+}
+
+function onProblem(fields: object, text: string): void {
+  note("warned", Object(fields).event, text);
+}
+
+const first = machine({
+  state: (): string[] => [],
+  commands: { append1: append },
+  queries: { all: (ids) => ids },
+});
+const second = nextVersion(first, { commands: { append2: append } });
+const cluster = await share({
+  dir: "data",
+  machine: (version === 1 ? first : second) as typeof second,
+  log: { debug() {}, info() {}, warn: onProblem, error: onProblem },
+  onFailure: (error) => note("failed", String(error)),
+});
+
+async function write(id: string): Promise<void> {
+  const began = performance.now();
+  const place = await cluster.with({ timeoutMs: patienceMs }).do[`append${version}`](id);
+  note("acknowledged", id, place, performance.now() - began);
+}
+
+async function takeTurn(): Promise<void> {
+  const lease = await cluster.tryLock("turn", { ttlMs: patienceMs });
+  if (lease === undefined || lease.signal.aborted) return;
+  note("entered");
+  lease.signal.addEventListener("abort", () => note("left"));
+  await sleep(10);
+  await lease[Symbol.asyncDispose]();
+}
+
+async function repeat(pauseMs: number, work: (nth: number) => Promise<void>): Promise<void> {
+  for (let nth = 0; !isStopping; await sleep(pauseMs)) await work(nth++);
+}
+
+process.once("SIGINT", async () => {
+  const began = performance.now();
+  isStopping = true;
+  note("ending");
+  await cluster.close();
+  note("closed", performance.now() - began);
+  process.exit();
+});
+cluster.schedule("tick", { everyMs: 1000 }, ({ dueAt }) => note("ran", +dueAt), { missed: "all" });
+const own = await cluster.lock(`worker ${process.pid}`, { ttlMs: patienceMs, waitMs: 120_000 });
+own.signal.addEventListener("abort", () => isStopping || note("failed", "It has lost its lock"));
+note("ready");
+process.send?.("ready");
+void repeat(100, () => takeTurn().catch(() => {}));
+void repeat(50, (nth) =>
+  write(`${process.pid}/${nth}`).catch((error) => note("failed", `${error}`)),
+);
