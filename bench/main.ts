@@ -28,6 +28,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "schedules",
     "watches",
     "links",
+    "workers",
   ],
   server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped", "reads"],
   minority: ["minority"],
@@ -43,6 +44,7 @@ const LONG = [
   "waiters",
   "schedules",
   "links",
+  "workers",
   "kills",
   "capped",
   "reads",
@@ -66,7 +68,8 @@ Runs the given benchmarks, or all except those that
   need Chromium: playground
   build a release to compare with (--from VERSION, default 0.6): release
 --from VERSION also adds that release to clients, grpc, growth and puts.
---redis FILE adds redis-server to clients, and --postgres DIR the Postgres with initdb in DIR.
+--redis FILE adds redis-server to clients and workers.
+--postgres DIR adds the Postgres with initdb in DIR to clients.
 --scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release or minority that have these words, such as client,ask,64.

@@ -14,7 +14,11 @@ const HOST = "127.0.0.1";
 const OWNER = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : undefined;
 
 /** Resolves with the URL of the primary once the replica follows it. */
-export async function startRedis(group: ProgramGroup, dir: string): Promise<string> {
+export async function startRedis(
+  group: ProgramGroup,
+  dir: string,
+  { hasReplica = true }: { readonly hasReplica?: boolean } = {},
+): Promise<string> {
   console.log(String(execFileSync(REDIS, ["--version"])).trim());
   const [primary = "", replica = ""] = await freePorts();
   const start = (port: string, ready: string, ...flags: string[]): Promise<void> => {
@@ -25,7 +29,8 @@ export async function startRedis(group: ProgramGroup, dir: string): Promise<stri
     return group.until(ready, () => server.output.includes(ready));
   };
   await start(primary, "Ready to accept", "--repl-diskless-sync-delay", "0");
-  await start(replica, "AOF rewrite finished successfully", "--replicaof", HOST, primary);
+  if (hasReplica)
+    await start(replica, "AOF rewrite finished successfully", "--replicaof", HOST, primary);
   return `redis://${HOST}:${primary}`;
 }
 
