@@ -34,7 +34,7 @@ test("the programs are as short as promised", () => {
   }
 });
 
-test("the first program in the README is the one that is tested here", () => {
+test("the counter in the README is the one that is tested here", () => {
   const readme = readFileSync(new URL("README.md", ROOT), "utf8");
   const example = readFileSync(new URL("examples/counter/counter.ts", ROOT), "utf8");
   // The README has it in JavaScript, which Node 20 runs as it is.

@@ -35,7 +35,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     assert.match(install, /^npm install (git\+\S+|\S*holdfast-[\d.]+\.tgz|\S+\/packages\/node\b)/);
     const folder = await folderWith(t, START);
     await follow(folder, START, "Prepare for three");
-    const members = await follow(folder, START, "Three processes");
+    const members = await follow(folder, START, "Three hosts");
     const [first, , last] = members;
     assert.ok(members.length === 3 && first !== undefined && last !== undefined);
     await allCount(members);
@@ -50,7 +50,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
   test("start.md: a fresh start leads to three voters, and back from their backups", async (t) => {
     const folder = await folderWith(t, START);
     await follow(folder, START, "Prepare for three");
-    const members = await follow(folder, START, "Three processes");
+    const members = await follow(folder, START, "Three hosts");
     await allCount(members);
     await checkCluster(folder);
 
@@ -62,21 +62,44 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     for (const one of members) await one.kill("SIGINT");
     for (const id of [1, 2, 3]) await folder.run({ command: `mv data-${id} old-${id}`, shown: "" });
     await folder.run({ command: onLaptop(restore), shown: "…\nWrote data-1: …\n…\n" });
-    const restored = await follow(folder, START, "Three processes");
+    const restored = await follow(folder, START, "Three hosts");
     await allCount(restored);
     assert.ok(Math.min(...restored.flatMap(numbersOf)) > counted);
   });
 
-  test("start.md: a single process becomes one of three, and keeps its data", async (t) => {
+  test("start.md: one host grows to three with two workers each, and is then lost", async (t) => {
     const folder = await folderWith(t, START);
-    const alone = folder.start("node app.mjs");
-    await alone.prints(/^2$/m);
-    await alone.kill();
+    const alone = [folder.start("node app.mjs"), folder.start("node app.mjs")];
+    await allCount(alone);
+    await folder.run({ command: "npx holdfast put color blue --dir data", shown: "" });
+    await Promise.all(alone.map((one) => one.kill()));
     await follow(folder, START, "Prepare for three");
-    const members = await follow(folder, START, "Keep your data");
-    await allCount(members);
-    assert.ok(Math.min(...members.flatMap(numbersOf)) > Math.max(...numbersOf(alone)));
+    const workers = await follow(folder, START, "Keep your data", 2);
+    await allCount(workers);
+    assert.ok(Math.min(...workers.flatMap(numbersOf)) > Math.max(...alone.flatMap(numbersOf)));
     await checkCluster(folder);
+
+    await Promise.all(workers.slice(0, 2).map((one) => one.kill()));
+    for (const one of workers.slice(2)) {
+      const { length } = numbersOf(one);
+      await eventually("the others go on", () => numbersOf(one).length > length);
+    }
+    await shows(folder, { command: "npx holdfast get color --dir data-3", shown: "blue" });
+    const all = workers.flatMap(numbersOf);
+    assert.deepEqual([workers.length, new Set(all).size], [6, all.length]);
+  });
+
+  test("production.md: with `share`, the routes of each worker show the member", async (t) => {
+    const folder = await folderWith(t, PRODUCTION);
+    const code = readFileSync(join(folder.dir, "server.mjs"), "utf8");
+    folder.save("server.mjs", code.replaceAll(/\bopen\b/g, "share"));
+    const ports = await freePorts(2);
+    const workers = ports.map((port) => folder.start(`PORT=${port} node server.mjs`));
+    for (const port of ports) {
+      assert.equal(await answerOf(`http://127.0.0.1:${port}/ready`, "GET"), "ready\n");
+      assert.match(await answerOf(`http://127.0.0.1:${port}/metrics`, "GET"), /^holdfast_term /m);
+    }
+    for (const one of workers) assert.equal((await one.kill("SIGTERM")).code, 0, one.stdout);
   });
 
   test("production.md: the program answers alone", { skip: missing("curl") }, async (t) => {
@@ -149,18 +172,23 @@ async function folderWith(t: TestContext, page: string): Promise<ReaderFolder> {
   return folder;
 }
 
-/** Does what a section says, and returns the members that it has started. */
-async function follow(folder: ReaderFolder, page: string, heading: string): Promise<Program[]> {
+/** Does what a section says, and returns the processes that it has started. */
+async function follow(
+  folder: ReaderFolder,
+  page: string,
+  heading: string,
+  workers = 1,
+): Promise<Program[]> {
   const members: Program[] = [];
   for (const step of stepsOf(page, heading)) {
     for (const line of step.kind === "lines" ? step.lines : []) {
       const [, name, value = ""] = /^export (\w+)=(.*)/.exec(line) ?? [];
       if (name !== undefined) folder.variables[name] = folder.withPorts(value);
-      else if (line.endsWith("node app.mjs")) members.push(folder.start(line));
+      else if (line.endsWith("node app.mjs"))
+        members.push(...Array.from({ length: workers }, () => folder.start(line)));
       else await folder.run({ command: line, shown: "" });
     }
-    // What comes before the first member is the program alone, which guide-programs.test.ts runs.
-    if (step.kind !== "commands" || members.length === 0) continue;
+    if (step.kind !== "commands") continue;
     await allCount(members);
     for (const command of step.commands) await folder.run(command);
   }

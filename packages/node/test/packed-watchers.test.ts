@@ -41,7 +41,7 @@ for (const [name, args] of Object.entries(WATCHERS)) {
 }
 
 for (const [name, args] of Object.entries({ ...WATCHERS, "node --watch": ["--watch", "app.js"] })) {
-  test(`the README's first program counts on after an edit under ${name}`, async (t) => {
+  test(`the README's counter counts on after an edit under ${name}`, async (t) => {
     const readme = readFileSync(new URL("../../../../README.md", import.meta.url), "utf8");
     // Without a pause between the commands, only `close` can save the state.
     const app = /```js\n(.*?)```/s.exec(readme)?.[1]?.replace(", 500)", ", 20)") ?? "";

@@ -85,7 +85,8 @@ export class ReaderFolder {
 
   /** Saves the state machine of the first page, which the programs of later pages import. */
   saveCounter(): void {
-    const file = stepsOf("start.md").find((step) => step.kind === "file") ?? assert.fail();
+    const steps = stepsOf("start.md", "State of your own");
+    const file = steps.find((step) => step.kind === "file") ?? assert.fail();
     this.save(file.name, file.code);
   }
 
