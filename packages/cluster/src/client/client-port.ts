@@ -69,6 +69,7 @@ export class ClientPort implements ClusterPort {
 
   /** See `MemberLink.redirect`. */
   redirect(members: readonly string[], clusterId: number): void {
+    this.#pacing.noteRestart();
     this.#calls.link.redirect(members, clusterId);
   }
 

@@ -23,6 +23,7 @@ export class Pacing {
   #firstLateAt = 0;
   #lastLateAt = Number.NEGATIVE_INFINITY;
   #isReported = false;
+  #restartedAt = Number.NEGATIVE_INFINITY;
 
   constructor(calls: Calls, observe: MemberLinkOptions["observe"]) {
     this.#calls = calls;
@@ -47,6 +48,11 @@ export class Pacing {
     );
   }
 
+  /** The calls so far have waited for the member to start, which doesn't show that it is slow. */
+  noteRestart(): void {
+    this.#restartedAt = this.#calls.clock.now();
+  }
+
   /** Sends the calls that wait, because the client closes. */
   end(): void {
     this.#commands.open();
@@ -63,6 +69,7 @@ export class Pacing {
 
   /** An election makes the calls in flight late, but not those that are sent after it. */
   #noteLate(sentAt: number): void {
+    if (sentAt < this.#restartedAt) return;
     const now = this.#calls.clock.now();
     if (now > this.#lastLateAt + REPEAT_MS) this.#isReported = false;
     if (sentAt > this.#lastLateAt + GAP_MS) this.#firstLateAt = now;
