@@ -14,7 +14,7 @@ import { dialHost, listenAsHost } from "../src/sharing/host-socket.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
 
 function socketIn(dir: string): string {
-  return join(dir, readdirSync(dir).find((name) => name.includes("-host.")) ?? assert.fail());
+  return join(dir, readdirSync(dir).find((name) => name.includes(".host-")) ?? assert.fail());
 }
 
 test("only the owner can ask a directory for its member, and only while that runs", {
@@ -35,6 +35,7 @@ test("on a file system without sockets, callers need the secret in the directory
   skip: process.platform === "darwin" && "macOS has no sockets outside of the file system",
 }, async (t) => {
   const dir = tmpDir(t);
+  writeFileSync(join(dir, "holdfast.lock.host-0"), "left by a crash");
   t.after(await listenAsHost({ dir, lockSpansContainers: false }, (socket) => socket.pipe(socket)));
   const echo = async (): Promise<string> => {
     const socket = (await dialHost(dir)) ?? assert.fail();
@@ -53,7 +54,7 @@ test("on a file system without sockets, callers need the secret in the directory
 test("a member that can't publish its address warns, and serves its own process", async (t) => {
   const { listen } = Server.prototype;
   t.mock.method(Server.prototype, "listen", function (this: Server, ...args: unknown[]) {
-    if (Object(args[0]).path?.includes("-host.")) throw new Error("no space left on device");
+    if (Object(args[0]).path?.includes(".host-")) throw new Error("no space left on device");
     return Reflect.apply(listen, this, args);
   });
   const warnings: string[] = [];

@@ -23,7 +23,7 @@ import { codeOf } from "../system/error-code.ts";
 
 export type LockedDirectory = Pick<DirectoryDisk, "dir" | "lockSpansContainers">;
 
-const PREFIX = `${LOCK_PREFIX}-host.`;
+const PREFIX = `${LOCK_PREFIX}.host-`;
 const SECRET_MS_MAX = 5000;
 
 /** Resolves with a function that removes the socket. The caller closes the connections. */
@@ -45,6 +45,7 @@ export async function listenAsHost(
     server.close();
   };
   try {
+    for (const stale of namesIn(dir)) removeClaim(dir, stale);
     if (secret === undefined) {
       await atShortPath(dir, name, (path) => listening(server, path));
       chmodSync(join(dir, name), FILE_MODE);
@@ -65,7 +66,7 @@ export async function listenAsHost(
  */
 export async function dialHost(dir: string): Promise<Socket | undefined> {
   try {
-    const name = readdirSync(dir).find((one) => one.startsWith(PREFIX));
+    const [name] = namesIn(dir);
     if (name === undefined) return undefined;
     if (!statSync(join(dir, name)).isFile()) return await atShortPath(dir, name, connected);
     const secret = readFileSync(join(dir, name));
@@ -76,6 +77,10 @@ export async function dialHost(dir: string): Promise<Socket | undefined> {
     if (codeOf(error) === "EACCES") throw namingOwner(error, dir);
     return undefined;
   }
+}
+
+function namesIn(dir: string): readonly string[] {
+  return readdirSync(dir).filter((name) => name.startsWith(PREFIX));
 }
 
 async function connected(path: string): Promise<Socket> {
