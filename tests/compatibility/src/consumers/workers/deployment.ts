@@ -133,7 +133,8 @@ export class Deployment {
     const commands = { append1: () => 0, append2: () => 0 };
     const first = machine({ state: (): string[] => [], commands, queries: { all: (ids) => ids } });
     const dir = join(this.#scene.dir, "data");
-    await using member = await open({ dir, machine: nextVersion(first, {}) });
+    const log = { debug() {}, info() {}, warn() {}, error() {} };
+    await using member = await open({ dir, log, machine: nextVersion(first, {}) });
     this.#journal.checkWrites(await member.ask.all());
   }
 

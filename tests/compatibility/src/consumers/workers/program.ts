@@ -10,13 +10,18 @@ import type { Note, Release } from "./journal.ts";
 
 const { version, patienceMs }: Release = JSON.parse(readFileSync("release.json", "utf8"));
 let isStopping = false;
+let appliedAt = 0;
 
 function note(kind: Note["kind"], ...values: Note["values"]): void {
   appendFileSync("journal", `${JSON.stringify({ kind, pid: process.pid, values })}\n`);
 }
 
 function append(ids: string[], id: string): number {
-  note("applied", id);
+  // A note for each command of a replay would slow down every start.
+  if (performance.now() > appliedAt + 10) {
+    note("applied");
+    appliedAt = performance.now();
+  }
   return ids.push(id);
 }
 
