@@ -275,6 +275,8 @@ export function fromEnv(env?: Readonly<Record<string, string | undefined>>): Env
 
 export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<Member<C, Q>>;
 
+export function share<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<WorkerCalls & Client<C, Q>>;
+
 // Deprecated:
 
 export { Applied }; // from another package
@@ -556,3 +558,17 @@ type Optional<T> = {
 };
 
 type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
+
+type WorkerCalls = {
+    status(): WorkerStatus;
+    metrics(): string;
+};
+
+type WorkerStatus = ClientStatus & {
+    readonly host: {
+        readonly pid: number;
+        readonly id: number;
+        readonly role: NodeStatus["role"];
+        readonly conditions: readonly Condition[];
+    } | undefined;
+};
