@@ -47,6 +47,13 @@ type WorkerCalls = {
 };
 
 /**
+ * All workers wait while the next host replays the log since the last snapshot. With the default of
+ * `open`, that takes seconds even for a small state. A large state ignores this trigger until its
+ * log is as large.
+ */
+const SNAPSHOT_ENTRIES = 1000;
+
+/**
  * Shares a data directory among the workers of pm2, `node:cluster` or any other process manager. It
  * takes the options of `open`, and has the calls of a client.
  *
@@ -110,8 +117,9 @@ function checked(settings: WorkerSettings): WorkerSettings {
   if (backup !== undefined) checkBackup(backup, dir);
   const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
   if (discover === undefined) checkMembers(settings);
+  const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
   // The program may change its working directory before it takes over.
-  return { ...settings, dir: resolve(dir), discover };
+  return { ...settings, dir: resolve(dir), discover, snapshot: { everyEntries, ...snapshot } };
 }
 
 /** A worker may dial its member on loopback, but the certificate is for the member's own name. */

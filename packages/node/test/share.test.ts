@@ -141,6 +141,12 @@ describe("share", { concurrency: 3 }, () => {
     for (const at of workers.keys()) assert.equal(await member.holder(`lock ${at}`), undefined);
   });
 
+  test("a small state leaves the next host only a short log to replay", async (t) => {
+    const host = await new SharedDirectory(t).start("host", { machine: first });
+    await Promise.all(Array.from({ length: 1500 }, () => host.with(PATIENT).do.add()));
+    await eventually("a snapshot", () => /^holdfast_snapshot_index \d{4}$/m.test(host.metrics()));
+  });
+
   test("a task that outlasts the host's `close` keeps its lock at the next host", async (t) => {
     const scene = new SharedDirectory(t);
     const [host, other] = [await scene.start("host"), await scene.start("other")];
