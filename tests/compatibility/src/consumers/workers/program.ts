@@ -44,7 +44,9 @@ const cluster = await share({
 
 async function write(id: string): Promise<void> {
   const began = performance.now();
-  const place = await cluster.with({ timeoutMs: patienceMs }).do[`append${version}`](id);
+  // The first call of the new command waits for the rollout, whose length is up to the manager.
+  const timeoutMs = version === 2 && id.endsWith("/0") ? 120_000 : patienceMs;
+  const place = await cluster.with({ timeoutMs }).do[`append${version}`](id);
   note("acknowledged", id, place, performance.now() - began);
 }
 
