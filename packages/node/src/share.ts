@@ -133,7 +133,7 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
   readonly #worker: Worker;
 
   constructor(parts: ClientParts<S, C, Q>, worker: Worker) {
-    super({ ...parts, close: () => parts.close().finally(() => worker.close()) });
+    super({ ...parts, close: (waitMs) => parts.close(waitMs).finally(() => worker.close()) });
     this.#worker = worker;
   }
 

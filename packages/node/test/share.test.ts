@@ -63,11 +63,13 @@ describe("share", { concurrency: 3 }, () => {
       );
       assert.equal(trouble, host?.conditions[0]?.text);
       assert.match(worker.metrics(), /^holdfast_healthy 0$.*^holdfast_term /ms);
+      await assert.rejects(worker.kv.get("a", { timeoutMs: 10 }), { reason: "no-answer" });
     }
     for (const id of [1, 3]) await new SharedDirectory(t).start("other", { id, members });
     for (const worker of workers) {
       await eventually("it is ready", () => worker.status().trouble === undefined);
       await eventually("it says so", () => worker.metrics().includes("\nholdfast_healthy 1"));
+      await eventually("the calls count", () => worker.metrics().includes('"no-answer"} 2\n'));
     }
   });
 

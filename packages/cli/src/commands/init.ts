@@ -21,10 +21,9 @@ export const init: Command = {
   flags: CLUSTER_FLAGS,
   examples: ["holdfast init", "holdfast init --discover visits:7101 --members 10.0.0.1:7101"],
   async run(settings) {
-    const named = await namedEndpoints(settings);
-    const address = replicaOf(settings, named);
+    const address = replicaOf(settings, await namedEndpoints(settings));
     // It never tries another replica: the first one may have founded a cluster all the same.
-    const answer = await callAt(address, { call: "init" }, clusterTls(settings, named)).catch(
+    const answer = await callAt(address, { call: "init" }, clusterTls(settings)).catch(
       (error: unknown) => failWith(explained(error, address)),
     );
     const { restoredFrom } = Object(answer);

@@ -55,7 +55,7 @@ export const status: Command = {
 
 async function askAll(settings: Settings): Promise<readonly EndpointStatus[]> {
   const addresses = await addressesOf(settings, "http");
-  const tls = clusterTls(settings, addresses);
+  const tls = clusterTls(settings);
   return await Promise.all(addresses.map((address) => statusAt(address, tls)));
 }
 

@@ -21,9 +21,8 @@ export async function askAnyNode<T>(
   ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
   mayAskNext: (refusal: CallError) => boolean = () => false,
 ): Promise<T> {
-  const endpoints = await addressesOf(settings, "peer");
-  const all = endpoints.map(({ address }) => address);
-  const tls = clusterTls(settings, endpoints);
+  const all = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const tls = clusterTls(settings);
   const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, tls) : all);
   const given = new Set(addresses);
   const failures: Error[] = [];

@@ -65,9 +65,8 @@ function isUnanswered(error: unknown): boolean {
 }
 
 async function reach(settings: Settings, names: Names, timeoutMs: number): Promise<AnyClient> {
-  const endpoints = await addressesOf(settings, "peer");
-  const members = endpoints.map(({ address }) => address);
-  const tls = clusterTls(settings, endpoints);
+  const members = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const tls = clusterTls(settings);
   // Operators write their input for whichever version runs, so this client is never an older one.
   const machine = { version: Number.MAX_SAFE_INTEGER, state: () => ({}), commands: {}, ...names };
   const options = { machine, ...(tls && { tls }) };

@@ -12,7 +12,7 @@ import type { TlsOptions } from "holdfast/replica";
 import { addressesIn, refusing } from "../program/addresses.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
-import { memberIn, usedDirUnlessAt } from "./directory-member.ts";
+import { type DirectoryMember, memberIn, usedDirUnlessAt } from "./directory-member.ts";
 import { etcdPeers, etcdPeersUnlessAt } from "./etcd-variables.ts";
 import { namingTlsFlags, parseTls, TLS_FLAGS } from "./tls-flags.ts";
 
@@ -24,8 +24,6 @@ export interface Endpoint {
   readonly address: string;
   /** What to try first. It may turn out to be the other kind. */
   readonly kind: PortKind;
-  /** The address that its certificate is for, if that may be another one. */
-  readonly namedAddress?: string;
 }
 
 const LIST = "HOST:PORT,...";
@@ -65,8 +63,8 @@ export const UNNAMED_REMEDY =
 /** The first port of each kind in `holdfast cluster`. */
 const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
 
-/** The commands that have found their member by its directory. */
-const byDirectory = new WeakSet<Settings>();
+/** The member that a command has found by its directory. */
+const byDirectory = new WeakMap<Settings, DirectoryMember>();
 
 /**
  * The member in `--dir`, or else the addresses in the flags, of the name for discovery, or in
@@ -122,13 +120,13 @@ export function isDiscovered(settings: Settings): boolean {
   return givenAddresses(settings).length === 0 && discoverOf(settings) !== undefined;
 }
 
-/** With a name for discovery, certificates are for that name, also at a given address. */
-export function clusterTls(
-  settings: Settings,
-  [first]: readonly Endpoint[],
-): TlsOptions | undefined {
+/**
+ * With a name for discovery, certificates are for that name, also at a given address. A directory
+ * says which name its member has, so call this after {@link addressesOf}.
+ */
+export function clusterTls(settings: Settings): TlsOptions | undefined {
   const tls = parseTls(settings);
-  const name = tls && (first?.namedAddress ?? discoverOf(settings));
+  const name = tls && (byDirectory.get(settings)?.namedAddress ?? discoverOf(settings));
   return tls && name ? tlsFor(name, tls) : tls;
 }
 
@@ -146,8 +144,9 @@ export function namesCluster(settings: Settings): boolean {
 }
 
 async function endpointsIn(dir: string, settings: Settings): Promise<readonly Endpoint[]> {
-  byDirectory.add(settings);
-  return [{ kind: "peer", ...(await memberIn(dir, parseTls(settings))) }];
+  const member = await memberIn(dir, parseTls(settings));
+  byDirectory.set(settings, member);
+  return [{ kind: "peer", address: member.address }];
 }
 
 async function replicasOf(name: string): Promise<readonly string[]> {

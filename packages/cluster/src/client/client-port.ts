@@ -35,6 +35,8 @@ const NO_DELETE = ["nodelete"] as const;
 export class ClientPort implements ClusterPort {
   readonly application: ApplicationPort;
   readonly store: StorePort;
+  /** A worker of `share` sets this, and reports the counts to its member. */
+  failedCalls: ClusterPort["failedCalls"];
   readonly #calls: Calls;
   readonly #pacing: Pacing;
 

@@ -204,7 +204,7 @@ export class MemberLink {
     this.#failures = 0;
     if (this.#isClosed || this.isConnected) return;
     this.#problems.clear();
-    this.#isInTrouble = false;
+    this.#outages.reached();
     this.#next = [...this.#members];
     this.#dialIn(0);
   }

@@ -8,7 +8,11 @@ import type { MemberNotice } from "./notices.ts";
 export function announce<M extends object>(member: M): M {
   const parts = RunningMember.partsOf(member);
   assert(parts !== undefined, "announce: not a member");
-  parts.announcer.announce({ notice: () => noticeOf(parts), metrics: () => parts.node.metrics() });
+  parts.announcer.announce({
+    notice: () => noticeOf(parts),
+    metrics: () => parts.node.metrics(),
+    failedCalls: parts.port.failedCalls,
+  });
   return member;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { latch, settles } from "@holdfast/cluster/internal";
+import { type FailureCounts, latch, settles } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backgroundClock } from "../system/clock.ts";
 import { type LockedDirectory, listenAsHost } from "./host-socket.ts";
@@ -20,6 +20,7 @@ import {
 export interface Announced {
   readonly notice: () => MemberNotice;
   readonly metrics: () => string;
+  readonly failedCalls?: FailureCounts;
 }
 
 interface Listener {
@@ -64,6 +65,11 @@ export class Announcer {
     this.#send();
   }
 
+  /** Adds the failed calls of a worker to those of the member. */
+  count(failedCalls: Hello["failedCalls"] = []): void {
+    for (const [reason, count] of failedCalls) this.#member?.failedCalls?.add(reason, count);
+  }
+
   /** Resolves when no other worker is closing, or after `timeoutMs`. */
   async untilNoneIsClosing(timeoutMs: number): Promise<void> {
     const { opened, open } = latch();
@@ -84,7 +90,9 @@ export class Announcer {
     const listener: Listener = {};
     const onHello = (hello: Hello): void => {
       listener.hello = hello;
-      this.#sendIn(0);
+      // Workers report failures in reply to a notice, so a notice in return could start a loop.
+      if (hello.failedCalls === undefined) this.#sendIn(0);
+      else this.count(hello.failedCalls);
     };
     this.#listeners.set(socket, listener);
     readMessages(socket, onHello, HELLO_LENGTH_MAX);

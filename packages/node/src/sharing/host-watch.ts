@@ -53,8 +53,9 @@ export class HostWatch {
   }
 
   /** Sends the current `hello` to the host. */
-  greet(): void {
-    if (this.#socket !== undefined) writeMessage(this.#socket, this.#events.hello());
+  greet(more?: Hello): void {
+    if (this.#socket !== undefined)
+      writeMessage(this.#socket, { ...this.#events.hello(), ...more });
   }
 
   /** Waits for a pending `onFree`, and rejects if that does. */

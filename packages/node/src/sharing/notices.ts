@@ -12,6 +12,8 @@ import type { NodeStatus } from "../observing/node-status.ts";
 export interface Hello {
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
+  /** The worker's calls that have failed since it last said so, for the member's metrics. */
+  readonly failedCalls?: readonly (readonly [reason: string, count: number])[];
 }
 
 export interface Candidate {

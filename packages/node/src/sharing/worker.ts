@@ -3,15 +3,22 @@
  * the process that runs the member, and it reports what is wrong if there is no usable host.
  */
 
-import { performance } from "node:perf_hooks";
 import type { CloseOptions } from "@holdfast/cluster";
-import { type ClientPort, type LinkEvent, latch, settles } from "@holdfast/cluster/internal";
+import {
+  type ClientPort,
+  FailureCounts,
+  type LinkEvent,
+  latch,
+  settles,
+} from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientLog } from "../clients/client-log.ts";
 import { NodeConfigError } from "../errors.ts";
+import { RunningMember } from "../member/running-member.ts";
 import { type OpenOptions, open } from "../open.ts";
 import { shown } from "../settings/written.ts";
 import { systemClock } from "../system/clock.ts";
+import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
 import { disagreement, idToOpenWith } from "./agreement.ts";
 import { HostWatch } from "./host-watch.ts";
@@ -39,6 +46,7 @@ export class Worker {
   readonly #watch: HostWatch;
   readonly #clock: Clock = systemClock();
   readonly #since: number = performance.timeOrigin + performance.now();
+  readonly #failedCalls = new FailureCounts();
   readonly #version: number;
   /** Undefined once `share` has returned. */
   #start: ReturnType<typeof latch> | undefined = latch();
@@ -55,6 +63,7 @@ export class Worker {
   constructor(settings: WorkerSettings, port: ClientPort, log: ClientLog) {
     this.#settings = settings;
     this.#port = port;
+    port.failedCalls = this.#failedCalls;
     this.#log = log;
     this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
     this.route = new Route(port);
@@ -164,11 +173,22 @@ export class Worker {
     if (misfit !== undefined) this.#fail(misfit);
     if (misfit !== undefined || notice?.member === undefined) return;
     this.#runningVersion = notice.member.version;
+    this.#reportFailedCalls();
     // Like `open`, `share` doesn't wait for the other founders of a new cluster.
     if (this.route.address === undefined) this.#start?.open();
     if (!isNew) return;
     this.#failure = undefined;
     this.#log.worker("host", `uses the member in process ${notice.pid}`);
+  }
+
+  #reportFailedCalls(): void {
+    const { byReason } = this.#failedCalls;
+    const failedCalls = [...byReason].filter(([, count]) => count > 0);
+    if (failedCalls.length === 0) return;
+    for (const [reason] of failedCalls) byReason.set(reason, 0);
+    const own = RunningMember.partsOf(this.#takeover.member);
+    if (own === undefined) this.#watch.greet({ failedCalls });
+    else own.announcer.count(failedCalls);
   }
 
   #misfit(member: MemberNotice, pid: number): Error | undefined {
