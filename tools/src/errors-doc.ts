@@ -50,8 +50,6 @@ function thrownReasons(sources: readonly ProjectFile[]): ReadonlySet<string> {
 function isPublicSource(file: ProjectFile, project: Project): boolean {
   const folder = packageOf(file);
   if (folder === undefined || !isCode(file)) return false;
-  // Release 0.1 has published these parts of campaigns, and a clone still exports their errors.
-  if (/^tests\/campaign\/src\/(bugs\/|guard\.ts)/.test(file.path)) return true;
   if (!file.path.startsWith(`packages/${folder}/src/`)) return false;
   const manifest = project.find(({ path }) => path === `packages/${folder}/package.json`);
   return manifest === undefined || folder === "member" || /"\.":/.test(manifest.text);

@@ -1,4 +1,4 @@
-/** `holdfast page`: the live page of a cluster that runs elsewhere, without controls. */
+/** `holdfast page`: the live page of a cluster that runs elsewhere. It can't stop members. */
 
 import { PageServer } from "@holdfast/server/internal";
 import { address } from "../program/addresses.ts";
@@ -13,7 +13,7 @@ const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
 
 export const page: Command = {
   call: "holdfast page",
-  summary: "Show a running cluster in the browser, without controls",
+  summary: "Show a running cluster in the browser, and edit its keys and jobs",
   flags: [
     {
       name: "listen",
