@@ -4,9 +4,15 @@
  */
 
 import { performance as shared } from "node:perf_hooks";
+import { isFakeTimer } from "@holdfast/replica/internal";
 
-/** A fake is a property of the object itself, so its prototype still has the real function. */
-const now: () => number = Object.getPrototypeOf(shared).now ?? shared.now;
+/**
+ * Beside real timers, a replaced `now` is a wrapper that keeps running. A fake is a property of the
+ * object itself, so the prototype still has the real function.
+ */
+const { now = shared.now } = isFakeTimer(globalThis.setTimeout)
+  ? Object.getPrototypeOf(shared)
+  : shared;
 
 export const performance: { readonly now: () => number; readonly timeOrigin: number } = {
   now: now.bind(shared),
