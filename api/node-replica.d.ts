@@ -75,6 +75,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     readonly roster: Roster;
     readonly inspector: Inspector | undefined;
     readonly hasDiscovery: boolean;
+    closeWaitMs: number;
     constructor(parts: NodeParts<R, M>, hosted?: HostedMember);
     get replica(): Replica<R>;
     closeOn(signal: AbortSignal | undefined): void;
@@ -403,6 +404,7 @@ class Inspector {
 class LockMonitor {
     #private;
     constructor(store: MemberStore["local"], clock: Clock, observe: Observe);
+    scan(): void;
     check(isReady: boolean): void;
     noteLoss(id: bigint, name: string, holder: string): void;
     counts(): LockCounts;

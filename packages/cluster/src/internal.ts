@@ -35,7 +35,7 @@ export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./ha
 export { FailureCounts } from "./handle/failed-calls.ts";
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
 export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
-export { LockCensus, type SeenName } from "./keyspace/lock-census.ts";
+export { LockCensus, type SeenName, waitedMs } from "./keyspace/lock-census.ts";
 export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";

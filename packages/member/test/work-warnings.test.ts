@@ -107,17 +107,55 @@ scene(
   },
 );
 
-scene("a run that keeps the next one waiting for a minute is logged once", async (stage) => {
+scene("a run that keeps the next one waiting for minutes is logged once", async (stage) => {
   const { cluster, warnings } = processOn(stage);
   cluster.schedule("sweep", { everyMs: 1000 }, hang);
 
-  await stage.clock.sleep(55_000);
+  await stage.clock.sleep(295_000);
   assert.equal(warnings.length, 0);
   await stage.clock.sleep(70_000);
 
   assert.equal(warnings.length, 1);
   assert.match(warnings.join(), /still works on schedule "sweep".*holdfast jobs cancel/);
   await cluster.close({ graceMs: 0 });
+});
+
+scene("many schedules that fail at once share a line after the first ten", async (stage) => {
+  const { cluster, warnings } = processOn(stage);
+  const fail = () => Promise.reject(new Error("No database"));
+  for (let nth = 0; nth < 100; nth++)
+    cluster.schedule(`job ${nth}`, { everyMs: 60_000 }, fail, { attempts: 1 });
+
+  await stage.clock.sleep(80_000);
+  await cluster.close();
+
+  assert.equal(warnings.length, 11);
+});
+
+scene(
+  "a long graceMs lets close record a job through a long election",
+  async (stage, { leader }) => {
+    const { cluster } = processOn(stage);
+    await cluster.lock("order", { ttlMs: 60_000 });
+    const job = cluster.once("import", () => stage.clock.sleep(1000));
+    await stage.clock.sleep(900);
+    stage.network.filter = () => false;
+    stage.clock.setTimer(3500, () => Object.assign(stage.network, { filter: () => true }));
+
+    await cluster.close({ graceMs: 30_000 });
+
+    assert.deepEqual([await job, await leader.cluster.holder("order")], [true, undefined]);
+  },
+);
+
+scene("an error of a task keeps its stack", async (_, { leader }) => {
+  const error = new NotDone("busy", "Mine");
+  const { stack } = error;
+
+  await assert.rejects(
+    leader.cluster.lock("order", () => Promise.reject(error)),
+    { stack },
+  );
 });
 
 scene("a watch that the store ends is logged", async (stage) => {
@@ -174,7 +212,7 @@ scene("the guide's registry has its worker again after an outage", async (stage,
   await cluster.close();
 });
 
-for (const graceMs of [undefined, 3000, 20_000]) {
+for (const graceMs of [undefined, 3000]) {
   scene(`close waits 3 s in all for an absent majority, with graceMs ${graceMs}`, async (stage) => {
     const { cluster, warnings } = processOn(stage);
     await cluster.lock("order");

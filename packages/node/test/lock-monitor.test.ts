@@ -30,7 +30,7 @@ function scene() {
   };
   const release = (id: bigint) => apply({ kind: "lease-revoke", id });
   const pass = (ms: number) => {
-    monitor.check(true);
+    monitor.scan();
     now += ms;
     monitor.check(true);
   };
@@ -59,8 +59,27 @@ test("a lock is blocked after a minute behind one holder, and not while its queu
     String(monitor.problems()[0]?.text),
     /"order" .* by web 2 for at least 70 s, and 2 calls/,
   );
+  assert.equal(warnings.length, 0);
+  pass(300_000);
+  pass(1000);
   assert.equal(warnings.length, 1);
   release(2n);
+  assert.deepEqual(monitor.problems(), []);
+});
+
+test("a lock is blocked while its callers keep giving up and trying again", () => {
+  const { monitor, enqueue, release, pass } = scene();
+  enqueue("order", 1n);
+
+  for (let id = 2n; id < 12n; id++) {
+    enqueue("order", id);
+    pass(5000);
+    release(id);
+    pass(2000);
+  }
+
+  assert.equal(monitor.problems()[0]?.state, "blocked");
+  pass(15_000);
   assert.deepEqual(monitor.problems(), []);
 });
 
@@ -86,7 +105,7 @@ test("a thousand blocked locks give one line in the log", () => {
   const { warnings, enqueue, pass } = scene();
   for (let id = 2n; id < 2002n; id++) enqueue(`order:${id / 2n}`, id);
 
-  for (let minute = 0; minute < 3; minute++) pass(61_000);
+  for (let minute = 0; minute < 8; minute++) pass(61_000);
 
   assert.equal(warnings.length, 1);
   assert.match(warnings.join(), /at least 990 more/);
@@ -104,7 +123,7 @@ test("only a holder's lease counts as lost, and only once", () => {
   release(4n);
 
   assert.equal(monitor.counts().lostLeases, 2);
-  assert.match(String(monitor.problems()[0]?.text), /"order" was lost on web 1/);
+  assert.match(String(monitor.problems()[0]?.text), /"order" was lost 0 s ago on web 1/);
   pass(3_600_000);
   assert.deepEqual(monitor.problems(), []);
 });

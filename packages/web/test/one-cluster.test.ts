@@ -92,7 +92,9 @@ test("curl, the commands and the page see the key and the lock of an application
     async () => (await app.schedules.list())[0]?.state === "retrying",
   );
   for (const one of [address, peers[1]]) {
-    const failure = new RegExp(`"<i>mail</i>" failed on ${holder} .*no mail.*\\n.*may fail.*\\n$`);
+    const failure = new RegExp(
+      `"<i>mail</i>" failed .* on ${holder}: .*no mail.*\\n.*may fail.*\\n$`,
+    );
     await eventually("the status", async () =>
       failure.test(await holdfast("status", `--members=${one}`)),
     );

@@ -6,7 +6,7 @@ import type { Clock } from "@holdfast/replica";
 const SETTLING_MS = 1000;
 /** An election ends sooner. */
 const UNSERVED_MS = 5000;
-/** A client that is sent away tries again sooner, so after this time it has been served. */
+/** During an outage, members send a client away more often than this, so a longer gap ends it. */
 const SERVED_MS = 4500;
 
 export class Outages {

@@ -3,8 +3,9 @@
  * error is made in a timer or for a packet, so its own stack says nothing about the program.
  */
 
+import { ConfigError } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { NotDone, REASONS, Unknown } from "../errors.ts";
+import { NotDone, REASONS, Refused, Unknown } from "../errors.ts";
 
 /** In an overload thousands of calls fail at once, and their stacks would block the event loop. */
 const STACKS_PER_SECOND = 500;
@@ -24,7 +25,7 @@ export class FailureCounts {
 export class FailedCalls {
   readonly #clock: Clock;
   readonly #counts: FailureCounts | undefined;
-  readonly #seen = new WeakSet<Error>();
+  readonly #spared = new WeakSet<Error>();
   #stacksLeft = 0;
   #refillAt = Number.NEGATIVE_INFINITY;
 
@@ -33,16 +34,20 @@ export class FailedCalls {
     this.#counts = counts;
   }
 
+  /** A task has thrown this, so it keeps its stack, and the call around that task doesn't count. */
+  spare(error: unknown): void {
+    if (error instanceof Error) this.#spared.add(error);
+  }
+
   /**
    * Returns the error. Call it in the `catch` of the async function whose promise the program
-   * awaits: only there can the engine list the functions that wait. A call with a task may also
-   * fail with the error of a call inside that task, which must stay as it is.
+   * awaits, because only there can the engine list the functions that wait.
    */
-  note(error: unknown, hasTask = false): unknown {
-    if (!(error instanceof NotDone || error instanceof Unknown)) return error;
-    if (hasTask && this.#seen.has(error)) return error;
-    this.#seen.add(error);
-    this.#counts?.add(error instanceof NotDone ? error.reason : "unknown");
+  note(error: unknown): unknown {
+    if (!(error instanceof Error) || this.#spared.delete(error)) return error;
+    if (error instanceof NotDone) this.#counts?.add(error.reason);
+    else if (error instanceof Unknown) this.#counts?.add("unknown");
+    else if (!(error instanceof Refused || error instanceof ConfigError)) return error;
     const now = this.#clock.now();
     if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
     if (this.#stacksLeft-- > 0 && Object.isExtensible(error))

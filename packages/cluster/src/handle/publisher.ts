@@ -48,8 +48,8 @@ export class Publisher {
   }
 
   /**
-   * Runs a call. `subject` is its unchecked first argument. `run` may throw, and `read` makes the
-   * result of its answer. So `run` needn't be async, which would cost another promise.
+   * Runs a call. `subject` is its unchecked first argument. `run` may throw, and `read` converts
+   * what it resolves with. So `run` needn't be async, which would cost another promise.
    */
   call<T, R = T>(
     operation: string,
@@ -124,18 +124,18 @@ export class Publisher {
   ): Promise<T> {
     const start = (): Promise<T> => {
       const bound = bind();
-      return this.#run(() => run(bound), undefined, true);
+      return this.#run(() => run(bound));
     };
     if (this.#calls?.hasSubscribers !== true) return start();
     return publish(this.#calls, { operation, name: nameOf(name), run: start });
   }
 
-  async #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R, hasTask = false): Promise<R> {
+  async #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R): Promise<R> {
     try {
       const answer: unknown = await this.#contexts.detach(run);
       return read === undefined ? (answer as R) : read(answer as T);
     } catch (error) {
-      throw this.#failures?.note(error, hasTask) ?? error;
+      throw this.#failures?.note(error) ?? error;
     }
   }
 

@@ -21,8 +21,8 @@ export interface SeenName extends HeldName {
   readonly waiters: readonly SeenClaim[];
   /** The waiters that want a lock. Candidates for a lead or in an election wait by design. */
   readonly calls: number;
-  /** Since when such calls have waited behind the present holders. Infinity if none waits. */
-  readonly blockedSince: number;
+  /** When such calls have waited behind the present holders. `to` is Infinity while one does. */
+  readonly wait: { readonly from: number; readonly to: number } | undefined;
 }
 
 /** The result of one scan. */
@@ -36,9 +36,14 @@ class Scan {
   heldLocks = 0;
 }
 
-/** A lease with more keys is one for data. */
+/** Calls with a time limit give up and try again, so a short gap doesn't end their wait. */
+const WAIT_GAP_MS = 15_000;
+/** A lease can have millions of data keys, so the scan looks only at its first ones. */
 const KEYS_PER_LEASE_MAX = 1000;
-/** Without a key that counts as a lock, only this many leases are searched for oversized ones. */
+/**
+ * If the store counts no lock, only one with a huge name or value can exist. That isn't worth a
+ * scan of more leases than this.
+ */
 const IDLE_LEASES_MAX = 1000;
 /** Our locks have a host and a process id, and etcd's have nothing. Its elections have a value. */
 const LOCK_VALUE = /^(\S+ \d+)?$/;
@@ -131,12 +136,24 @@ function withAges(held: HeldName, before: SeenName | undefined, now: number): Se
   };
   const holders = dated(held.holders, before?.holders);
   const waiters = dated(held.waiters, before?.waiters);
-  const calls = waiters.filter(isOfLock);
-  // Calls with a time limit come and go, and their lock is blocked all the same.
-  const waitedSince =
-    calls.length === 0 ? Number.POSITIVE_INFINITY : Math.min(now, before?.blockedSince ?? now);
-  const blockedSince = Math.max(waitedSince, holders.at(-1)?.since ?? now);
-  return { ...held, holders, waiters, calls: calls.length, blockedSince };
+  const calls = waiters.filter(isOfLock).length;
+  const isSameHolder = holders.at(-1)?.token === before?.holders.at(-1)?.token;
+  const earlier = isSameHolder ? recentWait(before, now) : undefined;
+  const wait =
+    calls > 0
+      ? { from: earlier?.from ?? now, to: Number.POSITIVE_INFINITY }
+      : earlier && { from: earlier.from, to: Math.min(earlier.to, now) };
+  return { ...held, holders, waiters, calls, wait };
+}
+
+/** For how long calls have waited behind the present holders of the name, in ms. */
+export function waitedMs(name: SeenName, now: number): number {
+  const wait = recentWait(name, now);
+  return wait === undefined ? 0 : Math.min(wait.to, now) - wait.from;
+}
+
+function recentWait(name: SeenName | undefined, now: number): SeenName["wait"] {
+  return name?.wait && now < name.wait.to + WAIT_GAP_MS ? name.wait : undefined;
 }
 
 function isOfLock({ holder, lease }: NameClaim): boolean {

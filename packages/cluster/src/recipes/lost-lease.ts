@@ -14,14 +14,13 @@ const CAUSES: Readonly<Record<LossCause, string>> = {
     "check the network and holdfast status, or raise ttlMs",
   deleted:
     "its key was deleted or its lease was revoked: " +
-    "if no operator has done that, check what your clients of etcd delete",
+    "unless an operator has done that, look for an etcd client that deletes such keys",
 };
 
 /** The predicate of a sentence about the process. */
 export function lossText(name: string, id: bigint, cause: LossCause): string {
   const why = `because ${CAUSES[cause]}`;
   if (isPlainLease(name)) return `has lost the lease ${shown(name)} and its keys, ${why}`;
-  if (isTermLease(id))
-    return `has stopped leading ${shown(name)}, as it has lost its lease, ${why}`;
-  return `has lost its lease on ${shown(name)}, so another process may work beside it, ${why}`;
+  if (isTermLease(id)) return `has stopped leading ${shown(name)}. It has lost its lease, ${why}`;
+  return `has lost its lease on ${shown(name)}, ${why}. Another holder may overlap with it`;
 }

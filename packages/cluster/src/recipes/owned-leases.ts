@@ -181,6 +181,7 @@ export class OwnedLeases {
       this.#checkHeld(lease);
       return await this.start(task, lease);
     } catch (error) {
+      this.#platform.failures?.spare(error);
       await lease.release();
       throw error;
     }
@@ -231,9 +232,14 @@ export class OwnedLeases {
     const grace = new Deadline(clock, { timeoutMs: graceMs, signal: this.#stopped });
     await settles(clock, Promise.all(working.map(({ lease }) => lease.untilTaskEnds())), grace);
     const deadline = new CloseDeadline(clock);
-    for (const { ended } of this.#leases)
-      void ended.then(() => this.#stopped.aborted || deadline.restart());
-    await deadline.wait(Promise.all(working.map(({ lease }) => lease.released)), grace);
+    const onAnswer = (): unknown => this.#stopped.aborted || deadline.restart();
+    for (const { ended, lastWrite } of this.#leases) {
+      void ended.then(onAnswer);
+      lastWrite?.then(onAnswer, () => {});
+    }
+    const recorded = Promise.all(working.map(({ lease }) => lease.released));
+    // A program that has set its own grace period allows that time to record its jobs too.
+    await (openStandIn ? deadline.wait(recorded, grace) : settles(clock, recorded, grace));
     const late = working.filter(({ lease }) => isAtWork(lease));
     const standIn = late.length > 0 ? await openStandIn?.() : undefined;
     for (const { lease, keepMs } of late) {
@@ -268,7 +274,11 @@ export class OwnedLeases {
     await deadline.wait(ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
     for (const { name } of leases.filter((one) => one.lastWrite && this.#leases.has(one))) {
       const problem = `closes before the cluster has confirmed the end of the job ${shown(name)}`;
-      this.log.warn("unrecorded", name, `${problem}, so it may run again: stop members one by one`);
+      this.log.warn(
+        "unrecorded",
+        name,
+        `${problem}, so it may run again: make it safe to repeat, or pass graceMs`,
+      );
     }
   }
 

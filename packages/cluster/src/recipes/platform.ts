@@ -38,6 +38,8 @@ export interface Platform {
    * There it replaces the pause in which others may act, so that schedules are exactly on time.
    */
   readonly whenSettled?: (run: () => void) => Timer;
+  /** Calls `run` when the process exits, unless that was canceled. */
+  readonly atExit?: (run: () => void) => Timer;
   /** Called during `close` if tasks are still working. Undefined if no other member is left. */
   readonly openStandIn?: () => Promise<StandIn | undefined>;
 }

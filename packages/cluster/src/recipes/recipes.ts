@@ -209,7 +209,7 @@ export class Recipes {
     this.#leases.checkWell();
   }
 
-  /** Resolves with a failure that may pass, after a pause. That of this member doesn't pass. */
+  /** After a retryable failure, it pauses and resolves with the error. Others reject. */
   async #nextTerm(
     name: string,
     options: LeaseOptions,

@@ -80,7 +80,8 @@ export class LiveMap<V> implements SharedMap<V> {
   #isDropped = false;
 
   static {
-    showAs(LiveMap, "Shared", (map) => map.#copy.values);
+    // A proxy around the map has no private fields.
+    showAs(LiveMap, "Shared", (map) => (#copy in map ? map.#copy.values : new Map()));
   }
 
   private constructor(platform: Platform, name: string) {

@@ -9,7 +9,7 @@ import { shown } from "../known-options.ts";
 import { STOPPED } from "../waiting/retry.ts";
 import type { Platform } from "./platform.ts";
 
-type Host = Pick<Platform, "clock" | "observe" | "whenSettled">;
+type Host = Pick<Platform, "clock" | "observe" | "whenSettled" | "atExit">;
 
 /** The reports of one cause that haven't been logged yet. */
 interface Batch {
@@ -22,7 +22,7 @@ interface Batch {
 const BATCH_MS = 250;
 /** After this many reports, a cause stays out of the log until it has paused for `QUIET_MS`. */
 const REPORTS_MAX = 10;
-const QUIET_MS = 10_000;
+const QUIET_MS = 3000;
 /** A cause that never pauses is logged again after this time. */
 const REPEAT_MS = 60_000;
 const FAILURES_MIN = 3;
@@ -33,6 +33,7 @@ export class WorkLog {
   readonly #batches = new Map<string, Batch>();
   readonly #series = new Map<string, { count: number; firstAt: number; lastAt: number }>();
   #timer: Timer | undefined;
+  #exitHook: Timer | undefined;
 
   constructor(host: Host) {
     this.#host = host;
@@ -47,6 +48,8 @@ export class WorkLog {
     } else if (isWanted && this.#host.observe !== undefined) {
       this.#batches.set(cause, { text, names: [name], count: 1 });
       const flush = (): void => this.flush();
+      // A program may exit as soon as the signal of its lease fires.
+      this.#exitHook ??= this.#host.atExit?.(flush);
       // A test reads the warnings without letting more time pass.
       this.#timer ??= this.#host.whenSettled?.(flush) ?? this.#host.clock.setTimer(BATCH_MS, flush);
     }
@@ -82,7 +85,8 @@ export class WorkLog {
   /** Logs the waiting reports now. */
   flush(): void {
     this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#exitHook?.cancel();
+    [this.#timer, this.#exitHook] = [undefined, undefined];
     const batches = [...this.#batches.values()];
     this.#batches.clear();
     for (const { text, names, count } of batches) {

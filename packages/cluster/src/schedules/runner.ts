@@ -59,7 +59,7 @@ const START_MS = 1000;
 /** A wait for the name is worth a warning if no run begins or ends in this time. */
 const TAKEN_MS = 30_000;
 /** So is a task that keeps the next run waiting for this long. */
-const OVERRUN_MS = 60_000;
+const OVERRUN_MS = 300_000;
 const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
 
@@ -71,8 +71,8 @@ export class Runner {
   /** The id of the last run whose task has returned here. */
   #returned: number | undefined;
   #isInTask = false;
-  /** The last attempt has overrun, but ended well. A task that is always slow warns only once. */
-  #hasOverrun = false;
+  /** It grows with each slow task that returns, so a schedule that is always slow warns once. */
+  #overrunMs = OVERRUN_MS;
   /** Set while this process waits for the name. Firing it ends the wait. */
   #wait: JoinedSignal | undefined;
 
@@ -179,7 +179,7 @@ export class Runner {
     const { timeoutMs } = policy;
     const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
     let timeout: Error | undefined;
-    let hasOverrun = false;
+    let lateMs = 0;
     this.#isInTask = true;
     const ending = await supervise(() => leases.start(task, given), {
       clock: platform.clock,
@@ -190,16 +190,15 @@ export class Runner {
         lease.fire(`has reached its time limit of ${timeoutMs} ms`);
       },
       onPoll: () => {
-        const dueAt = Math.max(this.#copy.record?.next ?? NEVER, run.beganAt);
-        if (hasOverrun || platform.date() < dueAt + OVERRUN_MS) return;
-        hasOverrun = true;
-        if (!this.#hasOverrun) log.overruns(name, run);
+        const lateBefore = lateMs;
+        lateMs = platform.date() - Math.max(this.#copy.record?.next ?? NEVER, run.beganAt);
+        if (lateBefore < this.#overrunMs && lateMs >= this.#overrunMs) log.overruns(name, run);
       },
       // A task that has only lost its lease may still finish its run (schedules-2).
       isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
     }).catch((error: unknown) => ({ error }));
     this.#isInTask = false;
-    this.#hasOverrun = hasOverrun && ending === "returned";
+    if (ending === "returned") this.#overrunMs = Math.max(this.#overrunMs, 2 * lateMs);
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
     if (ending === "returned") return this.#succeed(lease, run, timeout);

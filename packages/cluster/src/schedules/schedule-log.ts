@@ -12,12 +12,16 @@ import { STARTING_MAX } from "./start-queue.ts";
 const REPEAT_MS = 60_000;
 /** A run that has waited longer for others to start is worth a warning. */
 const QUEUED_MS = 10_000;
+/** If more schedules than this fail without a pause of a second, the rest share a line. */
+const BURST_NAMES_MAX = 10;
+const BURST_GAP_MS = 1000;
 
 export class ScheduleLog {
   readonly #platform: Platform;
   readonly #batches: WorkLog;
   /** The causes that were logged in this minute. Thousands of schedules may have the same. */
   readonly #causes = new Set<string>();
+  #burst = { names: new Set<string>(), firstAt: 0, lastAt: Number.NEGATIVE_INFINITY };
   #forgetAt = Number.NEGATIVE_INFINITY;
 
   constructor(platform: Platform, batches: WorkLog) {
@@ -28,7 +32,12 @@ export class ScheduleLog {
   /** `pauseMs` is undefined after the last attempt. */
   failed(name: string, run: Run, pauseMs: number | undefined, thrown: unknown): void {
     const sequel = pauseMs === undefined ? "gives up" : `retries in ${pauseMs / 1000} s`;
-    this.#warn(name, `failed in ${title(name, run)}, and ${sequel}: ${errorText(thrown)}`, thrown);
+    this.#warnOfRun(
+      "failed",
+      name,
+      `failed in ${title(name, run)}, and ${sequel}: ${errorText(thrown)}`,
+      thrown,
+    );
   }
 
   interrupted(name: string, run: Run, thrown: unknown): void {
@@ -60,11 +69,11 @@ export class ScheduleLog {
 
   abandoned(name: string, run: Run): void {
     const remedy = "it may overlap with later runs, so make the task obey its signal";
-    this.#warn(name, `no longer waits for ${title(name, run)}: ${remedy}`);
+    this.#warnOfRun("abandoned", name, `no longer waits for ${title(name, run)}: ${remedy}`);
   }
 
   overruns(name: string, run: Run): void {
-    const problem = `still works on ${title(name, run)}, so the next run is a minute late`;
+    const problem = `still works on ${title(name, run)}, so the next run is over 5 minutes late`;
     const remedy = "if the task hangs, run holdfast jobs cancel, and give the schedule a timeoutMs";
     this.#batches.warn("overrun", name, `${problem}: ${remedy}`);
   }
@@ -115,6 +124,19 @@ export class ScheduleLog {
     const late = `starts ${title(name)} ${Math.round(queuedMs / 1000)} s late`;
     const remedy = "use spread: true in their times, or add processes";
     this.#warn(name, `${late}, as it starts only ${STARTING_MAX} runs at once: ${remedy}`);
+  }
+
+  /** Each failure has its own line and stack, unless thousands come at once. */
+  #warnOfRun(cause: string, name: string, text: string, thrown?: unknown): void {
+    const now = this.#platform.clock.now();
+    const { firstAt, lastAt } = this.#burst;
+    if (now > Math.min(lastAt + BURST_GAP_MS, firstAt + REPEAT_MS))
+      this.#burst = { names: new Set(), firstAt: now, lastAt };
+    const { names } = this.#burst;
+    this.#burst.lastAt = now;
+    if (names.size < BURST_NAMES_MAX) names.add(name);
+    if (names.has(name)) this.#warn(name, text, thrown);
+    else this.#batches.warn(cause, name, text);
   }
 
   #isNew(cause: string): boolean {

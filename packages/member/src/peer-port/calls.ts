@@ -118,7 +118,7 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
     access: "root",
     answer: (request, { inspector }) => inspector?.names(request) ?? unknown(request),
   },
-  // A client may list locks and schedules, too.
+  // These two don't need the stricter `data`, as any client may list locks and schedules.
   problems: {
     access: "root",
     answer: (request, { inspector }) => inspector?.problems() ?? unknown(request),

@@ -7,6 +7,7 @@ import {
   type SeenName,
   type Turns,
   WorkLog,
+  waitedMs,
 } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
 import type { Clock } from "@holdfast/replica";
@@ -25,8 +26,12 @@ export type LockAges = readonly (readonly [token: number, holds: boolean, ageMs:
 
 /** A lock counts as blocked once a call has waited this long behind the same holder. */
 const BLOCKED_MS = 60_000;
-/** A scan takes at most this much of each second, and of each turn when somebody asks. */
+/** The log waits as long as the alert, because a healthy migration can take minutes. */
+const WARN_MS = 300_000;
+/** A scan runs in slices of this length. */
 const SCAN_MS = 10;
+const PAUSE_MS_MIN = 1000;
+const PAUSE_MS_PER_SLICE = 200;
 const TURNS_MAX = 20;
 /** A lost lease is shown for a little longer than its alert fires. */
 const LOST_MS = 20 * 60_000;
@@ -45,6 +50,8 @@ export class LockMonitor {
   /** By lease, the oldest first. Both its holder and the store may report the same loss. */
   readonly #losses = new Map<bigint, { name: string; holder: string; at: number }>();
   #lostLeases = 0;
+  #scanAt = 0;
+  #slices = 0;
   /** The blocked locks that have had their warning, by `holdOf`. */
   #warned: ReadonlySet<number> = new Set();
 
@@ -58,23 +65,28 @@ export class LockMonitor {
     };
   }
 
+  /** Call it ten times a second. A long scan is followed by a pause of twice its length. */
+  scan(): void {
+    const now = this.#clock.now();
+    if (now < this.#scanAt) return;
+    this.#slices++;
+    if (!this.#census.advance(SCAN_MS)) return;
+    this.#scanAt = now + Math.max(PAUSE_MS_MIN, this.#slices * PAUSE_MS_PER_SLICE);
+    this.#slices = 0;
+  }
+
   /** Call it once a second. The store of a member that isn't ready may be old. */
   check(isReady: boolean): void {
-    const isCurrent = this.#census.advance(SCAN_MS);
     const now = this.#clock.now();
     for (const [id, { at }] of this.#losses) {
       if (now - at < LOST_MS && this.#losses.size <= LOSSES_MAX) break;
       this.#losses.delete(id);
     }
-    if (!isReady || !isCurrent) return;
-    const blocked = this.#blocked();
-    for (const one of blocked) {
-      if (this.#warned.has(holdOf(one))) continue;
-      this.#log.warn(
-        "blocked",
-        one.name,
-        `sees a blocked lock. ${blockedProblem(one, now).text.slice(0, -1)}`,
-      );
+    if (!isReady) return;
+    const blocked = this.#blocked(WARN_MS);
+    for (const one of blocked.filter((name) => !this.#warned.has(holdOf(name)))) {
+      const { text } = blockedProblem(one, now);
+      this.#log.warn("blocked", one.name, `sees a blocked lock. ${text.slice(0, -1)}`);
     }
     this.#warned = new Set(blocked.map(holdOf));
     this.#log.flush();
@@ -91,8 +103,8 @@ export class LockMonitor {
     const { names, heldLocks: held } = this.#census.last;
     const now = this.#clock.now();
     const waiters = names.reduce((sum, { calls }) => sum + calls, 0);
-    const since = names.reduce((first, { blockedSince }) => Math.min(first, blockedSince), now);
-    return { held, waiters, longestWaitMs: Math.round(now - since), lostLeases: this.#lostLeases };
+    const longestMs = names.reduce((ms, one) => Math.max(ms, waitedMs(one, now)), 0);
+    return { held, waiters, longestWaitMs: Math.round(longestMs), lostLeases: this.#lostLeases };
   }
 
   /** The longest waits, and then the newest losses. */
@@ -136,11 +148,11 @@ export class LockMonitor {
     return { first, count: names.length, isWhole };
   }
 
-  #blocked(): readonly SeenName[] {
-    const before = this.#clock.now() - BLOCKED_MS;
+  #blocked(forMs = BLOCKED_MS): readonly SeenName[] {
+    const now = this.#clock.now();
     return this.#census.last.names
-      .filter(({ blockedSince }) => blockedSince <= before)
-      .sort((one, other) => one.blockedSince - other.blockedSince);
+      .filter((one) => waitedMs(one, now) >= forMs)
+      .sort((one, other) => waitedMs(other, now) - waitedMs(one, now));
   }
 }
 

@@ -1,7 +1,7 @@
 /** What is wrong with the user's jobs and locks, for `holdfast status` and the live page. */
 
 import type { ScheduleStatus } from "@holdfast/cluster";
-import { type SeenName, shown } from "@holdfast/cluster/internal";
+import { type SeenName, shown, waitedMs } from "@holdfast/cluster/internal";
 import { duration } from "../observing/sentences.ts";
 import { shortText } from "./outline.ts";
 
@@ -48,8 +48,8 @@ function diagnose(
   }
   if (!isFailing(schedule) || error === null) return undefined;
   const where = on(run?.retryAt ? run.holder : failedOn);
-  const failure = `failed${where} ${duration(now - error.at)} ago: ${error.message}`;
-  return ["failing", `${failure.replace(/\.$/, "")}. The log of that process has the stack`];
+  const failure = `failed ${duration(now - error.at)} ago${where}: ${error.message}`;
+  return ["failing", `${failure.replace(/\.$/, "")}. See the log of that process`];
 }
 
 /** A run that an operator has canceled counts as failed, but is no news to anyone. */
@@ -59,14 +59,12 @@ export function isFailing({ run, last, error }: ScheduleStatus): boolean {
   return last?.hasFailed === true && last.stoppedBy !== "cancel";
 }
 
-export function blockedProblem(
-  { name, holders, calls, blockedSince }: SeenName,
-  now: number,
-): WorkProblem {
+export function blockedProblem(seen: SeenName, now: number): WorkProblem {
+  const { name, holders, calls } = seen;
   const others = holders.length > 1 ? ` and ${holders.length - 1} more` : "";
   const holder = shortText(holders[0]?.holder || `the lease ${holders[0]?.lease}`) + others;
-  const waiting = calls === 1 ? "1 call waits" : `${calls} calls wait`;
-  const held = `has been held by ${holder} for at least ${duration(now - blockedSince, Math.floor)}`;
+  const waiting = calls === 1 ? "1 call waits" : `${calls || "some"} calls wait`;
+  const held = `has been held by ${holder} for at least ${duration(waitedMs(seen, now), Math.floor)}`;
   const remedy = "If its task hangs, restart that process";
   return {
     kind: "lock",
@@ -77,7 +75,7 @@ export function blockedProblem(
 }
 
 export function lostProblem(name: string, holder: string, agoMs: number): WorkProblem {
-  const loss = `The lease on ${shown(name)} was lost${on(holder)} ${duration(agoMs)} ago`;
+  const loss = `The lease on ${shown(name)} was lost ${duration(agoMs)} ago${on(holder)}`;
   const remedy = "Unless that process has died, its log says why";
   return { kind: "lock", name, state: "lost", text: `${loss}. ${remedy}.` };
 }

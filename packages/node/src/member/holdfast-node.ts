@@ -103,6 +103,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly inspector: Inspector | undefined;
   /** @internal It finds the other members by a DNS name, instead of a list. */
   readonly hasDiscovery: boolean;
+  /** @internal See `closeHosted`. */
+  closeWaitMs: number = Number.POSITIVE_INFINITY;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
@@ -164,7 +166,10 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
         this.inspector?.locks.check(status.trouble === undefined);
         log.progress.check(status, hosted?.member.machine.snapshotShare);
       }, CHECK_MS),
-      setInterval(() => watch.tick(), TICK_MS),
+      setInterval(() => {
+        watch.tick();
+        this.inspector?.locks.scan();
+      }, TICK_MS),
     ];
     this.closeOn(parts.signal);
     if (hosted === undefined) return;
@@ -385,7 +390,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#removeAbortListener();
     this.#parts.network.isLeaving = true;
     try {
-      await closeHosted({ port: this.host, replica: this.replica, membership: this.membership });
+      const { host: port, replica, membership } = this;
+      await closeHosted({ port, replica, membership }, this.closeWaitMs);
     } finally {
       await this.roster.close();
       await this.#parts.trace?.close();

@@ -71,7 +71,8 @@ export class RunningMember<S, C extends object, Q extends object>
 
   constructor(parts: MemberParts, options: Omit<ClusterHandleOptions<S, C, Q>, "port" | "close">) {
     const { node, port, fronts, announcer } = parts;
-    const close = async (): Promise<void> => {
+    const close = async (waitMs: number): Promise<void> => {
+      node.closeWaitMs = Math.min(node.closeWaitMs, waitMs);
       await fronts.close();
       await port.close();
       await node.close().finally(() => announcer.close());

@@ -9,6 +9,9 @@ import { usableBytes } from "../member/memory.ts";
 import { systemClock } from "./clock.ts";
 import { contexts } from "./contexts.ts";
 
+/** They share one listener, because Node warns of more than ten. */
+const exitHooks = new Set<() => void>();
+
 export function systemPlatform(): HandlePlatform & LeaseOwner {
   return {
     clock: systemClock(),
@@ -20,12 +23,27 @@ export function systemPlatform(): HandlePlatform & LeaseOwner {
     listBytesMax: listBytesFor(usableBytes()),
     tracingChannel,
     contexts,
+    atExit,
   };
 }
 
 /** Node and a member need about 256 MB, and up to half of the rest for keys, cache and log. */
 function listBytesFor(memoryBytes: number): number {
   return Math.max(memoryBytes / 4, (memoryBytes - 256e6) / 2);
+}
+
+function atExit(run: () => void): { cancel(): void } {
+  if (exitHooks.size === 0) process.on("exit", runExitHooks);
+  exitHooks.add(run);
+  return {
+    cancel() {
+      if (exitHooks.delete(run) && exitHooks.size === 0) process.off("exit", runExitHooks);
+    },
+  };
+}
+
+function runExitHooks(): void {
+  for (const run of exitHooks) run();
 }
 
 function drawLeaseId(): bigint {

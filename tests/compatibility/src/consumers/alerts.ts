@@ -106,7 +106,7 @@ async function checkWork(scene: Scene, prometheus: Prometheus, shop: Shop): Prom
       "status",
       `--members=${members}`,
     ]);
-    assert.match(stdout, new RegExp(`"${name}" .* ${process.pid} `));
+    assert.match(stdout, new RegExp(`"${name}" .* ${process.pid}\\b`));
   };
   await scene.check("a client has a hung lock, a hung schedule and a failing one", async () => {
     const client = await connect({ members, log: QUIET });
