@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
-import { graceOf } from "@holdfast/cluster/internal";
+import { Deadline, graceOf } from "@holdfast/cluster/internal";
 import type { Condition } from "@holdfast/member/internal";
 import { checkBackup } from "./backups/backup-settings.ts";
 import { ClientLog } from "./clients/client-log.ts";
@@ -133,7 +133,14 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
   readonly #worker: Worker;
 
   constructor(parts: ClientParts<S, C, Q>, worker: Worker) {
-    super({ ...parts, close: (waitMs) => parts.close(waitMs).finally(() => worker.close()) });
+    const { platform } = parts;
+    const onLeaseLost = (id: bigint, name: string): void =>
+      worker.failures.leaseLost(id, name, platform.holder);
+    const close = (waitMs: number): Promise<void> => {
+      const deadline = new Deadline(platform.clock, { timeoutMs: waitMs });
+      return parts.close(waitMs).finally(() => worker.close(deadline.timeoutMs));
+    };
+    super({ ...parts, platform: { ...platform, onLeaseLost }, close });
     this.#worker = worker;
   }
 

@@ -11,7 +11,11 @@ export function announce<M extends object>(member: M): M {
   parts.announcer.announce({
     notice: () => noticeOf(parts),
     metrics: () => parts.node.metrics(),
-    failedCalls: parts.port.failedCalls,
+    count({ calls, leases }) {
+      for (const [reason, count] of calls) parts.port.failedCalls.add(reason, count);
+      for (const [id, name, holder] of leases)
+        parts.inspector.locks.noteLoss(BigInt(id), name, holder);
+    },
   });
   return member;
 }

@@ -4,9 +4,10 @@
  */
 
 import type { Socket } from "node:net";
-import { type FailureCounts, latch, settles } from "@holdfast/cluster/internal";
+import { latch, settles } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backgroundClock } from "../system/clock.ts";
+import type { FailureReport } from "./failures.ts";
 import { type LockedDirectory, listenAsHost } from "./host-socket.ts";
 import {
   type Candidate,
@@ -20,7 +21,7 @@ import {
 export interface Announced {
   readonly notice: () => MemberNotice;
   readonly metrics: () => string;
-  readonly failedCalls?: FailureCounts;
+  readonly count?: (failures: FailureReport) => void;
 }
 
 interface Listener {
@@ -35,7 +36,7 @@ const NOTICE_IN_TROUBLE_MS = 200;
 /** With thousands of schedules, metrics are renewed less often, to stay at this share of a core. */
 const METRICS_SHARE = 0.01;
 const METRICS_MS_MAX = 10_000;
-const HELLO_LENGTH_MAX = 4096;
+const HELLO_LENGTH_MAX = 256 * 1024;
 
 export class Announcer {
   readonly #clock: Clock = backgroundClock();
@@ -65,9 +66,9 @@ export class Announcer {
     this.#send();
   }
 
-  /** Adds the failed calls of a worker to those of the member. */
-  count(failedCalls: Hello["failedCalls"] = []): void {
-    for (const [reason, count] of failedCalls) this.#member?.failedCalls?.add(reason, count);
+  /** Adds the failures of a worker to the member's metrics. */
+  count(failures: FailureReport): void {
+    this.#member?.count?.(failures);
   }
 
   /** Resolves when no other worker is closing, or after `timeoutMs`. */
@@ -91,8 +92,8 @@ export class Announcer {
     const onHello = (hello: Hello): void => {
       listener.hello = hello;
       // Workers report failures in reply to a notice, so a notice in return could start a loop.
-      if (hello.failedCalls === undefined) this.#sendIn(0);
-      else this.count(hello.failedCalls);
+      if (hello.failures === undefined) this.#sendIn(0);
+      else this.count(hello.failures);
     };
     this.#listeners.set(socket, listener);
     readMessages(socket, onHello, HELLO_LENGTH_MAX);

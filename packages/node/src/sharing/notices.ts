@@ -7,13 +7,13 @@
 import type { Socket } from "node:net";
 import type { Condition } from "@holdfast/member/internal";
 import type { NodeStatus } from "../observing/node-status.ts";
+import type { FailureReport } from "./failures.ts";
 
 /** A worker sends this when it connects, and again when a field changes. */
 export interface Hello {
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
-  /** The worker's calls that have failed since it last said so, for the member's metrics. */
-  readonly failedCalls?: readonly (readonly [reason: string, count: number])[];
+  readonly failures?: FailureReport;
 }
 
 export interface Candidate {

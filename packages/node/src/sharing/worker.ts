@@ -4,13 +4,7 @@
  */
 
 import type { CloseOptions } from "@holdfast/cluster";
-import {
-  type ClientPort,
-  FailureCounts,
-  type LinkEvent,
-  latch,
-  settles,
-} from "@holdfast/cluster/internal";
+import { type ClientPort, type LinkEvent, latch, settles } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientLog } from "../clients/client-log.ts";
 import { NodeConfigError } from "../errors.ts";
@@ -21,6 +15,7 @@ import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
 import { disagreement, idToOpenWith } from "./agreement.ts";
+import { WorkerFailures } from "./failures.ts";
 import { HostWatch } from "./host-watch.ts";
 import type { Hello, MemberNotice, Notice } from "./notices.ts";
 import { Route } from "./route.ts";
@@ -39,6 +34,7 @@ const REPLACED = "now belongs to another cluster, as after a restore: restart th
 
 export class Worker {
   readonly route: Route;
+  readonly failures: WorkerFailures = new WorkerFailures();
   readonly #settings: WorkerSettings;
   readonly #port: ClientPort;
   readonly #log: ClientLog;
@@ -46,7 +42,6 @@ export class Worker {
   readonly #watch: HostWatch;
   readonly #clock: Clock = systemClock();
   readonly #since: number = performance.timeOrigin + performance.now();
-  readonly #failedCalls = new FailureCounts();
   readonly #version: number;
   /** Undefined once `share` has returned. */
   #start: ReturnType<typeof latch> | undefined = latch();
@@ -63,7 +58,7 @@ export class Worker {
   constructor(settings: WorkerSettings, port: ClientPort, log: ClientLog) {
     this.#settings = settings;
     this.#port = port;
-    port.failedCalls = this.#failedCalls;
+    port.failedCalls = this.failures.calls;
     this.#log = log;
     this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
     this.route = new Route(port);
@@ -150,7 +145,9 @@ export class Worker {
   }
 
   /** Closes the member if it runs in this process. Call it after the client has closed. */
-  close(): Promise<void> {
+  close(waitMs: number): Promise<void> {
+    const node = RunningMember.partsOf(this.#takeover.member)?.node;
+    if (node !== undefined) node.closeWaitMs = waitMs;
     this.#isClosed = true;
     this.#warning?.cancel();
     this.#takeover.close(this.#closing?.options);
@@ -173,7 +170,7 @@ export class Worker {
     if (misfit !== undefined) this.#fail(misfit);
     if (misfit !== undefined || notice?.member === undefined) return;
     this.#runningVersion = notice.member.version;
-    this.#reportFailedCalls();
+    this.#reportFailures();
     // Like `open`, `share` doesn't wait for the other founders of a new cluster.
     if (this.route.address === undefined) this.#start?.open();
     if (!isNew) return;
@@ -181,14 +178,12 @@ export class Worker {
     this.#log.worker("host", `uses the member in process ${notice.pid}`);
   }
 
-  #reportFailedCalls(): void {
-    const { byReason } = this.#failedCalls;
-    const failedCalls = [...byReason].filter(([, count]) => count > 0);
-    if (failedCalls.length === 0) return;
-    for (const [reason] of failedCalls) byReason.set(reason, 0);
+  #reportFailures(): void {
+    const failures = this.failures.takeReport();
+    if (failures === undefined) return;
     const own = RunningMember.partsOf(this.#takeover.member);
-    if (own === undefined) this.#watch.greet({ failedCalls });
-    else own.announcer.count(failedCalls);
+    if (own === undefined) this.#watch.greet({ failures });
+    else own.announcer.count(failures);
   }
 
   #misfit(member: MemberNotice, pid: number): Error | undefined {
