@@ -231,7 +231,7 @@ for (const graceMs of [undefined, 3000]) {
     await cluster.close({ graceMs });
 
     assert.equal(Math.round((stage.clock.now() - beganAt) / 1000), 2 + 3);
-    assert.match(warnings.join(), /the end of the job "import", so it may run again/);
+    assert.match(warnings.join(), /the end of the task of "import", so it may run again/);
   });
 }
 

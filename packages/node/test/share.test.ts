@@ -17,7 +17,7 @@ import {
   tmpDir,
 } from "@holdfast/testkit";
 import { fromEnv, machine, nextVersion, open, share } from "holdfast";
-import { callAt, RunningMember } from "holdfast/internal";
+import { callAt, RunningMember, storeOf } from "holdfast/internal";
 import { NO_LOG as log, PATIENT, SharedDirectory } from "./share-scene.ts";
 
 const first = machine({
@@ -46,6 +46,21 @@ describe("share", { concurrency: 3 }, () => {
     await (await newer.map("flags")).set("color", "blue");
     await eventually("the map follows", () => flags.get("color") === "blue");
     assert.deepEqual([scene.hosts, scene.warnings], [["newer"], []]);
+  });
+
+  test("the member's metrics have the failed calls and lost leases of all workers", async (t) => {
+    const scene = new SharedDirectory(t);
+    const workers = [await scene.start("host", {}), await scene.start("other", {})];
+
+    for (const [nth, worker] of workers.entries()) {
+      const lease = await worker.lock(`order ${nth}`, { ttlMs: 600_000 });
+      await assert.rejects(worker.lock(`order ${nth}`, { waitMs: 0 }), { reason: "busy" });
+      await storeOf(worker).execute({ kind: "lease-revoke", id: Object(lease).id }, PATIENT);
+    }
+
+    const counted =
+      /^holdfast_leases_lost_total 2$.*^holdfast_calls_failed_total{reason="busy"} 2$/ms;
+    await eventually("the counts", () => workers.every((one) => counted.test(one.metrics())));
   });
 
   test("each worker shows the health and metrics of the member", async (t) => {

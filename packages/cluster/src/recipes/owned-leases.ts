@@ -273,7 +273,7 @@ export class OwnedLeases {
     const ended = Promise.all(leases.map((one) => one.ended));
     await deadline.wait(ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
     for (const { name } of leases.filter((one) => one.lastWrite && this.#leases.has(one))) {
-      const problem = `closes before the cluster has confirmed the end of the job ${shown(name)}`;
+      const problem = `closes before the cluster has confirmed the end of the task of ${shown(name)}`;
       this.log.warn(
         "unrecorded",
         name,
