@@ -174,6 +174,8 @@ export class Worker {
     // Like `open`, `share` doesn't wait for the other founders of a new cluster.
     if (this.route.address === undefined) this.#start?.open();
     if (!isNew) return;
+    // The outage ends with this member. If it can't be reached either, the link says so again.
+    if (this.route.address !== undefined) this.#warning?.cancel();
     this.#failure = undefined;
     this.#log.worker("host", `uses the member in process ${notice.pid}`);
   }

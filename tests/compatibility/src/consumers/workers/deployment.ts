@@ -60,7 +60,10 @@ export class Deployment {
       await this.#untilAllWrite(count);
       journal.check();
       const warnings = journal.of("warned", from).map(({ values }) => values[1]);
-      assert.doesNotMatch(warnings.join("\n"), /client: (can't|has no)/);
+      // On an overloaded machine, a host can be silent for so long that a warning is right.
+      const isPatient = this.#plan.patienceMs !== undefined;
+      const unwanted = isPatient ? /ECONNREFUSED|client: has no/ : /client: (can't|has no)/;
+      assert.doesNotMatch(warnings.join("\n"), unwanted);
     });
     const longest = (kind: "acknowledged" | "closed"): number =>
       journal

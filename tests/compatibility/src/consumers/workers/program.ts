@@ -71,7 +71,11 @@ process.once("SIGINT", async () => {
   note("closed", performance.now() - began);
   process.exit();
 });
-cluster.schedule("tick", { everyMs: 1000 }, ({ dueAt }) => note("ran", +dueAt), { missed: "all" });
+cluster.schedule("tick", { everyMs: 1000 }, ({ dueAt }) => note("ran", +dueAt), {
+  missed: "all",
+  // A kill during a run holds up the schedule for this long.
+  ttlMs: patienceMs && patienceMs / 3,
+});
 const own = await cluster.lock(`worker ${process.pid}`, { ttlMs: patienceMs, waitMs: 120_000 });
 own.signal.addEventListener("abort", () => isStopping || note("failed", "It has lost its lock"));
 note("ready");
