@@ -1,4 +1,4 @@
-/** The socket by which a directory leads to its member, and the order in which workers take over. */
+/** The socket by which a directory leads to its member, and which worker takes over. */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

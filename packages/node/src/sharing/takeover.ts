@@ -2,7 +2,7 @@
  * Decides when a worker opens the member of a shared directory, and runs that member.
  *
  * Only the directory's lock keeps two members apart. The rank that the last host has given to each
- * worker is just a head start, so a successor that is dead or frozen delays the others only briefly.
+ * worker is just a head start, so a dead or frozen successor delays the others only briefly.
  */
 
 import type { CloseOptions } from "@holdfast/cluster";

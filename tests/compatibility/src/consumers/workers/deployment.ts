@@ -90,7 +90,7 @@ export class Deployment {
     save(this.#scene, "release.json", JSON.stringify(release));
   }
 
-  /** Of each four kills, two hit the host, one hits its successor as it starts, and one any worker. */
+  /** Of four kills, two hit the host, one its successor as it starts, and one any worker. */
   async #kill(): Promise<void> {
     let victim = 0;
     for (let nth = 0; nth < this.#plan.kills; nth++) {
