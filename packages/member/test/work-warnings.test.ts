@@ -199,7 +199,10 @@ scene("a client whose members have no leader says so once", async (stage) => {
 scene("the guide's registry has its worker again after an outage", async (stage, { leader }) => {
   const { cluster, warnings } = processOn(stage);
   const page = readFileSync(new URL("../../../../docs/guide/keys.md", import.meta.url), "utf8");
-  new Function("cluster", String(/cluster\.lead\("worker 7"[^`]*/.exec(page)))(cluster);
+  new Function("cluster", "poll", String(/cluster\.lead\("worker 7"[^`]*/.exec(page)))(
+    cluster,
+    untilAborted,
+  );
   await stage.clock.sleep(1000);
 
   stage.network.filter = () => false;

@@ -6,8 +6,9 @@
 import { ConfigError } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { NotDone, REASONS, Refused, Unknown } from "../errors.ts";
+import { OVERLOADED } from "../waiting/retry.ts";
 
-/** In an overload thousands of calls fail at once, and their stacks would block the event loop. */
+/** In an outage thousands of calls fail at once, and their stacks would block the event loop. */
 const STACKS_PER_SECOND = 500;
 
 /** Failed calls by the reason of their `NotDone`. Those that end with `Unknown` have "unknown". */
@@ -48,6 +49,8 @@ export class FailedCalls {
     if (error instanceof NotDone) this.#counts?.add(error.reason);
     else if (error instanceof Unknown) this.#counts?.add("unknown");
     else if (!(error instanceof Refused || error instanceof ConfigError)) return error;
+    // Refusing a call must stay cheaper than serving it (overload-2).
+    if (error instanceof NotDone && error.reason === OVERLOADED) return error;
     const now = this.#clock.now();
     if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
     if (this.#stacksLeft-- > 0 && Object.isExtensible(error))

@@ -173,7 +173,7 @@ export class Recipes {
     await keySpaceOf(this.#platform).order.drained(Math.min(WRITES_MS, deadline.timeoutMs));
     // Last, as work that winds down may use them.
     this.#closeMaps();
-    this.log.flush();
+    this.log.close();
     return deadline.timeoutMs;
   }
 

@@ -33,6 +33,7 @@ export class WorkLog {
   readonly #batches = new Map<string, Batch>();
   readonly #series = new Map<string, { count: number; firstAt: number; lastAt: number }>();
   #timer: Timer | undefined;
+  #isClosed = false;
   #exitHook: Timer | undefined;
 
   constructor(host: Host) {
@@ -47,11 +48,8 @@ export class WorkLog {
       if (batch.count++ < REPORTS_MAX) batch.names.push(name);
     } else if (isWanted && this.#host.observe !== undefined) {
       this.#batches.set(cause, { text, names: [name], count: 1 });
-      const flush = (): void => this.flush();
-      // A program may exit as soon as the signal of its lease fires.
-      this.#exitHook ??= this.#host.atExit?.(flush);
-      // A test reads the warnings without letting more time pass.
-      this.#timer ??= this.#host.whenSettled?.(flush) ?? this.#host.clock.setTimer(BATCH_MS, flush);
+      if (this.#isClosed) this.flush();
+      else this.#flushSoon();
     }
   }
 
@@ -82,6 +80,12 @@ export class WorkLog {
     );
   }
 
+  /** A closed handle must have no timer, so the reports of late tasks are logged at once. */
+  close(): void {
+    this.#isClosed = true;
+    this.flush();
+  }
+
   /** Logs the waiting reports now. */
   flush(): void {
     this.#timer?.cancel();
@@ -95,6 +99,14 @@ export class WorkLog {
       const rest = ` (the same goes for ${others.map((one) => shown(one)).join(", ")}${more})`;
       this.#host.observe?.({ kind: "task", subject, text: count === 1 ? text : text + rest });
     }
+  }
+
+  #flushSoon(): void {
+    const flush = (): void => this.flush();
+    // A program may exit as soon as the signal of its lease fires.
+    this.#exitHook ??= this.#host.atExit?.(flush);
+    // A test reads the warnings without letting more time pass.
+    this.#timer ??= this.#host.whenSettled?.(flush) ?? this.#host.clock.setTimer(BATCH_MS, flush);
   }
 
   #count(cause: string): number {
