@@ -112,7 +112,7 @@ test("Watch: it reports each change once and in order, however late it is read",
   );
   // Few watches are read so late that their changes are compacted.
   for (let round = 0; round < 20 && (round === 0 || compacted === 0); round++) {
-    fc.assert(property, { numRuns: 120, seed: 1 });
+    fc.assert(property, { numRuns: 120, seed: round });
   }
   assert.ok(compacted > 0, `${compacted} watches were too late`);
 });
