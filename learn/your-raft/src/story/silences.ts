@@ -4,6 +4,7 @@
  */
 
 import type { Call, Demand, EventOf, Run } from "../world/run.ts";
+import { rpcOf } from "./rpc.ts";
 
 /** A leader sends heartbeats more often than this, and a candidate asks all its peers at once. */
 const SILENCE_MS_MIN = { leader: 350, candidate: 100 };
@@ -40,8 +41,10 @@ export function silencesOf({ events }: Run, demand: Demand): Silence[] {
           send.at < Math.min(to, from + HEARTBEAT_MS) &&
           endOf(send) > Math.max(from, to - HEARTBEAT_MS),
       );
-      const toPeer = open.findLast(({ call }) => state.isLeader && call.to === peer);
-      const send = toPeer ?? open.findLast(({ at }) => at >= state.at);
+      const toPeer = open.filter(({ call }) => state.isLeader && call.to === peer);
+      // A new leader often has a vote request open, but that rarely holds up its heartbeats.
+      const append = toPeer.findLast(({ call }) => rpcOf(call)?.kind === "append");
+      const send = append ?? toPeer.at(-1) ?? open.findLast(({ at }) => at >= state.at);
       return send ? [{ state, peer, ms: to - from, send, waitedMs: endOf(send) - send.at }] : [];
     });
   });

@@ -52,7 +52,7 @@ function settingText({ plan, sample }: Run, { since, servers }: Demand): string 
     sample && `This scenario stalls with ${sample.stalls} of ${sample.seeds} seeds.`,
     plan.scenario && `It resembles the course's ${SCENARIOS[plan.scenario].test}.`,
     `The wait begins at ${Math.round(since)} ms, with ${serversText(away)} cut off.`,
-    "A call to a server that is cut off takes up to 7 s.",
+    away.length > 0 && "A call to a server that is cut off takes up to 7 s.",
     isUnreliable && "A tenth of the messages is lost, and a reply can take 2.2 s.",
   ]
     .filter(Boolean)
