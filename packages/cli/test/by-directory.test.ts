@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { CertificateAuthority, freePorts, tmpDir } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts, startCli, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { findMember, RunningMember } from "holdfast/internal";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
@@ -52,6 +52,24 @@ test("commands reach a member with TLS, whose certificate isn't for loopback", a
   assert.match(await run("status"), /leader/);
   assert.match(await run("member", "list"), /1 +leader +localhost/);
   assert.match(await outputOf("jobs", "--dir", dir), /add --tls-certificate/);
+});
+
+test("watch and page follow the member to its next port", async (t) => {
+  const dir = tmpDir(t);
+  await using host = await share({ dir, log });
+  await using worker = await share({ dir, log });
+  const put = (value: string) => worker.kv.put("color", value, { timeoutMs: 60_000 });
+  const revision = await put("red");
+  const watch = startCli(t, ["watch", "color", `--revision=${revision}`, "--dir", dir]);
+  const page = startCli(t, ["page", "--listen=127.0.0.1:0", "--dir", dir]);
+  const [, url = ""] = await page.prints(/(http:\S+)\s/);
+  await watch.prints(/red/);
+
+  await host.close();
+  await put("blue");
+
+  await watch.prints(/blue/);
+  await eventually("the page has a member", async () => (await fetch(`${url}/live/store`)).ok);
 });
 
 test("a directory never leads to another cluster, and looking changes nothing", async (t) => {

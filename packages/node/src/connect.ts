@@ -172,6 +172,11 @@ export function storeOf(client: object): StorePort {
   return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).store;
 }
 
+/** Tells a client from {@link connect} that its member has moved to this address. */
+export function redirect(client: object, address: string): void {
+  ConnectedClient.portOf(client as ConnectedClient<object, object, object>).redirect([address], 0);
+}
+
 /** Why a client from {@link connect} has no member. See `MemberLink.troubleReasons`. */
 export function troubleReasonsOf(client: object): readonly string[] {
   return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).troubleReasons;

@@ -27,7 +27,7 @@ export {
 } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
-export { storeOf, troubleReasonsOf } from "./connect.ts";
+export { redirect, storeOf, troubleReasonsOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 export { openDryDisk } from "./disk/dry-disk.ts";
@@ -120,7 +120,7 @@ export {
 } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { announce } from "./sharing/announce.ts";
-export { findMember } from "./sharing/find-member.ts";
+export { findMember, followMember } from "./sharing/find-member.ts";
 export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
 export { performance } from "./system/performance.ts";

@@ -11,7 +11,7 @@ import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
 import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./observing/logger.ts";
-import { checkOptionsOf } from "./settings/check-options.ts";
+import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-options.ts";
 import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
@@ -109,7 +109,29 @@ export async function open<
 }
 
 /** Throws `NodeConfigError` unless the options say which member this is, and where. */
-export function checkMembers(
+/** Throws the `NodeConfigError` that `open` would throw for these values, and opens nothing. */
+export function checkAhead(settings: OpenOptions<object, object, object>): void {
+  // With discovery, the number and the address are known only once the directory is open.
+  const own: Partial<typeof settings> = settings.discover === undefined ? settings : {};
+  checkMembers(own);
+  const { id = 1, members, listen } = own;
+  const peers = { ...members, [id]: members?.[id] ?? listen ?? ALONE };
+  try {
+    checkSettings(
+      optionsFor("openNode", {
+        ...settings,
+        id,
+        peers,
+        listen: listen ?? ALONE,
+        machine: undefined,
+      }),
+    );
+  } catch (error) {
+    throw inOpenTerms(error, "listen");
+  }
+}
+
+function checkMembers(
   options: Pick<OpenOptions<never, never, never>, "id" | "members" | "listen">,
 ): void {
   const { id = 1, members, listen } = options;

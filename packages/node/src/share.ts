@@ -18,8 +18,8 @@ import { addressFlaw } from "./network/address.ts";
 import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
 import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
 import type { NodeStatus } from "./observing/node-status.ts";
-import { checkMembers, type OpenOptions } from "./open.ts";
-import { checkLog, checkOptionsOf, need } from "./settings/check-options.ts";
+import { checkAhead, type OpenOptions } from "./open.ts";
+import { checkOptionsOf } from "./settings/check-options.ts";
 import { tlsFor } from "./settings/discover.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { Worker, type WorkerSettings } from "./sharing/worker.ts";
@@ -48,8 +48,8 @@ type WorkerCalls = {
 
 /**
  * All workers wait while the next host replays the log since the last snapshot. With the default of
- * `open`, that takes seconds even for a small state. A large state ignores this trigger until its
- * log is as large.
+ * `open`, that takes seconds even for a small state. This doesn't make a member save a large state
+ * more often, because it waits until the log is as large as the state.
  */
 const SNAPSHOT_ENTRIES = 1000;
 
@@ -111,15 +111,26 @@ async function openWorker<S extends object, C extends object, Q extends object>(
 /** A worker may call `open` only after days, so a mistake in its options has to show before. */
 function checked(settings: WorkerSettings): WorkerSettings {
   checkOptionsOf("open", settings);
-  const { dir, backup } = settings;
-  need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
-  checkLog(settings.log);
-  if (backup !== undefined) checkBackup(backup, dir);
+  checkAhead(settings);
+  if (settings.backup !== undefined) checkBackup(settings.backup, settings.dir);
   const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
-  if (discover === undefined) checkMembers(settings);
   const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
-  // The program may change its working directory before it takes over.
-  return { ...settings, dir: resolve(dir), discover, snapshot: { everyEntries, ...snapshot } };
+  return { ...withAbsolutePaths(settings), discover, snapshot: { everyEntries, ...snapshot } };
+}
+
+/** The program may change its working directory before it takes over. */
+function withAbsolutePaths(settings: WorkerSettings): WorkerSettings {
+  const { dir, backup, tls, trace } = settings;
+  const files = Object.entries(tls ?? {}).flatMap(([name, path]) =>
+    name.endsWith("File") && typeof path === "string" ? [[name, resolve(path)]] : [],
+  );
+  return {
+    ...settings,
+    dir: resolve(dir),
+    backup: backup && { ...backup, dir: resolve(backup.dir) },
+    tls: tls && { ...tls, ...Object.fromEntries(files) },
+    trace: trace && resolve(trace),
+  };
 }
 
 /** A worker may dial its member on loopback, but the certificate is for the member's own name. */

@@ -194,6 +194,8 @@ describe("share", { concurrency: 3 }, () => {
       [{ discover: "localhost:7101" }, /^discover: is localhost:7101 here, but not set/],
       [{ tls }, /^tls: is set here, but not set/],
       [{ members }, /^id: is missing/],
+      [{ listen: "nonsense" }, /^listen: /],
+      [{ timing: { heartbeatMs: -1 } }, /^timing.heartbeatMs: /],
       [{ priority: -1 }, /^priority: /],
       [{ dir: "" }, /^dir: must name a directory/],
     ] as const) {
@@ -293,6 +295,38 @@ describe("share", { concurrency: 3 }, () => {
     await eventually("the number stays", () => worker.status().host?.id === ofHost.id);
     const isNew = (name: string): boolean => name.endsWith(".snap") && !before.includes(name);
     await eventually("a new backup", () => readdirSync(rest.backup.dir).some(isNew));
+  });
+
+  test("a host without a machine leaves the member to a worker that has one", async (t) => {
+    const scene = new SharedDirectory(t);
+    const plain = await scene.start("plain");
+
+    const worker = await scene.start("with a machine", { machine: first });
+
+    assert.equal(await worker.with(PATIENT).do.add(), 1);
+    await plain.kv.put("a", "b", PATIENT);
+    assert.equal(scene.failures.size, 0);
+  });
+
+  test("a host whose code replays the log differently leaves the member to the earlier code", async (t) => {
+    const scene = new SharedDirectory(t);
+    const code = `const { share, machine } = await import(process.argv[1]);
+      const commands = { add: (state) => ++state.total, reset: (state) => (state.total = 0) };
+      const worker = await share({ dir: process.argv[2], machine: machine({ state: () => ({ total: 0 }), commands }) });
+      for (let nth = 0; nth < 20; nth++) await worker.with({ timeoutMs: Infinity }).do.add();
+      process.kill(process.pid, "SIGKILL");`;
+    const host = new Program(nodeEval(code, installedUrl("holdfast"), scene.dir), { t });
+    await host.exited;
+    const add = (state: { total: number }) => (state.total += 2);
+    const changed = await scene.start("changed", {
+      machine: { ...first, commands: { ...first.commands, add } },
+    });
+    await assert.rejects(changed.with(PATIENT).do.add(), { reason: "differs" });
+
+    const earlier = await scene.start("earlier", { machine: first });
+    await scene.untilHost("earlier");
+
+    assert.equal(await earlier.with(PATIENT).do.add(), 21);
   });
 
   test("a frozen host keeps the directory, and the others name its process", async (t) => {

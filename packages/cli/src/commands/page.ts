@@ -6,7 +6,12 @@ import { failWith } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
-import { addressesOf, CLUSTER_FLAGS, clusterTls } from "../remote/cluster-flags.ts";
+import {
+  addressesOf,
+  CLUSTER_FLAGS,
+  clusterTls,
+  directoryMemberOf,
+} from "../remote/cluster-flags.ts";
 import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
@@ -33,7 +38,9 @@ export const page: Command = {
     const options = { address: listen, names, servers, tls, onLine: printLine };
     const server = await PageServer.open(options).catch(failWith);
     printLine(`open http://${server.address} in a browser; Ctrl-C ends it`);
+    const moves = directoryMemberOf(settings)?.follow((moved) => server.moveTo(moved));
     await stop.requested;
+    await moves?.close();
     await server.close();
     return 0;
   },

@@ -1,11 +1,17 @@
 /** Runs a command as a client of the cluster. */
 
 import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknown } from "holdfast";
-import { troubleReasonsOf } from "holdfast/internal";
+import { redirect, troubleReasonsOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
 import { printError } from "../program/output.ts";
-import { addressesOf, CLUSTER_FLAGS, clusterTls, unreached } from "./cluster-flags.ts";
+import {
+  addressesOf,
+  CLUSTER_FLAGS,
+  clusterTls,
+  directoryMemberOf,
+  unreached,
+} from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
 
 export const CLIENT_FLAGS: readonly Flag[] = [
@@ -38,7 +44,9 @@ export async function withClient<T>(
   const timeoutMs = timeoutOf(settings);
   try {
     const client = await reach(settings, names, timeoutMs);
-    const result = await use(client, { timeoutMs }).catch((error: unknown) => {
+    const moves = directoryMemberOf(settings)?.follow((address) => redirect(client, address));
+    const used = use(client, { timeoutMs }).finally(() => moves?.close());
+    const result = await used.catch((error: unknown) => {
       const isBare = isUnanswered(error) && troubleReasonsOf(client).includes("no-machine");
       // There may be no majority, for which closing would wait in vain.
       void client.close();

@@ -58,7 +58,7 @@ export const CLUSTER_FLAGS: readonly Flag[] = [
 
 /** What to do if no cluster was named, and that of `holdfast cluster` isn't running. */
 export const UNNAMED_REMEDY =
-  "start one with holdfast cluster, or name yours with --members or HOLDFAST_MEMBERS";
+  "start one with holdfast cluster, or name yours with --members or HOLDFAST_MEMBERS, or with --dir";
 
 /** The first port of each kind in `holdfast cluster`. */
 const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
@@ -96,6 +96,11 @@ export async function addressesOf(
 export async function namedEndpoints(settings: Settings): Promise<readonly Endpoint[]> {
   const dir = settings.get(DIR_FLAG.name);
   return dir === undefined ? givenAddresses(settings) : await endpointsIn(dir, settings);
+}
+
+/** Undefined unless {@link addressesOf} has found the member by its directory. */
+export function directoryMemberOf(settings: Settings): DirectoryMember | undefined {
+  return byDirectory.get(settings);
 }
 
 /** The addresses in the flags. Throws `UsageError`. */

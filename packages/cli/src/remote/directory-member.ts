@@ -4,6 +4,7 @@ import {
   callAt,
   DEFAULT_DIR,
   findMember,
+  followMember,
   pathIn,
   shown,
   tlsFor,
@@ -19,6 +20,8 @@ export interface DirectoryMember {
   readonly address: string;
   /** The address that the member's certificate is for. `address` may be on loopback instead. */
   readonly namedAddress: string;
+  /** A member without a fixed port gets a new one whenever another worker takes over. */
+  readonly follow: (onMove: (address: string) => void) => { close(): Promise<void> };
 }
 
 const ANSWER_MS = 5000;
@@ -56,7 +59,8 @@ export async function memberIn(dir: string, tls: TlsOptions | undefined): Promis
     if (Object(error).code === "CALL_REFUSED" && member.hasAuth) return member;
     throw unreached(`it can't be reached: ${namingTlsFlags(lineOf(error))}`);
   });
-  if (Object(status).clusterId === clusterId) return { address, namedAddress };
+  if (Object(status).clusterId === clusterId)
+    return { address, namedAddress, follow: (onMove) => followMember(dir, member, onMove) };
   throw unreached(`another cluster answers at ${address}: run this command in its container`);
 }
 

@@ -60,6 +60,13 @@ export function checkObject(given: object, names: readonly string[], path?: stri
 
 /** Checks all options of a node, and converts them to the core's configuration. */
 export function checkOptions(options: NodeOptions<AnyMachine>): RaftConfig {
+  const config = checkSettings(options);
+  checkMachine(options.machine);
+  return config;
+}
+
+/** Like `checkOptions`, without the machine. */
+export function checkSettings(options: NodeOptions<unknown>): RaftConfig {
   checkOptionsOf("openNode", options);
   const { id, dir, listen, trace } = options;
   need(isNumber(id), "id", NUMBER_RULE, id);
@@ -69,7 +76,6 @@ export function checkOptions(options: NodeOptions<AnyMachine>): RaftConfig {
   need(isTraceOk, "trace", "must name a file", trace);
   if (options.tls !== undefined) checkTls(options.tls);
   checkLog(options.log);
-  checkMachine(options.machine);
   const members = membersOf(checkPeers(options));
   try {
     return makeConfig({ id, members, ...numbersFor("core", options) });
@@ -106,7 +112,7 @@ function checkNumber(path: string, value: number | undefined, { min, rule }: Num
   need(isInRange, path, `must be a whole number, ${min} or more`, value);
 }
 
-function checkPeers({ id, peers }: NodeOptions<AnyMachine>): readonly NodeId[] {
+function checkPeers({ id, peers }: NodeOptions<unknown>): readonly NodeId[] {
   need(typeof peers === "object" && peers !== null, "peers", "must map ids to addresses", peers);
   const addresses: string[] = [];
   const ids: NodeId[] = [];

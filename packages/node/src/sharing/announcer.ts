@@ -54,6 +54,11 @@ export class Announcer {
     this.#removeSocket = await listenAsHost(directory, (socket) => this.#add(socket));
   }
 
+  /** The other workers. */
+  get candidates(): readonly Candidate[] {
+    return [...this.#listeners.values()].flatMap(({ hello }) => hello?.candidate ?? []);
+  }
+
   /** The member has started. */
   announce(member: Announced): void {
     this.#member = member;
@@ -110,7 +115,7 @@ export class Announcer {
   }
 
   #send(): void {
-    const candidates = [...this.#listeners.values()].flatMap(({ hello }) => hello?.candidate ?? []);
+    const { candidates } = this;
     if (!candidates.some(({ isClosing }) => isClosing)) this.#onNoneClosing?.();
     if (this.#listeners.size === 0 && this.#ownWorker === undefined) return;
     const { pid } = process;

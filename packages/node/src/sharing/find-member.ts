@@ -2,6 +2,7 @@
 
 import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { dialHost } from "./host-socket.ts";
+import { HostWatch } from "./host-watch.ts";
 import { type MemberNotice, type Notice, readMessages, writeMessage } from "./notices.ts";
 
 /**
@@ -24,4 +25,22 @@ export async function findMember(
   await new Promise((resolve) => socket.once("close", resolve));
   clearTimeout(timer);
   return found;
+}
+
+/**
+ * Calls `onMove` whenever a later host runs this cluster's member at another address. That goes on
+ * until `close`, and doesn't keep the process alive.
+ */
+export function followMember(
+  dir: string,
+  { address: first, clusterId }: Pick<MemberNotice, "address" | "clusterId">,
+  onMove: (address: string) => void,
+): Pick<HostWatch, "close"> {
+  let address = first;
+  const onNotice = (notice: Notice | undefined): void => {
+    if (notice?.member?.clusterId !== clusterId || notice.member.address === address) return;
+    ({ address } = notice.member);
+    onMove(address);
+  };
+  return new HostWatch(dir, { hello: () => ({}), onNotice });
 }

@@ -6,7 +6,7 @@
 
 import type { Socket } from "node:net";
 import { JoinedSignal, pause } from "@holdfast/cluster/internal";
-import type { Clock } from "@holdfast/replica";
+import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { userOf } from "../disk/directory-lock.ts";
 import { backgroundClock } from "../system/clock.ts";
@@ -37,19 +37,21 @@ export class HostWatch {
   readonly #stopped = new JoinedSignal();
   readonly #ended: Promise<void>;
   #socket: Socket | undefined;
-  #heardAt: number = this.#clock.now();
+  #silence: Timer | undefined;
+  #isOverdue = false;
   #freeSince: number | undefined;
 
   /** Calls `events` later, never at once. */
   constructor(dir: string, events: HostEvents) {
     this.#dir = dir;
     this.#events = events;
+    this.#heard();
     this.#ended = this.#run();
   }
 
   /** The holder is frozen, or doesn't announce a member, like a release before 0.8. */
   get isSilent(): boolean {
-    return this.holder !== undefined && this.#clock.now() > this.#heardAt + SILENT_MS;
+    return this.holder !== undefined && this.#isOverdue;
   }
 
   /** Sends the current `hello` to the host. */
@@ -61,8 +63,21 @@ export class HostWatch {
   /** Waits for a pending `onFree`, and rejects if that does. */
   close(): Promise<void> {
     this.#stopped.fire();
+    this.#silence?.cancel();
     this.#socket?.destroy();
     return this.#ended;
+  }
+
+  /** If this process was blocked, the second timer lets it read the notices that have arrived. */
+  #heard(): void {
+    this.#isOverdue = false;
+    this.#silence?.cancel();
+    if (this.#stopped.aborted) return;
+    this.#silence = this.#clock.setTimer(SILENT_MS, () => {
+      this.#silence = this.#clock.setTimer(POLL_MS_MAX, () => {
+        this.#isOverdue = true;
+      });
+    });
   }
 
   async #run(): Promise<void> {
@@ -82,7 +97,7 @@ export class HostWatch {
     this.#freeSince ??= this.#clock.now();
     const hasTried = (await this.#events.onFree?.(this.#clock.now() - this.#freeSince)) === true;
     if (hasTried) this.#freeSince = undefined;
-    this.#heardAt = this.#clock.now();
+    this.#heard();
     return hasTried;
   }
 
@@ -94,7 +109,7 @@ export class HostWatch {
     let isHeard = false;
     readMessages<Notice>(socket, (notice) => {
       isHeard = true;
-      this.#heardAt = this.#clock.now();
+      this.#heard();
       this.#events.onNotice(notice);
     });
     this.#socket = socket.unref();

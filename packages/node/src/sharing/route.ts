@@ -18,7 +18,7 @@ export class Route {
     this.clusterId = clusterId;
   }
 
-  /** A member without a cluster isn't dialed, as nothing would tell it from one of another. */
+  /** It dials a member only once that has a cluster id, by which the client can recognize it. */
   leadTo(member: MemberNotice | undefined): void {
     this.clusterId ||= member?.clusterId ?? 0;
     const address = member?.clusterId ? member.address : undefined;

@@ -9,7 +9,7 @@ import type { CloseOptions } from "@holdfast/cluster";
 import { latch } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs, isError } from "@holdfast/replica/internal";
-import { type Member, RunningMember } from "../member/running-member.ts";
+import { type Member, type MemberParts, RunningMember } from "../member/running-member.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
 import type { Notice } from "./notices.ts";
@@ -43,6 +43,8 @@ export class Takeover {
   isOpening = false;
   /** Why this process couldn't run the member at its last try. */
   error: Error | undefined;
+  /** When it last ran the member, that member could serve no command. */
+  isUnfit = false;
   readonly #parts: TakeoverParts;
   readonly #clock: Clock = systemClock();
   /** Opens at `close`, or when the member stops. This process never runs one again after that. */
@@ -52,6 +54,8 @@ export class Takeover {
   /** This worker tries once the directory has been free for this time. */
   #turnMs = 0;
   #failures = 0;
+  /** The workers to which this one has left the member, by the times of their starts. */
+  readonly #offered = new Set<number>();
 
   constructor(parts: TakeoverParts) {
     this.#parts = parts;
@@ -93,9 +97,14 @@ export class Takeover {
   }
 
   async #host(member: Hosted): Promise<void> {
-    const announcer = RunningMember.partsOf(member)?.announcer;
-    announcer?.follow(this.#parts.onNotice);
-    await this.#end.opened;
+    const parts = RunningMember.partsOf(member);
+    const announcer = parts?.announcer;
+    const yielded = latch();
+    announcer?.follow((notice) => {
+      this.#parts.onNotice(notice);
+      if (parts && this.#findsBetterHost(parts)) yielded.open();
+    });
+    await Promise.race([this.#end.opened, yielded.opened]);
     try {
       // When all workers stop, each would otherwise start the member just for its last calls.
       if (!this.#hasStopped) await announcer?.untilNoneIsClosing(LINGER_MS);
@@ -107,6 +116,25 @@ export class Takeover {
       this.member = undefined;
       this.#parts.onNotice(undefined);
     }
+  }
+
+  /**
+   * A member can open and still serve no command: its code has no machine, or has replayed the log
+   * differently. Each other worker with a machine then gets one chance, so this can't go round.
+   */
+  #findsBetterHost({ port: { machine }, announcer }: MemberParts): boolean {
+    const { version, agreed } = machine.application;
+    this.isUnfit = version === 0 || machine.agreement.verdicts.loneRefusal !== undefined;
+    if (!this.isUnfit) return false;
+    const untried = announcer.candidates.filter(
+      (one) =>
+        one.version >= Math.max(1, agreed?.version ?? 0) &&
+        !one.hasFailed &&
+        !one.isClosing &&
+        !this.#offered.has(one.since),
+    );
+    for (const { since } of untried) this.#offered.add(since);
+    return untried.length > 0;
   }
 
   #onRefused(error: Error): void {

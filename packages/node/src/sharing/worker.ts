@@ -30,7 +30,8 @@ const WARN_AFTER_MS = 5000;
 const NEEDS_TLS =
   "is missing, but the cluster has auth enabled, and so serves workers only by their " +
   "certificate: turn on TLS for all members, or call open in a single process";
-const REPLACED = "now belongs to another cluster, as after a restore: restart this process";
+const REPLACED =
+  "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
 
 export class Worker {
   readonly route: Route;
@@ -108,14 +109,16 @@ export class Worker {
     const dir = shown(this.#settings.dir);
     const { pid, member } = this.#notice ?? {};
     const holder = pid === undefined ? this.#watch.holder : `process ${pid}`;
-    if (this.#watch.isSilent) return `${holder} has ${dir}, but doesn't answer: resume or stop it`;
+    const older = pid === undefined ? ", or update its Holdfast" : "";
+    if (this.#watch.isSilent)
+      return `${holder} has ${dir}, but doesn't answer: resume or stop it${older}`;
     if (this.#failure) return `the member in ${dir} can't be used: ${this.#failure.message}`;
     if (member === undefined) return `${holder ?? "a worker"} is starting the member in ${dir}`;
     const trouble = member.trouble === undefined ? "" : `, and ${member.trouble}`;
     return `the member in ${dir} runs in ${holder}${trouble}`;
   }
 
-  /** If not, a name that the members lack was removed by a later version, and won't come back. */
+  /** A worker with older code mustn't wait for a missing command, as a later version removed it. */
   get hasCurrentMachine(): boolean {
     return this.#version >= this.#runningVersion;
   }
@@ -156,7 +159,7 @@ export class Worker {
 
   #hello(): Hello {
     const isClosing = this.#closing !== undefined;
-    const hasFailed = this.#takeover.error !== undefined;
+    const hasFailed = this.#takeover.error !== undefined || this.#takeover.isUnfit;
     return { candidate: { since: this.#since, version: this.#version, isClosing, hasFailed } };
   }
 
@@ -193,7 +196,7 @@ export class Worker {
     if (clusterId !== 0 && member.clusterId !== 0 && member.clusterId !== clusterId) {
       return new NodeConfigError("dir", `${shown(this.#settings.dir)} ${REPLACED}`);
     }
-    // If running workers failed and exited, no member would be left to disable auth again.
+    // Only a starting worker fails. If running ones exited too, nobody could disable auth again.
     if (this.#start !== undefined && member.hasAuth && !member.hasTls) {
       return new NodeConfigError("tls", NEEDS_TLS);
     }

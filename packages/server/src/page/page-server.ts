@@ -48,6 +48,11 @@ export class PageServer {
     return formatAddress(this.#api.address);
   }
 
+  /** The member that this page was opened for now has this peer address. */
+  moveTo(address: string): void {
+    this.#page.servers.moveTo(address);
+  }
+
   /** Shows an event that no server reports. */
   addEvent(event: ServerEvent): void {
     this.#page.events.add(event);

@@ -11,7 +11,7 @@ const FRESH_MS = 1000;
 const PATIENCE_MS = 100;
 
 export class WatchedServers {
-  readonly #given: readonly WatchedServer[];
+  #given: readonly WatchedServer[];
   /** The other voters, at their peer addresses. */
   #found: readonly WatchedServer[] = [];
   readonly #watching: Watching;
@@ -27,6 +27,11 @@ export class WatchedServers {
 
   get all(): readonly WatchedServer[] {
     return [...this.#given, ...this.#found];
+  }
+
+  /** Watches this peer port in place of the given servers. */
+  moveTo(address: string): void {
+    this.#given = [new WatchedServer({ address, kind: "peer" }, this.#watching)];
   }
 
   /** Asks all servers for their status, and waits for those that answer quickly. */
