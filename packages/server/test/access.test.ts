@@ -158,12 +158,14 @@ async function assertRoutes(url: string, metrics: string, alice: string): Promis
   for (const [path, { method }] of routes) {
     // The checks of /readyz and the like share its row.
     const who = whoMay("client", path.replace(/^(\/\w+z)\/.*/, "$1")) as keyof typeof statuses;
-    const body = method === "POST" ? JSON.stringify({ key: base64("a/1") }) : undefined;
+    const body = method === "POST" ? JSON.stringify({ key: base64("a/1"), name: "a" }) : undefined;
     const seen: number[] = [];
     for (const authorization of ["", alice, `Basic ${base64("root:root:secret")}`]) {
       seen.push((await ask(url + path, { headers: { authorization }, body })).status);
     }
-    assert.deepEqual(seen, statuses[who], path);
+    // This cluster has no schedule, so whoever passes the guard of a job's route is told that.
+    const passed = path.startsWith("/jobs/") ? 404 : 200;
+    assert.deepEqual(seen, statuses[who].with(-1, passed), path);
     assert.equal((await ask(metrics + path, { body })).status, who === "anyone" ? 200 : 404, path);
   }
   assert.equal(whoMay("metrics", "/metrics"), "anyone");
