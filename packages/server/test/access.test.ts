@@ -209,7 +209,9 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   const headers = { authorization: await signIn(url, "root") };
   await eventually("the page shows both members", async () => {
     const page = Object(await (await fetch(`${other}/live/store`, { headers })).json());
-    return page.machines?.length === 2 && /before.*things/.test(JSON.stringify(page));
+    return (
+      page.machines?.length === 2 && /before.*things/.test(JSON.stringify([page.locks, page.maps]))
+    );
   });
   await lease.release();
   await assertMembersPass(cluster);

@@ -179,6 +179,7 @@ test("GET /store shows leases with their keys, and watches", async () => {
       compactedRevision: -1,
       leaseCount: 2,
       jobLeaseCount: 0,
+      problems: [],
       watcherCount: 1,
     });
     assert.ok(historyBytes > 0);
