@@ -415,7 +415,7 @@ export const UNSIMULATED_LIMITS = {
   "inherited-upgrade-of-large-state": {
     condition: "a machine inherits `upgrade`, and the state is too large to try that on a copy",
     page: "reference/api.md",
-    sentence: "They can then miss the mistake if `upgrade` has two parameters.",
+    sentence: "They can miss it if `upgrade` has two parameters, and the state exceeds 8 MiB",
   },
   "rolled-back-schedule": {
     condition: "only a release that was rolled back had the schedule, which looks like an outage",

@@ -83,9 +83,7 @@ export class LeaseForecast {
    * The response to a renewal whose entry has this log time, if it certainly succeeds. A single
    * renewal that may be lost gets none, because its holder may rely on the whole time to live.
    */
-  responseTo(
-    renewal: Omit<ComingCommand, "isCertain">,
-  ): CommandResponse | undefined {
+  responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined {
     const { command, timeMs } = renewal;
     const revision = this.#commands.writer.revision - 1;
     const ids = this.#permitted(renewal);
