@@ -123,6 +123,18 @@ test("locks shows locks, leaders and semaphores with holders, tokens and waiters
   await waiting;
 });
 
+test("a line of locks ends with the lease in a script, and with the age in a terminal", async (t) => {
+  await using _lock = await member.lock("aged");
+  const [{ holders }] = JSON.parse(await holdfast("locks", "aged", "--json"));
+  assert.equal(typeof holders[0].ageMs, "number");
+  const { isTTY } = process.stdout;
+  t.after(() => Object.assign(process.stdout, { isTTY }));
+  process.stdout.isTTY = false;
+  assert.match(await holdfast("locks", "aged"), new RegExp(`lease\n.* ${holders[0].lease}\n$`));
+  process.stdout.isTTY = true;
+  assert.match(await holdfast("locks", "aged"), /lease +for at least\n.* \d+ s\n$/);
+});
+
 test("ask shows maps and bigints, and a refusal in one line", async () => {
   assert.equal(await holdfast("ask", "balance", '"ann"'), `${2n ** 70n}n\n`);
   const json = `{"accounts":{"ann":"${2n ** 70n}"},"byId":[[1,["NaN","\\u009b"]]]}\n`;

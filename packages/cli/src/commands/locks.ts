@@ -34,8 +34,7 @@ export const locks: Command = {
         () => held,
       );
     });
-    const header = ["name", "kind", "state", "holder", "token", "lease", "for at least"];
-    printLine(settings.has("json") ? jsonOf(names) : table(header, names.flatMap(rowsOf)));
+    printLine(settings.has("json") ? jsonOf(names) : tableOf(names));
     return 0;
   },
 };
@@ -50,6 +49,14 @@ function withAges(names: readonly HeldName[], ages: LockAges): readonly HeldName
     holders: aged(one.holders, true),
     waiters: aged(one.waiters, false),
   }));
+}
+
+/** Scripts take the lease from the end of a line, so only a terminal gets the column of ages. */
+function tableOf(names: readonly HeldName[]): string {
+  const header = ["name", "kind", "state", "holder", "token", "lease"];
+  if (process.stdout.isTTY) header.push("for at least");
+  const rows = names.flatMap(rowsOf).map((row) => row.slice(0, header.length));
+  return table(header, rows);
 }
 
 /** One for each holder and each waiter. */
