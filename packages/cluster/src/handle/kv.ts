@@ -44,8 +44,8 @@ const WATCHES_SHARE = 3 / 4;
 
 /**
  * Keys and values with etcd's guarantees. Reads return everything that was written before. Calls
- * reject like commands: with `Refused`, `NotDone` or `Unknown`. They leave the keys of locks and
- * jobs alone.
+ * reject like commands: with `Refused`, `NotDone` or `Unknown`. They leave the keys of locks,
+ * `once` and jobs alone.
  */
 export class Kv {
   readonly #store: StorePort;

@@ -133,7 +133,7 @@ export class Jobs {
         ? "the cluster hasn't confirmed that: it may run again"
         : "its lease had ended, and another process has taken the name: " +
           `if the task blocks the event loop, raise ttlMs above ${ttlS * 1000}`;
-    throw new LeaseEnded(`The job ${shown(name)} has run here, but ${why}`, { cause });
+    throw new LeaseEnded(`The task ${shown(name)} has run here, but ${why}`, { cause });
   }
 
   /**

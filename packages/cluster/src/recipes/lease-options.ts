@@ -18,8 +18,8 @@ export interface LockOptions extends LeaseOptions {
 /** Options of `once`. */
 export interface OnceOptions extends LockOptions {
   /**
-   * The job counts as done for at least this long, in ms: 1000 to 10 years, or `Infinity`. The
-   * default is 30 days, and after that the job runs again. A job that is already done keeps the
+   * The task counts as done for at least this long, in ms: 1000 to 10 years, or `Infinity`. The
+   * default is 30 days, and after that the task runs again. One that is already done keeps the
    * expiry that it got then, whatever later calls pass.
    */
   readonly rememberMs?: number | undefined;
