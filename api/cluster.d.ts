@@ -206,10 +206,10 @@ export type NamedInput<C> = {
 
 export type NoCalls = Readonly<Record<never, never>>;
 
-export class NotDone extends Error {
+export class NotDone<Caught = unknown> extends Error {
     readonly code = "NOT_DONE";
     readonly statusCode = 503;
-    readonly reason: (typeof REASONS)[number] | (string & {});
+    readonly reason: ReasonOf<Caught>;
     constructor(reason: string, message: string, options?: {
         readonly cause: unknown;
     });
@@ -526,6 +526,8 @@ type QueriesOf<C> = C extends {
     state(): unknown;
     readonly queries?: infer Q;
 } ? Q : NoCalls;
+
+type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
 
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 

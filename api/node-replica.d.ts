@@ -88,7 +88,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     explain(): readonly string[];
     events({ signal, }?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<NodeEvent>;
+    }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
     get logTimeMs(): number;
     get eventLog(): EventLog;
     onCommitted(listener: (committed: Committed) => void): void;
@@ -254,7 +254,7 @@ export interface NodeOptions<M> {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly Condition[];
+    readonly conditions?: readonly KnownCondition[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -435,7 +435,7 @@ interface ChangePage {
 
 interface ClusterEvent {
     readonly at: number;
-    readonly kind: EventKind;
+    readonly kind: string;
     readonly text: string;
     readonly isTrouble?: boolean;
 }
@@ -701,4 +701,8 @@ type MembersReason = (typeof MEMBERS_REASONS)[number];
 
 type Optional<T> = {
     [Name in keyof T]?: T[Name] | undefined;
+};
+
+type WithKnownKind<Event> = Omit<Event, "kind"> & {
+    readonly kind: EventKind;
 };

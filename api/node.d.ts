@@ -44,7 +44,7 @@ export interface Client<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     status(): ClientStatus;
     events(options?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<ClusterEvent>;
+    }): AsyncIterableIterator<WithKnownKind<ClusterEvent>>;
 }
 
 export interface ClientStatus {
@@ -55,7 +55,7 @@ export interface ClientStatus {
 
 export interface ClusterEvent {
     readonly at: number;
-    readonly kind: EventKind;
+    readonly kind: string;
     readonly text: string;
     readonly isTrouble?: boolean;
 }
@@ -83,7 +83,7 @@ export class ClusterMembers {
 }
 
 export interface Condition {
-    readonly code: ConditionCode | (string & {});
+    readonly code: string;
     readonly text: string;
     readonly remedy: string;
     readonly isTrouble: boolean;
@@ -135,7 +135,7 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     explain(): readonly string[];
     events(options?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<NodeEvent>;
+    }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
     metrics(): string;
 }
 
@@ -194,7 +194,7 @@ export interface NodeEvent extends ClusterEvent {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly Condition[];
+    readonly conditions?: readonly KnownCondition[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -420,46 +420,6 @@ export function systemClock(): Clock;
 
 // Used above, but not exported:
 
-const CONDITIONS: {
-    readonly "values-stuck": readonly ["unready", "resigns", "Free some space, or repair the disk."];
-    readonly stopped: readonly ["unready", "waits", "Correct the error, and restart the process."];
-    readonly closed: readonly ["unready", "waits", "Open the member again."];
-    readonly "no-cluster": readonly ["unready", "waits", "Start the other members, or do as the text says."];
-    readonly "no-leader": readonly ["unready", "waits", "Start a majority of the voters, and check the network."];
-    readonly "no-quorum": readonly ["unready", "waits", "Start the voters that don't answer this leader."];
-    readonly "not-a-member": readonly ["unready", "waits", "Wait if it is joining. Otherwise add it, or stop it."];
-    readonly joining: readonly ["unready", "waits", "Keep all members running, and start or remove other new ones."];
-    readonly busy: readonly ["unready", "waits", "Wait. If it recurs, make the slow command faster."];
-    readonly behind: readonly ["unready", "waits", "Wait. If it lasts, check its CPU, disk and network."];
-    readonly replacing: readonly ["unready", "waits", "Keep the new directory running, and stop the old one."];
-    readonly "disk-full": readonly ["unready", "unfit", "Free some space. The member goes on by itself."];
-    readonly "disk-threads-busy": readonly ["unready", "unfit", "Raise UV_THREADPOOL_SIZE, or use the pool less."];
-    readonly "disk-silent": readonly ["unready", "unfit", "Check the disk, and what else writes to it."];
-    readonly "disk-low": readonly ["ready", "unfit", "Free enough space for a snapshot, or enlarge the disk."];
-    readonly "disk-slow": readonly ["ready", "unfit", "Use a faster disk, or a longer election timeout."];
-    readonly "directory-lost": readonly ["unready", "resigns", "Put it back, or restart this member only."];
-    readonly "process-slow": readonly ["ready", "yields", "Move long work off the event loop, or add CPU."];
-    readonly "peer-unreachable": readonly ["ready", "fit", "Start that member, or check its address and firewall."];
-    readonly "calls-time-out": readonly ["ready", "fit", "Check the link to the leader, and its MTU."];
-    readonly certificate: readonly ["ready", "fit", "Renew or correct the TLS files."];
-    readonly "snapshot-failed": readonly ["ready", "fit", "Correct the cause before the log fills the disk."];
-    readonly "snapshot-damaged": readonly ["ready", "fit", "Check the disk."];
-    readonly "unsafe-settings": readonly ["ready", "fit", "List the other members in its options."];
-    readonly "file-damaged": readonly ["ready", "fit", "Check the disk."];
-    readonly "backup-failed": readonly ["ready", "fit", "Check the directory for backups, and its free space."];
-    readonly "differs-must-rejoin": readonly ["unready", "unfit", "Stop it, move its directory away, and start it."];
-    readonly "differs-quarantined": readonly ["unready", "unfit", "If it lasts, roll back the code or adopt a state."];
-    readonly "differs-suspect": readonly ["unready", "unfit", "Halt the rollout, fix the code, and adopt a state."];
-    readonly differs: readonly ["ready", "unfit", "Fix the code. If the states differ too, adopt one."];
-    readonly "checking-state": readonly ["unready", "unfit", "Wait, and leave the other members running."];
-    readonly "value-awaited": readonly ["unready", "unfit", "Start a member that has the value. Check the disk."];
-    readonly "value-lost": readonly ["ready", "fit", "Recover the value or give it up, as the text says."];
-    readonly "upgrade-failed": readonly ["ready", "fit", "Fix the machine's upgrade, and raise the version again."];
-    readonly quota: readonly ["ready", "fit", "Delete keys, or give all members more space."];
-    readonly heap: readonly ["ready", "fit", "Shrink the state, or give the process more memory."];
-    readonly "earlier-backups": readonly ["ready", "fit", "Restore the earlier cluster if you need its data."];
-};
-
 const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
 
 interface NodeOptions<M> {
@@ -491,8 +451,6 @@ interface TextLogger {
 }
 
 type AnyLogger = Logger | TextLogger;
-
-type ConditionCode = keyof typeof CONDITIONS;
 
 type EventKind = MachineEvent["kind"] | "connected" | "disconnected" | "slow" | "trouble" | "certificate" | "became-leader" | "leader-known" | "became-follower" | "became-candidate" | "stepped-down" | "transfer-began" | "transfer-failed" | "members-changed" | "listening" | "truncated" | "snapshot-taken" | "snapshot-installed" | "recovered" | "progress" | "open-directory" | "build-output" | "data-lost" | "rejected" | "bad-frame" | "refused-message" | "dropped" | "stalled" | "failed" | "missed" | "host" | "started" | (string & {});
 
@@ -559,6 +517,10 @@ type Optional<T> = {
 
 type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
 
+type WithKnownKind<Event> = Omit<Event, "kind"> & {
+    readonly kind: EventKind;
+};
+
 type WorkerCalls = {
     status(): WorkerStatus;
     metrics(): string;
@@ -569,6 +531,6 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: readonly Condition[];
+        readonly conditions: readonly KnownCondition[];
     } | undefined;
 };

@@ -94,6 +94,12 @@ export class CommandFailed extends Error {
 }
 
 /**
+ * `instanceof` narrows to `NotDone<any>`, and there editors complete the reasons. Elsewhere the type
+ * must stay `string`, or a program's `Record<NotDone["reason"], number>` would need every reason.
+ */
+type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
+
+/**
  * The call had no effect and never will have one, so it is safe to try again. Its `reason` says
  * whether that can help.
  *
@@ -102,7 +108,7 @@ export class CommandFailed extends Error {
  * if (error instanceof NotDone) console.warn(`Again in a second: ${error.message}`);
  * ```
  */
-export class NotDone extends Error {
+export class NotDone<Caught = unknown> extends Error {
   readonly code = "NOT_DONE";
   readonly statusCode = 503;
   /**
@@ -143,7 +149,7 @@ export class NotDone extends Error {
    * - `refused`, `failed-call`: A member has refused a client's call, or has failed at it, for a
    *   cause that only the message names.
    */
-  readonly reason: (typeof REASONS)[number] | (string & {});
+  readonly reason: ReasonOf<Caught>;
 
   constructor(reason: string, message: string, options?: { readonly cause: unknown }) {
     super(message, options);

@@ -50,6 +50,7 @@ export {
   Health,
   isDifference,
   isMachineProblem,
+  type KnownCondition,
   raise,
   troubleIn,
   warningsIn,

@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
 import { Deadline, graceOf } from "@holdfast/cluster/internal";
-import type { Condition } from "@holdfast/member/internal";
+import type { KnownCondition } from "@holdfast/member/internal";
 import { checkBackup } from "./backups/backup-settings.ts";
 import { ClientLog } from "./clients/client-log.ts";
 import {
@@ -34,7 +34,7 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: readonly Condition[];
+        readonly conditions: readonly KnownCondition[];
       }
     | undefined;
 };

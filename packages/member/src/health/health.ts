@@ -76,7 +76,7 @@ type ConditionCode = keyof typeof CONDITIONS;
 /** Something that is wrong with a member now. */
 export interface Condition {
   /** A stable name to alert on. The reference lists the codes, and later releases may add some. */
-  readonly code: ConditionCode | (string & {});
+  readonly code: string;
   /** The details, as the predicate of a sentence about the member: "knows no leader". */
   readonly text: string;
   /** What an operator can do about any condition with this code. */
@@ -84,6 +84,14 @@ export interface Condition {
   /** The member isn't ready, so requests should go to others. */
   readonly isTrouble: boolean;
 }
+
+/**
+ * Editors complete these codes. `Condition` itself must keep `string`, or a program's
+ * `Record<Condition["code"], number>` would need every code.
+ */
+export type KnownCondition = Omit<Condition, "code"> & {
+  readonly code: ConditionCode | (string & {});
+};
 
 interface Sources {
   readonly replica: Pick<Replica<unknown>, "space" | "standing" | "status">;

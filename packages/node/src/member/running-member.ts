@@ -10,6 +10,7 @@ import {
 } from "@holdfast/cluster/internal";
 import type { Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
+import type { WithKnownKind } from "../observing/event-kind.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
@@ -44,7 +45,9 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
   /** What is wrong with this member and why, in sentences. Empty if all is well. */
   explain(): readonly string[];
   /** What happens to this member from now on. Ends when it is closed, or when the signal fires. */
-  events(options?: { readonly signal?: AbortSignal | undefined }): AsyncIterableIterator<NodeEvent>;
+  events(options?: {
+    readonly signal?: AbortSignal | undefined;
+  }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
   /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
   metrics(): string;
 }

@@ -2,7 +2,13 @@
 
 import type { MachineEvent } from "@holdfast/cluster/internal";
 
-export type EventKind =
+/**
+ * The exported types of events must keep `string`, or a program's
+ * `Record<NodeEvent["kind"], number>` would need every kind.
+ */
+export type WithKnownKind<Event> = Omit<Event, "kind"> & { readonly kind: EventKind };
+
+type EventKind =
   | MachineEvent["kind"]
   | "connected"
   | "disconnected"

@@ -3,7 +3,6 @@
 import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { systemClock } from "../system/clock.ts";
-import type { EventKind } from "./event-kind.ts";
 import { oneLine } from "./plain-text.ts";
 
 /** One thing that happened to a member or a client, as data and as a sentence for people. */
@@ -14,7 +13,7 @@ export interface ClusterEvent {
    * What happened: `became-leader`, `leader-known`, `stepped-down`, `trouble`, `stalled`, ... The
    * API reference lists them.
    */
-  readonly kind: EventKind;
+  readonly kind: string;
   readonly text: string;
   readonly isTrouble?: boolean;
 }

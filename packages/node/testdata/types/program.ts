@@ -6,10 +6,14 @@
 import {
   type At,
   type Cluster,
+  type ClusterEvent,
+  type Condition,
   connect,
   fromEnv,
   type Machine,
   machine,
+  type NodeEvent,
+  NotDone,
   nextVersion,
   open,
   Refused,
@@ -198,3 +202,29 @@ machine({
   commands: { set: (_state, text: string) => text }, // error: parameters 'text' and 'input'
 });
 machine({ state, commands: { size: 1 } }); // error: 'number' is not assignable
+
+export const byReason: Record<NotDone["reason"], number> = {};
+export const byCode: Record<Condition["code"], number> = {};
+export const byKind: Record<NodeEvent["kind"] | ClusterEvent["kind"], number> = {};
+export class Busy extends NotDone {
+  override readonly reason = "my own";
+}
+
+/** An editor offers the literals of a union, and `string` has none. */
+declare function offers<T>(value: T): (literal: T extends (string extends T ? never : T) ? T : never) => void;
+
+export async function completed(error: unknown) {
+  const [member, client] = [await open({ dir: "data" }), await connect({ members: [] })];
+  if (!(error instanceof NotDone)) throw error;
+  offers(error.reason)("no-leader");
+  const { conditions = [] } = member.status();
+  for (const { code } of conditions) offers(code)("disk-full");
+  for await (const { kind } of client.events()) offers(kind)("connected");
+  for await (const event of member.events()) {
+    offers(event.kind)("became-leader");
+    offers(event.text)("became-leader"); // error: never
+    const named: [NotDone, readonly Condition[], NodeEvent] = [error, conditions, event];
+    // A declaration file must be able to spell out all of these.
+    return { named, error, reason: error.reason, conditions, event, kind: event.kind };
+  }
+}
