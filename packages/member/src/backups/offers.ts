@@ -1,6 +1,6 @@
 /**
  * What the founders tell each other about their backups, and what follows from it (restore-6).
- * Layout: docs/reference/client-protocol.md.
+ * Layout: docs/internals/member-calls.md.
  */
 
 import { listed } from "@holdfast/replica/internal";

@@ -1,4 +1,4 @@
-/** The answer to the call `who`. Layout: docs/reference/client-protocol.md. */
+/** The answer to the call `who`. Layout: docs/internals/member-calls.md. */
 
 import type { NodeId } from "@holdfast/raft";
 import { isNumber } from "@holdfast/replica/internal";
