@@ -22,6 +22,7 @@ export class WriteOrder {
   /** The last one for each single key, and all for ranges. */
   readonly #byKey = new Map<string, Barrier>();
   readonly #ranges = new Set<Barrier>();
+  #onSuccess: (() => void) | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -36,7 +37,10 @@ export class WriteOrder {
     const hasBarriers = this.#byKey.size + this.#ranges.size > 0;
     const before = hasBarriers ? touched.flatMap((keys) => this.#barriersFor(keys)) : [];
     const written = before.length === 0 ? write() : this.#after(before, limits).then(write);
-    const end = (): void => void this.#pending.delete(link);
+    const end = (outcome: unknown): void => {
+      this.#pending.delete(link);
+      if (this.#onSuccess !== undefined && !(outcome instanceof Error)) this.#onSuccess();
+    };
     const ended: Promise<unknown> = written.then(end, end);
     const link = new Link(ended);
     this.#pending.add(link);
@@ -47,10 +51,10 @@ export class WriteOrder {
     return written;
   }
 
-  /** Resolves when the writes that were called have ended, or after `ms`. */
-  async drained(ms: number): Promise<void> {
-    if (this.#pending.size > 0)
-      await settles(this.#clock, Promise.all(this.#pending), { timeoutMs: ms });
+  /** Resolves when the pending writes have ended. Returns undefined if there are none. */
+  drained(onSuccess: () => void): Promise<unknown> | undefined {
+    this.#onSuccess = onSuccess;
+    return this.#pending.size > 0 ? Promise.all(this.#pending) : undefined;
   }
 
   async #after(before: readonly Promise<unknown>[], limits: CallOptions): Promise<void> {

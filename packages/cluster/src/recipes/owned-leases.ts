@@ -219,7 +219,7 @@ export class OwnedLeases {
   async close(
     graceMs: number,
     openStandIn?: () => Promise<StandIn | undefined>,
-  ): Promise<Deadline> {
+  ): Promise<CloseDeadline> {
     const { clock } = this.#platform;
     this.#closing.fire();
     const leases = [...this.#leases];
@@ -238,8 +238,9 @@ export class OwnedLeases {
       lastWrite?.then(onAnswer, () => {});
     }
     const recorded = Promise.all(working.map(({ lease }) => lease.released));
-    // A program that has set its own grace period allows that time to record its jobs too.
-    await (openStandIn ? deadline.wait(recorded, grace) : settles(clock, recorded, grace));
+    // Only a program that has set `graceMs` gets no stand-in. It allows all of that time for
+    // recording the ends of its tasks, even if the cluster is silent.
+    await deadline.wait(recorded, grace, openStandIn === undefined);
     const late = working.filter(({ lease }) => isAtWork(lease));
     const standIn = late.length > 0 ? await openStandIn?.() : undefined;
     for (const { lease, keepMs } of late) {

@@ -170,7 +170,8 @@ export class Recipes {
     // A program that sets a limit relies on the names being free after it.
     const openStandIn = graceMs === undefined ? () => this.#switch.open() : undefined;
     const deadline = await this.#leases.close(graceMs ?? GRACE_MS, openStandIn);
-    await keySpaceOf(this.#platform).order.drained(Math.min(WRITES_MS, deadline.timeoutMs));
+    const written = keySpaceOf(this.#platform).order.drained(deadline.restart);
+    if (written !== undefined) await deadline.wait(written, { timeoutMs: WRITES_MS });
     // Last, as work that winds down may use them.
     this.#closeMaps();
     this.log.close();

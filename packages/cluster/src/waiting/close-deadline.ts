@@ -9,6 +9,8 @@ import { type CallOptions, Deadline } from "./deadline.ts";
 import { settles } from "./signals.ts";
 
 const SILENCE_MS = 3000;
+/** The wait is cut into slices, because only a late timer reveals that the process was blocked. */
+const SLICE_MS = 500;
 
 export class CloseDeadline extends Deadline {
   constructor(clock: Clock) {
@@ -20,13 +22,22 @@ export class CloseDeadline extends Deadline {
     this.endsAt = this.clock.now() + SILENCE_MS;
   };
 
-  /** Resolves when `promise` settles, this deadline passes, or `limits` end the wait. */
-  async wait(promise: Promise<unknown>, limits: CallOptions): Promise<void> {
-    const own = new Deadline(this.clock, limits);
+  /**
+   * Resolves when `promise` settles or `limits` end the wait. Unless `isPatient` is set, it also
+   * resolves when this deadline passes.
+   */
+  async wait(promise: Promise<unknown>, limits: CallOptions, isPatient = false): Promise<void> {
+    const { clock } = this;
+    const own = new Deadline(clock, limits);
     const { signal } = own;
-    const restMs = (): number => Math.min(own.timeoutMs, this.timeoutMs);
-    while (restMs() >= 1 && signal?.aborted !== true) {
-      if (await settles(this.clock, promise, { signal, timeoutMs: restMs() })) return;
+    const restMs = (): number => Math.min(own.timeoutMs, isPatient ? SLICE_MS : this.timeoutMs);
+    for (let hasSettled = false; !hasSettled && restMs() >= 1 && signal?.aborted !== true; ) {
+      const timeoutMs = Math.min(restMs(), SLICE_MS);
+      const dueAt = clock.now() + timeoutMs;
+      hasSettled = await settles(clock, promise, { signal, timeoutMs });
+      // A blocked process can't hear the cluster, so that time doesn't count as silence.
+      const blockedMs = Math.max(0, clock.now() - dueAt);
+      this.endsAt = Math.min(this.endsAt + blockedMs, clock.now() + SILENCE_MS);
     }
   }
 }
