@@ -12,3 +12,11 @@ test("the system clock ignores a fake on the performance of node:perf_hooks", ()
 
   assert.ok(now > 0);
 });
+
+test("a stub that was in place during the import doesn't outlast its removal", async () => {
+  performance.now = () => 0;
+  const fresh = await import(new URL("../src/system/performance.js?again", import.meta.url).href);
+  Reflect.deleteProperty(performance, "now");
+
+  assert.ok(fresh.performance.now() > 0);
+});

@@ -6,15 +6,15 @@
 import { performance as shared } from "node:perf_hooks";
 import { isFakeTimer } from "@holdfast/replica/internal";
 
-/**
- * Beside real timers, a replaced `now` is a wrapper that keeps running. A fake is a property of the
- * object itself, so the prototype still has the real function.
- */
-const { now = shared.now } = isFakeTimer(globalThis.setTimeout)
-  ? Object.getPrototypeOf(shared)
-  : shared;
+/** A fake is a property of the object itself, so the prototype still has the real function. */
+const realNow: () => number = (Object.getPrototypeOf(shared).now ?? shared.now).bind(shared);
+/** A preloaded module may scale both the timers and `now`. That counts until it is undone. */
+const preloaded = isFakeTimer(globalThis.setTimeout) ? undefined : shared.now;
+const preloadedNow = preloaded?.bind(shared) ?? realNow;
 
 export const performance: { readonly now: () => number; readonly timeOrigin: number } = {
-  now: now.bind(shared),
+  get now(): () => number {
+    return shared.now === preloaded ? preloadedNow : realNow;
+  },
   timeOrigin: shared.timeOrigin,
 };
