@@ -15,7 +15,9 @@ export function showAs<T extends object>(
 ): void {
   function toJSON(this: T): object {
     const data = view(this);
-    return data instanceof Map ? Object.fromEntries(data) : data;
+    if (!(data instanceof Map)) return data;
+    // A serializer with a schema, such as Fastify's, may ask a map for its size.
+    return Object.setPrototypeOf(Object.fromEntries(data), { size: data.size });
   }
   // Test runners call this without the third argument, and format the result themselves.
   function inspect(this: T, depth: number | null, options: object, format?: Inspect): unknown {

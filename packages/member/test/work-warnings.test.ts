@@ -27,12 +27,17 @@ function processOn(stage: ClientScene, memberPort?: ClusterPort) {
     observe: ({ text }: { text: string }) => void warnings.push(text),
   };
   const client = memberPort ? undefined : stage.connect();
-  const close = async (waitMs: number) => client?.close(waitMs);
+  const closed = { waitMs: 0 };
+  const close = async (waitMs: number) => {
+    closed.waitMs = waitMs;
+    await client?.close(waitMs);
+  };
   const port = memberPort ?? client ?? assert.fail();
   return {
     cluster: new ClusterHandle({ port, platform, machine: undefined, close }),
     warnings,
     wall,
+    closed,
   };
 }
 
@@ -132,6 +137,32 @@ scene("many schedules that fail at once share a line after the first ten", async
   assert.equal(warnings.length, 11);
 });
 
+scene("each different error of a schedule is logged, also amid many others", async (stage) => {
+  const { cluster, warnings } = processOn(stage);
+  for (let nth = 0; nth < 60; nth++) {
+    const fail = () => Promise.reject(new Error(nth < 30 ? "No database" : `No tenant ${nth}`));
+    cluster.schedule(`job ${nth}`, { everyMs: 60_000 }, fail, { attempts: 1 });
+  }
+
+  await stage.clock.sleep(80_000);
+  await cluster.close();
+
+  assert.equal(new Set(warnings.join().match(/No tenant \d+/g)).size, 30);
+});
+
+scene(
+  "each write that succeeds during close earns the port more time",
+  async (stage, { leader }) => {
+    const { cluster, closed } = processOn(stage, leader.port);
+    const execute = leader.port.store.execute.bind(leader.port.store);
+    leader.port.store.execute = (...all) => stage.clock.sleep(1500).then(() => execute(...all));
+
+    await Promise.all([cluster.kv.put("key", "value"), cluster.close()]);
+
+    assert.equal(Math.round(closed.waitMs), 3000);
+  },
+);
+
 scene(
   "a long graceMs lets close record a job through a long election",
   async (stage, { leader }) => {
@@ -156,6 +187,12 @@ scene("an error of a task keeps its stack", async (_, { leader }) => {
     leader.cluster.lock("order", () => Promise.reject(error)),
     { stack },
   );
+});
+
+scene("the stack of a wrong argument has a caller that doesn't wait", async (_, { leader }) => {
+  const startReport = () => leader.cluster.schedules.run("");
+
+  await assert.rejects(startReport(), { stack: /at startReport/ });
 });
 
 scene("a watch that the store ends is logged", async (stage) => {
@@ -310,6 +347,7 @@ scene(
       { name: "order", token: lease.token },
       { dark: { percent: 10 } },
     ]);
+    assert.equal(Object(flags).toJSON().size, 1);
     assert.match(inspect(item), /^KvItem {\s+key: 'c',\s+value: 'b',\s+revision/);
     assert.equal(inspect(lease), `Lease { name: 'order', token: ${lease.token} }`);
     assert.equal(inspect(flags), "Shared Map(1) { 'dark' => { percent: 10 } }");

@@ -108,7 +108,6 @@ export async function open<
   return announce(member);
 }
 
-/** Throws `NodeConfigError` unless the options say which member this is, and where. */
 /** Throws the `NodeConfigError` that `open` would throw for these values, and opens nothing. */
 export function checkAhead(settings: OpenOptions<object, object, object>): void {
   // With discovery, the number and the address are known only once the directory is open.
@@ -131,6 +130,7 @@ export function checkAhead(settings: OpenOptions<object, object, object>): void 
   }
 }
 
+/** Throws `NodeConfigError` unless the options say which member this is, and where. */
 function checkMembers(
   options: Pick<OpenOptions<never, never, never>, "id" | "members" | "listen">,
 ): void {

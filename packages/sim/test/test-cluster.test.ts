@@ -147,3 +147,28 @@ test("activate of a version that the machine lacks fails while the clock stands 
     await assert.rejects(handle.activate(9), { name: "NotDone", message: /deploy it to member 1/ });
   await cluster.close();
 });
+
+test("a long run and a watch that fails as expected leave no warning", async () => {
+  const cluster = await testCluster();
+  cluster.schedule("sweep", { everyMs: 60_000 }, () => new Promise(() => {}));
+  for (const value of "abc") await cluster.kv.put("color", value);
+  await cluster.kv.compact();
+
+  await assert.rejects(cluster.kv.watch("color", { revision: 1 }).next(), { reason: "compacted" });
+  await cluster.advance(600_000);
+
+  assert.deepEqual(cluster.warnings, []);
+  await cluster.close({ graceMs: 0 });
+});
+
+test("each of many schedules that fail has its own warning", async () => {
+  const cluster = await testCluster();
+  const fail = () => Promise.reject(new Error("No database"));
+  for (let nth = 0; nth < 30; nth++)
+    cluster.schedule(`job ${nth}`, { everyMs: 60_000 }, fail, { attempts: 1 });
+
+  await cluster.advance(60_000);
+
+  assert.equal(cluster.warnings.length, 30);
+  await cluster.close();
+});

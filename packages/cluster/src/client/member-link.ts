@@ -154,8 +154,8 @@ export class MemberLink {
   }
 
   /**
-   * Calls run out of time. The whole cluster may be slow, so the client tries only the leader,
-   * which no follower can beat. That keeps it from going round.
+   * Calls run out of time. The whole cluster may be slow, so the client tries only the leader.
+   * Followers forward to the leader, so moving among them wouldn't help.
    */
   noteTimeouts(): void {
     const leader = this.#current?.leader;

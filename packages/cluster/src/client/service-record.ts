@@ -1,4 +1,4 @@
-/** How well a client's member has served it lately, and so what a move away from it may cost. */
+/** How well a client's member has served it lately, which decides how urgent a move is. */
 
 import type { Clock } from "@holdfast/replica";
 
@@ -41,7 +41,7 @@ export class ServiceRecord {
 
   /**
    * Whether to leave a member that has been behind for this long, even if that ends a watch whose
-   * history the other members have compacted. `oldestSentAt` is that of the open calls.
+   * history the other members have compacted. The oldest open call was sent at `oldestSentAt`.
    */
   mustLeave(behindMs: number, oldestSentAt: number): boolean {
     const now = this.#clock.now();

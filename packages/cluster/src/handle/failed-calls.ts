@@ -53,8 +53,11 @@ export class FailedCalls {
     if (error instanceof NotDone && error.reason === OVERLOADED) return error;
     const now = this.#clock.now();
     if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
-    if (this.#stacksLeft-- > 0 && Object.isExtensible(error))
-      Object(Error).captureStackTrace?.(error, this.note);
+    if (this.#stacksLeft-- <= 0 || !Object.isExtensible(error)) return error;
+    // A wrong argument is found at once, so its own stack may have a caller that doesn't wait.
+    const own = error instanceof ConfigError ? error.stack : undefined;
+    Object(Error).captureStackTrace?.(error, this.note);
+    if (own !== undefined) error.stack = own + (error.stack?.match(/\n +at .*/s) ?? "");
     return error;
   }
 }

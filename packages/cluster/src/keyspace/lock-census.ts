@@ -41,8 +41,8 @@ const WAIT_GAP_MS = 15_000;
 /** A lease can have millions of data keys, so the scan looks only at its first ones. */
 const KEYS_PER_LEASE_MAX = 1000;
 /**
- * If the store counts no lock, only one with a huge name or value can exist. That isn't worth a
- * scan of more leases than this.
+ * The store's own count of locks misses those with a huge name or value. They are rare, so while
+ * that count is 0, the scan looks at no more leases than this.
  */
 const IDLE_LEASES_MAX = 1000;
 /** Our locks have a host and a process id, and etcd's have nothing. Its elections have a value. */

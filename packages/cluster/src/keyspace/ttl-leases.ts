@@ -28,7 +28,7 @@ interface Drawn extends TtlLease {
 /** A time to live is rounded up to steps of at most this part of it, from 1 s to about an hour. */
 const STEP_RATIO = 1 / 32;
 const STEP_MAX_S = 4096;
-/** It stands for Infinity. Rounded up, it is still a time that every release grants: 285 years. */
+/** A TTL of Infinity becomes these 285 years, which every release grants even when rounded up. */
 const FOREVER_MS = 1000 * (TTL_MAX_S - 2 * STEP_MAX_S);
 
 export class TtlLeases {

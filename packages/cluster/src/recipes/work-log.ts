@@ -30,6 +30,7 @@ const PASSING_REASONS: readonly string[] = ["no-answer", "no-leader", "lease-end
 
 export class WorkLog {
   readonly #host: Host;
+  readonly #isTestCluster: boolean;
   readonly #batches = new Map<string, Batch>();
   readonly #series = new Map<string, { count: number; firstAt: number; lastAt: number }>();
   #timer: Timer | undefined;
@@ -38,10 +39,16 @@ export class WorkLog {
 
   constructor(host: Host) {
     this.#host = host;
+    this.#isTestCluster = host.whenSettled !== undefined;
   }
 
-  /** `cause` is one of a few fixed texts. `text` says what has happened, why, and what to do. */
+  /** `text` says what has happened, why, and what to do. */
   warn(cause: string, name: string, text: string): void {
+    if (this.#isTestCluster) {
+      // A test counts its warnings, and reads them without letting more time pass.
+      this.#host.observe?.({ kind: "task", subject: name, text });
+      return;
+    }
     const isWanted = this.#count(cause) <= REPORTS_MAX;
     const batch = this.#batches.get(cause);
     if (batch !== undefined) {
@@ -51,6 +58,14 @@ export class WorkLog {
       if (this.#isClosed) this.flush();
       else this.#flushSoon();
     }
+  }
+
+  /**
+   * Warns an operator of something that correct code can cause. A test cluster leaves it out,
+   * because tests provoke such things on purpose, and then assert that there are no warnings.
+   */
+  advise(cause: string, name: string, text: string): void {
+    if (!this.#isTestCluster) this.warn(cause, name, text);
   }
 
   /**
@@ -65,7 +80,7 @@ export class WorkLog {
       const isQuiet = isPassing(error) || reason === "aborted" || STOPPED.includes(reason);
       if (failures < FAILURES_MIN || isQuiet || reason === logged) return;
       logged = reason;
-      this.warn(`stalled ${reason}`, name, `${problem}, and keeps trying: ${error.message}`);
+      this.advise(`stalled ${reason}`, name, `${problem}, and keeps trying: ${error.message}`);
     };
   }
 
@@ -73,7 +88,7 @@ export class WorkLog {
   watchEnded(name: string, error: unknown): void {
     if (!(error instanceof NotDone) || STOPPED.includes(error.reason)) return;
     const remedy = "read the current state, and start a new watch";
-    this.warn(
+    this.advise(
       `watch ${error.reason}`,
       name,
       `has lost its watch of ${shown(name)} (${error.message}): ${remedy}`,
@@ -93,6 +108,8 @@ export class WorkLog {
     [this.#timer, this.#exitHook] = [undefined, undefined];
     const batches = [...this.#batches.values()];
     this.#batches.clear();
+    for (const [cause, { lastAt }] of this.#series)
+      if (this.#host.clock.now() >= lastAt + QUIET_MS) this.#series.delete(cause);
     for (const { text, names, count } of batches) {
       const [subject = "", ...others] = names;
       const more = count > names.length ? ` and at least ${count - names.length} more` : "";
@@ -105,8 +122,7 @@ export class WorkLog {
     const flush = (): void => this.flush();
     // A program may exit as soon as the signal of its lease fires.
     this.#exitHook ??= this.#host.atExit?.(flush);
-    // A test reads the warnings without letting more time pass.
-    this.#timer ??= this.#host.whenSettled?.(flush) ?? this.#host.clock.setTimer(BATCH_MS, flush);
+    this.#timer ??= this.#host.clock.setTimer(BATCH_MS, flush);
   }
 
   #count(cause: string): number {

@@ -58,7 +58,7 @@ export interface ScheduleParts {
 const START_MS = 1000;
 /** A wait for the name is worth a warning if no run begins or ends in this time. */
 const TAKEN_MS = 30_000;
-/** So is a task that keeps the next run waiting for this long. */
+/** A task that keeps the next run waiting for this long is worth a warning. */
 const OVERRUN_MS = 300_000;
 const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;

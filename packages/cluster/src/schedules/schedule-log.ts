@@ -12,16 +12,21 @@ import { STARTING_MAX } from "./start-queue.ts";
 const REPEAT_MS = 60_000;
 /** A run that has waited longer for others to start is worth a warning. */
 const QUEUED_MS = 10_000;
-/** If more schedules than this fail without a pause of a second, the rest share a line. */
+/** If more schedules than this fail with the same message in one burst, the rest share a line. */
 const BURST_NAMES_MAX = 10;
 const BURST_GAP_MS = 1000;
+const BURST_CAUSES_MAX = 1000;
 
 export class ScheduleLog {
   readonly #platform: Platform;
   readonly #batches: WorkLog;
   /** The causes that were logged in this minute. Thousands of schedules may have the same. */
   readonly #causes = new Set<string>();
-  #burst = { names: new Set<string>(), firstAt: 0, lastAt: Number.NEGATIVE_INFINITY };
+  readonly #burst = {
+    byCause: new Map<string, Set<string>>(),
+    firstAt: 0,
+    lastAt: Number.NEGATIVE_INFINITY,
+  };
   #forgetAt = Number.NEGATIVE_INFINITY;
 
   constructor(platform: Platform, batches: WorkLog) {
@@ -33,7 +38,7 @@ export class ScheduleLog {
   failed(name: string, run: Run, pauseMs: number | undefined, thrown: unknown): void {
     const sequel = pauseMs === undefined ? "gives up" : `retries in ${pauseMs / 1000} s`;
     this.#warnOfRun(
-      "failed",
+      `failed ${textOf(thrown)}`,
       name,
       `failed in ${title(name, run)}, and ${sequel}: ${errorText(thrown)}`,
       thrown,
@@ -43,7 +48,7 @@ export class ScheduleLog {
   interrupted(name: string, run: Run, thrown: unknown): void {
     const sequel = "which will begin again unless it was canceled";
     this.#batches.warn(
-      "interrupted",
+      `interrupted ${textOf(thrown).replaceAll(shown(name), "")}`,
       name,
       `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`,
     );
@@ -75,7 +80,7 @@ export class ScheduleLog {
   overruns(name: string, run: Run): void {
     const problem = `still works on ${title(name, run)}, so the next run is over 5 minutes late`;
     const remedy = "if the task hangs, run holdfast jobs cancel, and give the schedule a timeoutMs";
-    this.#batches.warn("overrun", name, `${problem}: ${remedy}`);
+    this.#batches.advise("overrun", name, `${problem}: ${remedy}`);
   }
 
   ranElsewhere(name: string, run: Run): void {
@@ -126,13 +131,17 @@ export class ScheduleLog {
     this.#warn(name, `${late}, as it starts only ${STARTING_MAX} runs at once: ${remedy}`);
   }
 
-  /** Each failure has its own line and stack, unless thousands come at once. */
+  /** Each failure has its own line and stack, unless many schedules have just had the same one. */
   #warnOfRun(cause: string, name: string, text: string, thrown?: unknown): void {
     const now = this.#platform.clock.now();
-    const { firstAt, lastAt } = this.#burst;
-    if (now > Math.min(lastAt + BURST_GAP_MS, firstAt + REPEAT_MS))
-      this.#burst = { names: new Set(), firstAt: now, lastAt };
-    const { names } = this.#burst;
+    const { byCause, firstAt, lastAt } = this.#burst;
+    const isOver = now > Math.min(lastAt + BURST_GAP_MS, firstAt + REPEAT_MS);
+    if (isOver || byCause.size >= BURST_CAUSES_MAX) {
+      byCause.clear();
+      this.#burst.firstAt = now;
+    }
+    const names = byCause.get(cause) ?? new Set();
+    byCause.set(cause, names);
     this.#burst.lastAt = now;
     if (names.size < BURST_NAMES_MAX) names.add(name);
     if (names.has(name)) this.#warn(name, text, thrown);

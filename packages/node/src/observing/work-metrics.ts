@@ -4,7 +4,7 @@ import type { FailureCounts } from "@holdfast/cluster/internal";
 import type { LockCounts } from "../inspect/lock-monitor.ts";
 import { familyText, type Sample } from "./exposition.ts";
 
-/** Programs have any number of locks, so their names are no labels. */
+/** Programs have any number of locks, so a label for each name would flood Prometheus. */
 export function lockMetrics({ held, waiters, longestWaitMs, lostLeases }: LockCounts): string {
   const rows = [
     ["locks_held", "Holders of locks and semaphores, and running jobs, without leaders", held],

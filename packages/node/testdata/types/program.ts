@@ -206,6 +206,8 @@ machine({ state, commands: { size: 1 } }); // error: 'number' is not assignable
 export const byReason: Record<NotDone["reason"], number> = {};
 export const byCode: Record<Condition["code"], number> = {};
 export const byKind: Record<NodeEvent["kind"] | ClusterEvent["kind"], number> = {};
+export const kindsOf = (events: ClusterEvent[]) => events.map(({ kind }) => kind);
+export const textOf = (one: ClusterEvent | { kind: "mine" }) => one.kind === "slow" && one.text;
 export class Busy extends NotDone {
   override readonly reason = "my own";
 }
