@@ -397,7 +397,7 @@ class Inspector {
     schedules(): readonly ScheduleStatus[];
     problems(schedules?: readonly ScheduleStatus[]): readonly WorkProblem[];
     lockAges(prefix: string): LockAges;
-    keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage>;
+    keys(key: Uint8Array, rangeEnd: Uint8Array, hidesLocks?: boolean): Promise<KeysPage>;
     history(key: Uint8Array): Promise<HistoryPage>;
 }
 

@@ -103,3 +103,14 @@ test("marks and records of jobs don't hide the keys, maps and leases of a progra
   const { kvs, count, hasUncounted } = await get<KeysPage>(`${urls[0]}/keys`, all);
   assert.deepEqual([kvs.length, count, hasUncounted], [200, 251, true]);
 });
+
+test("the list of keys has those of locks, unless the request hides them", async (t) => {
+  const { member, urls } = await openApplication(t);
+  await member.lock("order", { ttlMs: 600_000 });
+  const all = { key: base64("\0"), range_end: base64("\0") };
+
+  for (const url of urls) {
+    assert.equal((await get<KeysPage>(`${url}/keys`, all)).count, 1);
+    assert.equal((await get<KeysPage>(`${url}/keys`, { ...all, hide_locks: true })).count, 0);
+  }
+});

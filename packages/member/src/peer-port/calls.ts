@@ -26,7 +26,7 @@ export interface HostAnswers {
         machine(): unknown;
         state(request: OperatorRequest): unknown;
         names(request: OperatorRequest): unknown;
-        keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<unknown>;
+        keys(key: Uint8Array, rangeEnd: Uint8Array, hidesLocks: boolean): Promise<unknown>;
         history(key: Uint8Array): unknown;
       }
     | undefined;
@@ -132,9 +132,11 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   keys: {
     access: "root",
     answer(request, { inspector }) {
-      const { key, rangeEnd } = request;
+      const { key, rangeEnd, hidesLocks } = request;
       const isRange = key instanceof Uint8Array && rangeEnd instanceof Uint8Array;
-      return inspector && isRange ? inspector.keys(key, rangeEnd) : unknown(request);
+      return inspector && isRange
+        ? inspector.keys(key, rangeEnd, hidesLocks === true)
+        : unknown(request);
     },
   },
   // A client may read values, too. The caller knows their checksums, so a wrong one does no harm.

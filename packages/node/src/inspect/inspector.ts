@@ -166,9 +166,9 @@ export class Inspector {
     return this.locks.ages(prefix);
   }
 
-  async keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage> {
+  async keys(key: Uint8Array, rangeEnd: Uint8Array, hidesLocks = false): Promise<KeysPage> {
     this.#parts.store.quarantine.store.check();
-    return await keysOf(this.#parts.store, key, rangeEnd);
+    return await keysOf(this.#parts.store, key, rangeEnd, hidesLocks);
   }
 
   history(key: Uint8Array): Promise<HistoryPage> {

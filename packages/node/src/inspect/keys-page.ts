@@ -1,6 +1,6 @@
-/** `POST /keys`: the first keys of a range, without those of locks and jobs. */
+/** `POST /keys`: the first keys of a range, without those of `once` and of schedules. */
 
-import { isOfRecipe } from "@holdfast/cluster/internal";
+import { isOfJob, isOfRecipe } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
 
 /** With the fields of a range's response in etcd's API. */
@@ -21,6 +21,7 @@ export async function keysOf(
   { local: store, turns }: MemberStore,
   start: Uint8Array,
   rangeEnd: Uint8Array,
+  hidesLocks: boolean,
 ): Promise<KeysPage> {
   const kvs: { key: string }[] = [];
   let count = 0;
@@ -30,7 +31,7 @@ export async function keysOf(
       { key, rangeEnd, revision: store.revision, keysOnly: true },
       (kv) => {
         if (kvs.length === KEYS_MAX) looked++;
-        if (isOfRecipe(kv)) return true;
+        if (hidesLocks ? isOfRecipe(kv) : isOfJob(kv)) return true;
         if (count++ < KEYS_MAX) kvs.push({ key: Buffer.from(kv.key).toString("base64") });
         return true;
       },

@@ -7,6 +7,7 @@ import { storeError } from "../service/rpc-error.ts";
 import { eventStream } from "./event-stream.ts";
 import { healthRoutes } from "./health-routes.ts";
 import { actOnJob, JOB_PATHS } from "./job-actions.ts";
+import { readKeysRequest } from "./keys-request.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse } from "./response-writer.ts";
 import { getRoute, type Route } from "./routes.ts";
@@ -30,8 +31,8 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
       {
         method: "POST",
         async handle(body) {
-          const { key, rangeEnd = new Uint8Array(0) } = readJson(RANGE_REQUEST, body);
-          return { status: 200, body: await inspector.keys(key, rangeEnd) };
+          const { key, rangeEnd, hidesLocks } = readKeysRequest(body);
+          return { status: 200, body: await inspector.keys(key, rangeEnd, hidesLocks) };
         },
       },
     ],

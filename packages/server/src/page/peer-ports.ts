@@ -7,6 +7,7 @@ import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } fr
 import { type Credentials, callAt, type Look, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { actOnJob } from "../http/job-actions.ts";
+import { readKeysRequest } from "../http/keys-request.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
 import { oversized, RpcError, rpcError, storeError } from "../service/rpc-error.ts";
@@ -75,10 +76,7 @@ export class PeerPorts {
     const call = path.slice(1);
     if (call === "store" || call === "machine") return await this.#call(address, { call });
     if (call === "history" || call === "keys") {
-      const { key, rangeEnd = [] } = readJson(RANGE_REQUEST, body);
-      // A Buffer can't be sent.
-      const range = { key: Uint8Array.from(key), rangeEnd: Uint8Array.from(rangeEnd) };
-      return await this.#call(address, { call, ...range });
+      return await this.#call(address, { call, ...readKeysRequest(body) });
     }
     // With auth, this is refused. The calls of the client would pass by its certificate.
     if (this.#tls !== undefined) await this.#call(address, { call: "status" });
