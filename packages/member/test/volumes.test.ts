@@ -140,3 +140,27 @@ for (const [hasPacks, writers] of [
       assert.ok(leftBytes > segmentBytes && leftBytes < availableBytes / 4, `${leftBytes} bytes`);
     }));
 }
+
+test("space-10 a store gets packs and stays writable if its volume becomes crowded later", () =>
+  withMembers(async (stage) => {
+    const budget = budgetFor({
+      memoryBytes: 4e9,
+      volumeBytes: () => 1e9,
+      availableBytes: 16 << 20,
+    });
+    const { segmentBytes, snapshotEveryBytes } = budget;
+    Object.assign(stage, { voters: [1], founding: foundedBy([1]) });
+    stage.memory = { ...budget, budget };
+    stage.options = { segmentBytes, snapshotEveryBytes };
+    stage.config = { trailingEntries: 0 };
+    const { cluster, port } = await stage.start(1, counter);
+    const put = (nth: number) => cluster.kv.put(`${nth}`, zeros(10_000), { timeoutMs: 20_000 });
+    for (let nth = 0; nth < 200; nth++) await put(nth);
+    assert.equal(port.store.local.hasPacks, false);
+
+    (stage.disks.get(1) ?? assert.fail()).faults.capacityBytes = 6e6;
+    await stage.clock.sleep(3000);
+    for (let nth = 0; nth < 20; nth++) await put(nth);
+
+    assert.equal(port.store.local.hasPacks, true);
+  }));

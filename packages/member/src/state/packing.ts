@@ -8,6 +8,8 @@ import type { MemberMachineOptions } from "./machine-options.ts";
 
 /** The cluster format from which on all members read packs. */
 const PACKS_FORMAT = 4;
+/** A smaller store would save no space worth having. */
+const THRESHOLD_BYTES_MIN = 128 << 10;
 
 /**
  * Values count against the quota for memory until they are in packs. So on a small host, a store
@@ -29,12 +31,26 @@ export function packSizesFor(
   };
 }
 
-/** `replica` is undefined while a start replays the log. */
+/**
+ * `replica` is undefined while a start replays the log. With a budget, the threshold also falls if
+ * the volume becomes crowded later, before the space for two more copies of the store runs out.
+ */
 export function packingOf(
   sizes: PackSizes,
   replica: () => MemberReplica | undefined,
+  budget: MemberMachineOptions["budget"],
 ): StoreMachineOptions["packing"] {
   const isAllowed = (): boolean => (replica()?.status().format ?? 0) >= PACKS_FORMAT;
   const spareBytes = (): number => replica()?.space.reserve.spareBytes ?? Number.POSITIVE_INFINITY;
-  return { ...sizes, crc32, isAllowed, spareBytes };
+  return {
+    ...sizes,
+    crc32,
+    isAllowed,
+    spareBytes,
+    get thresholdBytes(): number {
+      if (budget === undefined) return sizes.thresholdBytes;
+      const fittingBytes = (spareBytes() - budget.segmentBytes) / 2;
+      return Math.min(sizes.thresholdBytes, Math.max(fittingBytes, THRESHOLD_BYTES_MIN));
+    },
+  };
 }

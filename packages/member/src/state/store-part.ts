@@ -71,6 +71,7 @@ export class StorePart {
       packing: packingOf(
         options.packSizes ?? packSizesFor(options, quotaBytes),
         () => runtime()?.replica,
+        options.packSizes === undefined ? options.budget : undefined,
       ),
       caching: Number.isFinite(cacheBytes) ? new OtherCopies(cacheBytes, copies) : undefined,
     });
