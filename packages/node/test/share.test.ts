@@ -48,6 +48,22 @@ describe("share", { concurrency: 3 }, () => {
     assert.deepEqual([scene.hosts, scene.warnings], [["newer"], []]);
   });
 
+  test("a worker that has changed its working directory takes over the same data", async (t) => {
+    const script = `
+      import { open, share } from "${installedUrl("holdfast")}";
+      const host = await open({ dir: "data" });
+      await host.kv.put("color", "blue", { timeoutMs: 60000 });
+      const worker = await share({ dir: "data" });
+      process.chdir(${JSON.stringify(tmpDir(t))});
+      await host.close();
+      console.log((await worker.kv.get("color", { timeoutMs: 60000 }))?.value);
+      await worker.close();`;
+
+    const { stdout, stderr } = await new Program(nodeEval(script), { t, cwd: tmpDir(t) }).ended();
+
+    assert.equal(stdout, "blue\n", stderr);
+  });
+
   test("the member's metrics have the failed calls and lost leases of all workers", async (t) => {
     const scene = new SharedDirectory(t);
     const workers = [await scene.start("host", {}), await scene.start("other", {})];

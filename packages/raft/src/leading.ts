@@ -41,7 +41,7 @@ function onAccepted(raft: Raft, leader: Leader, peer: Progress, response: Append
     if (peer.flow === "snapshot") sometimes("leading: an append makes a snapshot unnecessary");
     peer.stream();
     note(raft, { kind: "peer-state", peer: peer.id, flow: "stream" });
-    // The question must go before the entries, which may hold up this connection again.
+    // Ask the peer what it has before sending entries, which may block this connection again.
     if (!isNew) askIfStalled(raft, leader, peer);
   }
   noteRound(raft, peer);
@@ -75,7 +75,7 @@ function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendR
 export function onPeerUnreachable(raft: Raft, leader: Leader, id: NodeId): void {
   const peer = peerOf(leader, id);
   if (peer === undefined) return;
-  // A peer that needs a snapshot can't be asked for an entry, so the broken connection must do.
+  // A peer that needs a snapshot can't be asked what it has, so a broken link counts as a loss.
   if (peer.flow === "snapshot") noteLoss(raft, peer);
   if (peer.silent) return;
   if (peer.messagesInWindow > 1)

@@ -221,7 +221,7 @@ function judgeConditions({ servers }: Cluster): Verdict | undefined {
   return undefined;
 }
 
-/** The members are well, but no process runs a job that is due. */
+/** The members are well, but a job or a lock has a problem. */
 function judgeWork([first, ...others]: readonly WorkProblem[]): Verdict | undefined {
   if (first === undefined) return undefined;
   const summary = ({ kind, name, state }: WorkProblem): string =>

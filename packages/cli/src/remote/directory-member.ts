@@ -48,7 +48,7 @@ export async function memberIn(dir: string, tls: TlsOptions | undefined): Promis
   const { address, namedAddress, clusterId } = member;
   const unreached = (why: string): CliError =>
     new CliError(`A member runs in ${shown(dir)}, but ${why}`);
-  // A member in a container has a loopback interface of its own.
+  // A member in a container has its own loopback interface, so another cluster may answer here.
   const status = await callAt(
     address,
     { call: "status" },

@@ -416,8 +416,6 @@ export class Membership {
     if (role === "leader" && term === entry.term) return true;
     return replica.termRuns().findLast(({ first }) => first <= entry.last)?.term === entry.term;
   }
-
-  /** Empty if it isn't known. */
 }
 
 /** The error that the leader has thrown. */

@@ -43,7 +43,7 @@ export function isFinal(defeat: Defeat | undefined): defeat is Defeat & { readon
   return defeat?.to === "rival";
 }
 
-/** Why a start would be refused, if the member has given way. The directory's name goes first. */
+/** Why a start would be refused, if the member has given way. Prepend the directory's name. */
 export async function describeDefeat(disk: Disk): Promise<string | undefined> {
   const defeat = await readDefeat(disk);
   if (defeat === undefined) return undefined;
