@@ -94,8 +94,9 @@ export class CommandFailed extends Error {
 }
 
 /**
- * `instanceof` narrows to `NotDone<any>`, and there editors complete the reasons. Elsewhere the type
- * must stay `string`, or a program's `Record<NotDone["reason"], number>` would need every reason.
+ * The condition tests for `any`, because `instanceof` narrows to `NotDone<any>`. So editors complete
+ * the reason of a caught error. The plain type must keep `string`, or a program's
+ * `Record<NotDone["reason"], number>` would need every reason.
  */
 type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
 

@@ -153,7 +153,7 @@ test("space-10 a store gets packs and stays writable if its volume becomes crowd
     stage.memory = { ...budget, budget };
     stage.options = { segmentBytes, snapshotEveryBytes };
     stage.config = { trailingEntries: 0 };
-    const { cluster, port } = await stage.start(1, counter);
+    const { cluster, port, replica } = await stage.start(1, counter);
     const put = (nth: number) => cluster.kv.put(`${nth}`, zeros(10_000), { timeoutMs: 20_000 });
     for (let nth = 0; nth < 200; nth++) await put(nth);
     assert.equal(port.store.local.hasPacks, false);
@@ -162,5 +162,11 @@ test("space-10 a store gets packs and stays writable if its volume becomes crowd
     await stage.clock.sleep(3000);
     for (let nth = 0; nth < 20; nth++) await put(nth);
 
+    assert.equal(port.store.local.hasPacks, true);
+    await cluster.kv.delete({ prefix: "1" });
+    await cluster.kv.compact();
+    (stage.disks.get(1) ?? assert.fail()).faults.capacityBytes = 1e9;
+    await stage.clock.sleep(3000);
+    await replica.snapshot();
     assert.equal(port.store.local.hasPacks, true);
   }));

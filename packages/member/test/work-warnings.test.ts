@@ -140,7 +140,8 @@ scene("many schedules that fail at once share a line after the first ten", async
 scene("each different error of a schedule is logged, also amid many others", async (stage) => {
   const { cluster, warnings } = processOn(stage);
   for (let nth = 0; nth < 60; nth++) {
-    const fail = () => Promise.reject(new Error(nth < 30 ? "No database" : `No tenant ${nth}`));
+    const cause = new Error(nth < 30 ? "No database" : `No tenant ${nth}`);
+    const fail = () => Promise.reject(new Error("fetch failed", { cause }));
     cluster.schedule(`job ${nth}`, { everyMs: 60_000 }, fail, { attempts: 1 });
   }
 

@@ -54,7 +54,7 @@ export class FailedCalls {
     const now = this.#clock.now();
     if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
     if (this.#stacksLeft-- <= 0 || !Object.isExtensible(error)) return error;
-    // A wrong argument is found at once, so its own stack may have a caller that doesn't wait.
+    // A wrong argument keeps its original stack too, as only that names a caller without `await`.
     const own = error instanceof ConfigError ? error.stack : undefined;
     Object(Error).captureStackTrace?.(error, this.note);
     if (own !== undefined) error.stack = own + (error.stack?.match(/\n +at .*/s) ?? "");

@@ -51,7 +51,10 @@ export class WriteOrder {
     return written;
   }
 
-  /** Resolves when the pending writes have ended. Returns undefined if there are none. */
+  /**
+   * Resolves when the pending writes have ended, and calls `onSuccess` for each that succeeds.
+   * Returns undefined if there are none.
+   */
   drained(onSuccess: () => void): Promise<unknown> | undefined {
     this.#onSuccess = onSuccess;
     return this.#pending.size > 0 ? Promise.all(this.#pending) : undefined;

@@ -238,8 +238,8 @@ export class OwnedLeases {
       lastWrite?.then(onAnswer, () => {});
     }
     const recorded = Promise.all(working.map(({ lease }) => lease.released));
-    // Only a program that has set `graceMs` gets no stand-in. It allows all of that time for
-    // recording the ends of its tasks, even if the cluster is silent.
+    // `openStandIn` is missing if the program has set `graceMs`. Recording the ends of its tasks
+    // may then take all of that time, even if the cluster is silent.
     await deadline.wait(recorded, grace, openStandIn === undefined);
     const late = working.filter(({ lease }) => isAtWork(lease));
     const standIn = late.length > 0 ? await openStandIn?.() : undefined;

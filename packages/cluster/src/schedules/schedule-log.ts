@@ -38,7 +38,7 @@ export class ScheduleLog {
   failed(name: string, run: Run, pauseMs: number | undefined, thrown: unknown): void {
     const sequel = pauseMs === undefined ? "gives up" : `retries in ${pauseMs / 1000} s`;
     this.#warnOfRun(
-      `failed ${textOf(thrown)}`,
+      `failed ${errorText(thrown)}`,
       name,
       `failed in ${title(name, run)}, and ${sequel}: ${errorText(thrown)}`,
       thrown,
@@ -48,7 +48,7 @@ export class ScheduleLog {
   interrupted(name: string, run: Run, thrown: unknown): void {
     const sequel = "which will begin again unless it was canceled";
     this.#batches.warn(
-      `interrupted ${textOf(thrown).replaceAll(shown(name), "")}`,
+      `interrupted ${errorText(thrown).replaceAll(shown(name), "")}`,
       name,
       `has stopped ${title(name, run)}, ${sequel}: ${errorText(thrown)}`,
     );

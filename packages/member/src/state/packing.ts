@@ -32,8 +32,8 @@ export function packSizesFor(
 }
 
 /**
- * `replica` is undefined while a start replays the log. With a budget, the threshold also falls if
- * the volume becomes crowded later, before the space for two more copies of the store runs out.
+ * With a budget, a store also gets packs once two more copies of it no longer fit the volume.
+ * `replica` is undefined while a start replays the log.
  */
 export function packingOf(
   sizes: PackSizes,
@@ -42,15 +42,18 @@ export function packingOf(
 ): StoreMachineOptions["packing"] {
   const isAllowed = (): boolean => (replica()?.status().format ?? 0) >= PACKS_FORMAT;
   const spareBytes = (): number => replica()?.space.reserve.spareBytes ?? Number.POSITIVE_INFINITY;
+  let { thresholdBytes } = sizes;
   return {
     ...sizes,
     crc32,
     isAllowed,
     spareBytes,
     get thresholdBytes(): number {
-      if (budget === undefined) return sizes.thresholdBytes;
+      if (budget === undefined) return thresholdBytes;
       const fittingBytes = (spareBytes() - budget.segmentBytes) / 2;
-      return Math.min(sizes.thresholdBytes, Math.max(fittingBytes, THRESHOLD_BYTES_MIN));
+      // Packs free space, so a threshold that could rise again would keep switching them off.
+      thresholdBytes = Math.min(thresholdBytes, Math.max(fittingBytes, THRESHOLD_BYTES_MIN));
+      return thresholdBytes;
     },
   };
 }

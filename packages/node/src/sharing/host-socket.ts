@@ -3,7 +3,7 @@
  *
  * A file with the member's address would outlive its process, and could then lead to another
  * cluster. A socket ends with its process, and its connections report that end at once. Its name
- * has the prefix of the directory's lock, so every release ignores it as data, and the next owner
+ * has the prefix of the directory's lock, so no release mistakes it for data, and the next owner
  * of the lock removes it after a crash.
  *
  * Where the file system has no sockets, the socket gets a name of the operating system. Any user

@@ -8,7 +8,7 @@ import { isFakeTimer } from "@holdfast/replica/internal";
 
 /** A fake is a property of the object itself, so the prototype still has the real function. */
 const realNow: () => number = (Object.getPrototypeOf(shared).now ?? shared.now).bind(shared);
-/** A preloaded module may scale both the timers and `now`. That counts until it is undone. */
+/** A preloaded module may speed up time, so its `now` is used for as long as it stays installed. */
 const preloaded = isFakeTimer(globalThis.setTimeout) ? undefined : shared.now;
 const preloadedNow = preloaded?.bind(shared) ?? realNow;
 
