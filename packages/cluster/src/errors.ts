@@ -94,8 +94,8 @@ export class CommandFailed extends Error {
 }
 
 /**
- * The condition tests for `any`, because `instanceof` narrows to `NotDone<any>`. So editors complete
- * the reason of a caught error. The plain type must keep `string`, or a program's
+ * The condition tests for `any`, because `instanceof` narrows to `NotDone<any>`. So editors
+ * complete the reason of a caught error. The plain type must keep `string`, or a program's
  * `Record<NotDone["reason"], number>` would need every reason.
  */
 type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
