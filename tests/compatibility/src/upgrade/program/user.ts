@@ -114,7 +114,9 @@ function schedule(): void {
   };
   for (const schedule of ["steady", "flaky", "changing"] as const) {
     const task = async (run: { dueAt: Date; attempt: number; signal: AbortSignal }) => {
-      if (schedule === "flaky" && run.attempt === 1) throw new Error("A first attempt fails");
+      // Two processes may take turns. With one failure in each run, the same one would always fail.
+      const failures = schedule === "flaky" ? 1 + ((+run.dueAt / everyMs.flaky) % 2) : 0;
+      if (run.attempt <= failures) throw new Error("An early attempt fails");
       const ran = { schedule, dueAt: +run.dueAt, attempt: run.attempt, fromMs: nowMs() };
       await sleep(20);
       const toMs = nowMs();
