@@ -2,8 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, Refused } from "@holdfast/cluster";
+import { machine, nextVersion, Refused } from "@holdfast/cluster";
 import { encodeInput } from "@holdfast/cluster/internal";
+import type { LedgerEntry } from "../src/consistency/ledger-entries.ts";
+import { MemberMachine } from "../src/state/member-machine.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const first = machine({
@@ -228,6 +230,27 @@ test("application-9 timers that upgrade carries over fire once on all members, a
         ["upgraded"],
       );
     }
+  }));
+
+test("upgrade gets at even if its entry was written to begin a new cluster", (t) =>
+  withMembers(async (stage) => {
+    const next = nextVersion(first, {
+      state: first.state,
+      upgrade: (old, _version, at) => ({ ...old, names: [`${at.timers().size} timers`] }),
+    });
+    // The entry of version 2 is held back, as if another member's with version 1 had overtaken it.
+    const { ledgerEntry } = MemberMachine.prototype;
+    let held: LedgerEntry | undefined;
+    function overtaken(this: MemberMachine, entry: LedgerEntry) {
+      if (entry.kind !== "release") return ledgerEntry.call(this, entry);
+      held ??= entry;
+      return ledgerEntry.call(this, entry.first ? { ...entry, version: 1 } : held);
+    }
+    t.mock.method(MemberMachine.prototype, "ledgerEntry", overtaken);
+
+    const [{ cluster }] = await stage.startAll(next);
+
+    assert.deepEqual([await cluster.do.join("ann"), await cluster.ask.count()], [2, 2]);
   }));
 
 test("no depth and no name in an input keeps a member from taking snapshots", () =>

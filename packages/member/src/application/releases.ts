@@ -284,9 +284,13 @@ export class Releases {
   #prepared(entry: ReleaseEntry | undefined): ReleaseEntry | undefined {
     if (entry === undefined) return undefined;
     const { application, date } = this.#machine;
-    if (application.logVersion === 0) return { ...entry, first: this.#firstState(entry) };
     const isDated = this.#calls.replica.status().format >= DATES_FORMAT;
     const dated = isDated ? { ...entry, date: date() } : entry;
+    if (application.logVersion === 0) {
+      // Another member's entry with a lower version may reach the log first. This entry then runs
+      // `upgrade`, which gets its third argument only if there is a date.
+      return { ...(entry.version > 1 ? dated : entry), first: this.#firstState(entry) };
+    }
     const tried = application.try(dated, this.#calls.moment);
     if (tried !== undefined || entry.isRetry !== true) return { ...dated, ...tried };
     // Without a copy, each attempt would change the state again.
