@@ -14,6 +14,7 @@ import {
   recentAnswer,
   type Surroundings,
 } from "../src/peers/peer.ts";
+import { viewOf } from "../src/votes/views.ts";
 
 const OLD: Release = { version: 1, commands: new Set(["add"]) };
 const COMMAND: Release = { version: 1, commands: new Set(["add", "reset"]) };
@@ -130,3 +131,27 @@ test("votes-5 a peer is closing until it restarts, and its answer counts briefly
   assert.deepEqual(known({ ...led, term: 2 }, 0), [true, undefined]);
   assert.deepEqual(known({ ...led, start: 2 }, 0), [false, undefined]);
 });
+
+for (const [title, isLoading, seconds, megabytes, upSince] of [
+  ["has just begun", true, 14, 0, 0],
+  ["doesn't advance", false, 16, 0, 0],
+  ["is large", true, 500, 100, 0],
+  ["is stuck after its first megabyte", false, 30, 1, 0],
+  ["has taken ten minutes", false, 600, 1000, 0],
+  ["has just begun after a long absence", true, 100, 0, 99_000],
+] as const) {
+  test(`a snapshot that ${title} ${isLoading ? "delays" : "doesn't delay"} new replicas`, () => {
+    const { following, ...rest } = after([{ seconds: 1, term: 1 }]);
+    assert(following !== undefined);
+    const progress = { ...following.progress, flow: "snapshot", heardMsAgo: 0 } as const;
+    const peer = { ...rest, upSince, following: { ...following, progress, caughtUpAt: 0 } };
+    const view = viewOf(peer, {
+      ...around(true),
+      now: 1000 * seconds,
+      followers: [peer],
+      canStore: () => true,
+      snapshotBytesOf: () => megabytes * 1e6,
+    });
+    assert.equal(view.isLoading, isLoading);
+  });
+}

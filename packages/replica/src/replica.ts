@@ -405,6 +405,13 @@ export class Replica<R> {
     return lagAfter(this.#parts.driver.raft, index);
   }
 
+  /** @internal How much a peer has confirmed of the snapshot that this leader is sending to it. */
+  snapshotBytesOf(id: NodeId): number {
+    const { role } = this.#parts.driver.raft;
+    if (role.kind !== "leader") return 0;
+    return role.peers.find((peer) => peer.id === id)?.outgoing?.offset ?? 0;
+  }
+
   /** The terms of the entries in the log, oldest first. */
   termRuns(): readonly TermRun[] {
     return termRuns(this.#parts.driver.raft.log);

@@ -19,6 +19,8 @@ export interface Outlook extends Surroundings {
   readonly followers: readonly Follower[];
   /** Whether a member, which may be the leader, can take part in a quorum for new data. */
   readonly canStore: (id: NodeId) => boolean;
+  /** How much a follower has confirmed of the snapshot that it is getting. */
+  readonly snapshotBytesOf: (id: NodeId) => number;
 }
 
 /** In election timeouts: how long a newcomer may take to connect, and a long run (votes-11). */
@@ -30,6 +32,8 @@ const LONG_TIMEOUTS = 60;
  */
 const SNAPSHOT_MS_MAX = 600_000;
 const LAG_MS_MAX = 15_000;
+/** A snapshot that moves at less than 1 Mbit/s is stuck, or at least no burden on the leader. */
+const SNAPSHOT_BYTES_PER_MS_MIN = 125;
 
 /** A member without a recent answer counts as if it had reported no flaw. */
 export function viewOf(
@@ -109,7 +113,8 @@ function healthOf(peer: Follower, outlook: Outlook): Health {
   return fitMsOf(peer, outlook.now) >= STABLE_TIMEOUTS * outlook.timeoutMs ? "stable" : "fit";
 }
 
-function isLoading(peer: Follower, { now, timeoutMs, canStore }: Outlook): boolean {
+function isLoading(peer: Follower, outlook: Outlook): boolean {
+  const { now, timeoutMs, canStore, snapshotBytesOf } = outlook;
   const { following } = peer;
   const { match, flow, heardMsAgo } = following.progress;
   const isExpected = heardMsAgo < CONNECT_TIMEOUTS * timeoutMs && canStore(peer.id);
@@ -118,7 +123,11 @@ function isLoading(peer: Follower, { now, timeoutMs, canStore }: Outlook): boole
   if (!isBehind || !isExpected) return false;
   // An ill member may need one snapshot after the other.
   const isRelapse = match > 0 && reportOf(peer)?.leadership === "unfit";
-  if (flow === "snapshot" && !isRelapse) return now - following.caughtUpAt < SNAPSHOT_MS_MAX;
+  if (flow === "snapshot" && !isRelapse) {
+    const startedAt = Math.max(following.caughtUpAt, peer.upSince);
+    const allowedMs = LAG_MS_MAX + snapshotBytesOf(peer.id) / SNAPSHOT_BYTES_PER_MS_MIN;
+    return now - startedAt < allowedMs && now - following.caughtUpAt < SNAPSHOT_MS_MAX;
+  }
   // A slow member catches up now and then, and a crashing one starts again and again.
   return now - Math.min(following.caughtUpAt, peer.upSince) < LAG_MS_MAX;
 }

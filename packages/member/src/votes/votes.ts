@@ -238,6 +238,7 @@ export class Votes {
       ...{ now: clock.now(), timeoutMs: this.#timeoutMs, releases, agreed },
       ...{ replaceAfterMs: replica.replaceAfterMs, forgetAfterMs },
       canStore: replica.isDurable,
+      snapshotBytesOf: (id) => replica.snapshotBytesOf(id),
       mayBeInDns: (id) => this.#mayBeInDns(id),
     };
   }

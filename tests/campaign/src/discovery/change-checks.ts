@@ -64,7 +64,9 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
   // The transfer to an ill member may never end, so it must not keep new replicas out.
   const isIll = ({ id, match }: PeerStatus): boolean => {
     const { lacksDisk = false, leadership } = leader.pod.parts?.member.reports?.of(id) ?? {};
-    return lacksDisk || (match > 0 && leadership === "unfit");
+    const { network } = fleet.instances.findLast(({ volume }) => volume.id === id)?.pod ?? {};
+    const losesChunks = network?.largePackets !== undefined;
+    return lacksDisk || losesChunks || (match > 0 && leadership === "unfit");
   };
   expect("joining: one transfer at a time", peers.filter(isLoading).every(isIll));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
