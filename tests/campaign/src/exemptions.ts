@@ -154,6 +154,27 @@ export const EXEMPTIONS = {
     sentence:
       "The returning member deletes its old state once a majority confirms the new one, even if that majority has copied its state from a single member.",
   },
+  "elected-behind-cut": {
+    check: "minority: each call succeeds",
+    condition: "an election has replaced a busy leader with a voter that one member can't reach",
+    page: "reference/guarantees.md",
+    sentence: "An election may choose a leader that some member can't reach.",
+  },
+  "run-before-loss": {
+    check: "minority: schedules run",
+    condition:
+      "a member whose link loses large packets had the last run, and the next follows in 20 s",
+    page: "reference/guarantees.md",
+    sentence:
+      "A link that loses only large packets counts as healthy until its member falls behind.",
+  },
+  "spare-before-loss": {
+    check: "minority: a spare voter may fail",
+    condition: "a voter's link loses large packets, but the voter was at most 5 s behind",
+    page: "reference/guarantees.md",
+    sentence:
+      "A link that loses only large packets counts as healthy until its member falls behind.",
+  },
   "unsaved-state": {
     check: "members: no false alarm",
     condition: "a fault has left the disk no capacity at all",

@@ -11,6 +11,8 @@ interface Illness {
   begin(machine: Machine, testbed: Testbed): unknown;
   /** The member may stop with an error, and then can't start again. */
   readonly isFatal?: true;
+  /** The member works as usual until the first large packet is sent to it. */
+  readonly isLatent?: true;
   /** The callers also put a value of this size. */
   readonly largeBytes?: number;
   /**
@@ -53,6 +55,7 @@ export const ILLNESSES: Readonly<Record<Case["illness"], Illness>> = {
 /** The member also puts a value that doesn't pass. Only the larger ones make a link congested. */
 function losingLargePackets(fate: LargePacketFate): Illness {
   return {
+    isLatent: true,
     begin(machine, { dice }) {
       machine.loseLargePackets(fate);
       const value = new Uint8Array(dice.pick([3000, 100_000, 100_000]));

@@ -7,6 +7,7 @@ import type { Lease } from "@holdfast/cluster";
 import { troubleIn } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import { type Checker, PATIENT } from "../library/checks/checker.ts";
+import { electedAfter } from "./elections.ts";
 import { connectClients } from "./ill-members-clients.ts";
 import { ILLNESSES } from "./illnesses.ts";
 import type { Case } from "./plan.ts";
@@ -16,6 +17,8 @@ import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from
 const SETTLING_MS = 20_000;
 /** For the others to notice that a follower is switched off. */
 const NOTICE_MS = 3000;
+/** The manual says that a voter which is further behind doesn't count as a spare one. */
+const BEHIND_MS = 5000;
 const DATA = { keys: 8, valueBytes: 25_000 };
 const SCHEDULE_MS = 5000;
 const ROUNDS = 3;
@@ -33,6 +36,7 @@ export class MinorityRun {
   #usualMs = 0;
   #calls = 0;
   #ranAt = 0;
+  #ranOn: Machine | undefined;
 
   constructor(testbed: Testbed, chosen: Case) {
     const { machines, dice, checker } = testbed;
@@ -113,6 +117,7 @@ export class MinorityRun {
     for (const machine of this.#testbed.machines) {
       callerOf(machine).cluster.schedule("tick", { everyMs: SCHEDULE_MS }, () => {
         this.#ranAt = this.#checker.clock.now();
+        this.#ranOn = machine;
       });
     }
   }
@@ -128,10 +133,21 @@ export class MinorityRun {
     const hasChoice = cut === "learner" ? handsOver !== undefined : handsOver === "if harmless";
     if (cut === undefined || (role === "leader" && !hasChoice)) return undefined;
     const learner = this.#well.find((one) => isAmong("learners", one));
-    const heal =
-      learner?.cutFrom(this.#testbed.dice.pick([first, second])) ??
-      (role === "leader" ? first : this.#ill).cutFrom(second);
+    const from = learner ?? (role === "leader" ? first : this.#ill);
+    const to = learner ? this.#testbed.dice.pick([first, second]) : second;
+    const lift = from.cutFrom(to);
+    let isCut = true;
+    const heal = (): void => {
+      if (isCut) lift();
+      isCut = false;
+    };
     await this.#checker.clock.sleep(2 * NOTICE_MS);
+    if (role === "leader" && illness === "busy event loop") {
+      void electedAfter(this.#ill, this.#well, this.#checker.clock).then((elected) => {
+        const isBehindCut = elected === from || elected === to;
+        if (isCut && this.#checker.judge.excuses("elected-behind-cut", isBehindCut)) heal();
+      });
+    }
     return heal;
   }
 
@@ -144,7 +160,6 @@ export class MinorityRun {
   }
 
   async #checkService(): Promise<void> {
-    const { clock } = this.#checker;
     const tookMs = await this.#timeOfCalls();
     const times = `${Math.round(tookMs)} ms instead of ${Math.round(this.#usualMs)}`;
     this.#expect(
@@ -162,12 +177,21 @@ export class MinorityRun {
     );
     for (const { signal } of this.#locks)
       this.#expect("minority: locks stay", !signal.aborted, signal.reason);
-    const idleMs = clock.now() - this.#ranAt;
-    this.#expect("minority: schedules run", idleMs <= 2 * SCHEDULE_MS, `${idleMs} ms`);
+    await this.#checkSchedule();
     for (const { backups } of this.#well.flatMap((one) => callerOf(one).member ?? [])) {
       const isCurrent = backups !== undefined && backups.status.ageMs <= 2 * BACKUP_MS;
       this.#expect("minority: backups are current", isCurrent, JSON.stringify(backups?.status));
     }
+  }
+
+  async #checkSchedule(): Promise<void> {
+    const { clock } = this.#checker;
+    const idleMs = (): number => clock.now() - this.#ranAt;
+    const isLate = (): boolean => idleMs() > 2 * SCHEDULE_MS;
+    const wasHealthy = this.#isLatent && this.#ranOn === this.#ill;
+    if (isLate() && this.#checker.judge.excuses("run-before-loss", wasHealthy))
+      await clock.sleep(Math.max(0, SETTLING_MS - idleMs()));
+    this.#expect("minority: schedules run", !isLate(), `${idleMs()} ms`);
   }
 
   async #checkLargePut(machine: Machine, bytes: number): Promise<void> {
@@ -196,9 +220,15 @@ export class MinorityRun {
   async #checkSpare(leader: Machine, follower: Machine): Promise<void> {
     const { cluster, member } = callerOf(leader);
     if (member?.replica.status().spareVoters === 0) return;
+    const illIndex = this.#ill.caller()?.member?.replica.status().lastIndex ?? 0;
+    const keptUp = member !== undefined && member.replica.lagAfter(illIndex).ms <= BEHIND_MS;
+    const wasHealthy = this.#isLatent && isAmong("voters", this.#ill) && keptUp;
     follower.kill();
     await this.#checker.clock.sleep(NOTICE_MS);
-    await this.#succeeds("minority: a spare voter may fail", cluster.kv.put("spare", "", PATIENT));
+    const put = cluster.kv.put("spare", "", PATIENT).catch((error: unknown) => {
+      if (!this.#checker.judge.excuses("spare-before-loss", wasHealthy)) throw error;
+    });
+    await this.#succeeds("minority: a spare voter may fail", put);
   }
 
   /** The median time in which the healthy processes make each kind of call, one after the other. */
@@ -234,6 +264,10 @@ export class MinorityRun {
 
   #expect(check: string, isKept: boolean, detail: unknown): void {
     this.#checker.expect(check, isKept, `${this.#title}: ${detail}`);
+  }
+
+  get #isLatent(): boolean {
+    return ILLNESSES[this.#case.illness].isLatent === true;
   }
 
   get #title(): string {
