@@ -20,7 +20,7 @@ const NAMES = `
   keep-alive-without-effect last-batch-not-rewritten leader-counts-unsynced
   lease-keys-not-restored lease-uses-whole-ttl leaving-waiter-cuts-queue match-from-next
   match-starts-at-commit members-lost-in-snapshot missing-key-meets-conditions
-  move-without-holding nested-maps-share-items next-deadline-forgotten no-up-to-date-check
+  nested-maps-share-items next-deadline-forgotten no-up-to-date-check
   older-copy-accepted once-looks-only-before other-entry-acknowledged outcome-without-asking
   own-vote-before-fsync pack-name-not-synced pack-not-synced pack-of-older-removed
   pack-removed-early packet-memory-reused past-count-is-current peer-port-for-users

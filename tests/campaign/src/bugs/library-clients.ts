@@ -107,5 +107,10 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
       },
     ],
     ...inLibrary("moves", ["call:", "do:", "watch:", "kv.watch:", "lease", "lock:"]),
+    // A move sends unanswered calls again, so the caller rarely notices that one went out twice.
+    coveredBy: {
+      file: "packages/member/test/client-moves.test.ts",
+      name: "a busy client moves to each new leader, and sends each command once, in order",
+    },
   },
 ];

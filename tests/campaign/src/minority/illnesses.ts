@@ -29,7 +29,8 @@ export const ILLNESSES: Readonly<Record<Case["illness"], Illness>> = {
   "busy event loop": { begin: keepBusy, handsOver: "if harmless" },
   "frequent pauses": { begin: keepPausing, handsOver: "if harmless" },
   "crowded disk": {
-    begin: (machine, testbed) => keepFilling(machine, testbed, 300e3),
+    // With the smaller space, the member follows the log but can't store new data.
+    begin: (machine, testbed) => keepFilling(machine, testbed, testbed.dice.pick([150e3, 300e3])),
     handsOver: "always",
   },
   // The other program also takes the reserve once it is free, and a start needs a new file.
