@@ -291,6 +291,7 @@ export class Replica<R> {
     coreStatus(): CoreStatus;
     status(): ReplicaStatus;
     lagAfter(index: Index): Lag;
+    snapshotBytesOf(id: NodeId): number;
     termRuns(): readonly TermRun[];
     close({ graceMs }?: {
         readonly graceMs?: number;

@@ -7,7 +7,7 @@ import type { Machine } from "./testbed.ts";
 
 const POLL_MS = 100;
 
-/** Resolves once another machine leads: with that machine, unless `leader` has handed over to it. */
+/** Resolves with the next leader, or with undefined if `leader` has handed over to it. */
 export async function electedAfter(
   leader: Machine,
   others: readonly Machine[],
