@@ -154,6 +154,12 @@ export const EXEMPTIONS = {
     sentence:
       "The returning member deletes its old state once a majority confirms the new one, even if that majority has copied its state from a single member.",
   },
+  "stuck-snapshot": {
+    check: "joining: one transfer at a time",
+    condition: "the other transfer goes to a member whose link loses large packets",
+    page: "internals/protocol.md",
+    sentence: "A snapshot stops counting once it is 15 s behind a rate of 1 Mbit/s.",
+  },
   "elected-behind-cut": {
     check: "minority: each call succeeds",
     condition: "an election has replaced a busy leader with a voter that one member can't reach",

@@ -64,11 +64,14 @@ function checkAdmission({ fleet, leader, peers, number, expect }: Change, line: 
   // The transfer to an ill member may never end, so it must not keep new replicas out.
   const isIll = ({ id, match }: PeerStatus): boolean => {
     const { lacksDisk = false, leadership } = leader.pod.parts?.member.reports?.of(id) ?? {};
-    const { network } = fleet.instances.findLast(({ volume }) => volume.id === id)?.pod ?? {};
-    const losesChunks = network?.largePackets !== undefined;
-    return lacksDisk || losesChunks || (match > 0 && leadership === "unfit");
+    return lacksDisk || (match > 0 && leadership === "unfit");
   };
-  expect("joining: one transfer at a time", peers.filter(isLoading).every(isIll));
+  const isStuck = ({ id }: PeerStatus): boolean => {
+    const { network } = fleet.instances.findLast(({ volume }) => volume.id === id)?.pod ?? {};
+    return fleet.site.judge.excuses("stuck-snapshot", network?.largePackets !== undefined);
+  };
+  const transfers = peers.filter((one) => isLoading(one) && !isIll(one));
+  expect("joining: one transfer at a time", transfers.every(isStuck));
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
   if (displaced === undefined) return;
   const isGone = (peer: PeerStatus): boolean =>

@@ -142,6 +142,8 @@ export class MinorityRun {
       isCut = false;
     };
     await this.#checker.clock.sleep(2 * NOTICE_MS);
+    // A busy leader may lose its role before it can choose a successor, and an election ignores
+    // the cut. Healing the cut at once lets all other checks go on.
     if (role === "leader" && illness === "busy event loop") {
       void electedAfter(this.#ill, this.#well, this.#checker.clock).then((elected) => {
         const isBehindCut = elected === from || elected === to;
