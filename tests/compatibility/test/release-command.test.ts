@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { PLANTED_BUGS } from "@holdfast/campaign/bugs/catalogue";
 import { nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import { WORKING_TREE } from "../src/checkout.ts";
 import { Journal } from "../src/release/journal.ts";
 import { cleanCommit, selectRows } from "../src/release/release.ts";
 import { releaseRows } from "../src/release/rows.ts";
@@ -161,7 +162,9 @@ test("the steps have every planted bug once, and all the seeds", () => {
 test("each kept seed is a step of its own, and the step of a seed runs it", async (t) => {
   const { dir, run, table } = setUp(t);
   const [kept = assert.fail()] = selectRows(releaseRows({ from: 1, count: 1, dir }), ["kept"]);
-  assert.equal(new Set(kept.steps.map(({ name }) => name)).size, 159);
+  const listed = readFileSync(join(WORKING_TREE, "tests/campaign/kept-seeds.txt"), "utf8");
+  const seeds = listed.match(/^(sim|lab) /gm) ?? assert.fail("No seed is kept");
+  assert.equal(new Set(kept.steps.map(({ name }) => name)).size, seeds.length);
   const row = { ...kept, steps: kept.steps.slice(-1) };
   await run(row);
   assert.match(table(row), /\| seeds\/kept \| 1 seeds \| 0 .* passed \|$/);
