@@ -276,6 +276,25 @@ for (const graceMs of [undefined, 3000]) {
   });
 }
 
+scene("close records a task that has ended, even if that takes a slow failover", async (stage) => {
+  const { cluster, warnings } = processOn(stage);
+  let done: Promise<boolean> | undefined;
+  await new Promise((began) => {
+    done = cluster.once("mail", () => {
+      stage.network.filter = () => false;
+      began(0);
+    });
+  });
+  stage.clock.setTimer(3500, () => {
+    stage.network.filter = () => true;
+  });
+
+  await cluster.close();
+
+  assert.equal(await done, true);
+  assert.deepEqual(warnings, []);
+});
+
 scene(
   "a follower whose own writes keep timing out has a condition, and stays ready",
   async (stage, { follower }) => {

@@ -238,9 +238,9 @@ export class OwnedLeases {
       lastWrite?.then(onAnswer, () => {});
     }
     const recorded = Promise.all(working.map(({ lease }) => lease.released));
-    // `openStandIn` is missing if the program has set `graceMs`. Recording the ends of its tasks
-    // may then take all of that time, even if the cluster is silent.
-    await deadline.wait(recorded, grace, openStandIn === undefined);
+    // A silent cluster may only be electing a leader, and a task whose end isn't recorded runs
+    // again. So the records may take the rest of the grace period.
+    await deadline.wait(recorded, grace, { isPatient: true });
     const late = working.filter(({ lease }) => isAtWork(lease));
     const standIn = late.length > 0 ? await openStandIn?.() : undefined;
     for (const { lease, keepMs } of late) {

@@ -26,7 +26,11 @@ export class CloseDeadline extends Deadline {
    * Resolves when `promise` settles or `limits` end the wait. Unless `isPatient` is set, it also
    * resolves when this deadline passes.
    */
-  async wait(promise: Promise<unknown>, limits: CallOptions, isPatient = false): Promise<void> {
+  async wait(
+    promise: Promise<unknown>,
+    limits: CallOptions,
+    { isPatient = false }: { readonly isPatient?: boolean } = {},
+  ): Promise<void> {
     const { clock } = this;
     const own = new Deadline(clock, limits);
     const { signal } = own;
