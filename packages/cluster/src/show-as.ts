@@ -13,11 +13,14 @@ export function showAs<T extends object>(
   title: string,
   view: (instance: T) => object,
 ): void {
-  function toJSON(this: T): object {
+  function toJSON(this: T, key?: string): object {
     const data = view(this);
     if (!(data instanceof Map)) return data;
-    // A serializer with a schema, such as Fastify's, may ask a map for its size.
-    return Object.setPrototypeOf(Object.fromEntries(data), { size: data.size });
+    // A serializer with a schema, such as Fastify's, may ask a map for its size, and must not get
+    // an entry of that name. Unlike `JSON.stringify`, such a serializer passes no key.
+    const entries = Object.fromEntries(data);
+    if (key === undefined) delete entries.size;
+    return Object.setPrototypeOf(entries, { size: data.size });
   }
   // Test runners call this without the third argument, and format the result themselves.
   function inspect(this: T, depth: number | null, options: object, format?: Inspect): unknown {

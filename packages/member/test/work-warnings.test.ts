@@ -347,6 +347,15 @@ scene("the stack of a failed call has its caller", async (stage, { follower, all
   await cluster.close();
 });
 
+scene("a wrong option is reported if a program's stacks aren't text", async (_, { leader }) => {
+  const { prepareStackTrace } = Error;
+  Error.prepareStackTrace = (_error, frames) => frames;
+  const failed = await leader.cluster.kv.get("a", Object({ typo: 1 })).catch((error) => error);
+  Error.prepareStackTrace = prepareStackTrace;
+
+  assert.equal(failed.code, "RAFT_CONFIG");
+});
+
 scene(
   "items, leases and maps show their data as JSON and in the console",
   async (_, { leader: { cluster } }) => {
@@ -371,6 +380,11 @@ scene(
     assert.match(inspect(item), /^KvItem {\s+key: 'c',\s+value: 'b',\s+revision/);
     assert.equal(inspect(lease), `Lease { name: 'order', token: ${lease.token} }`);
     assert.equal(inspect(flags), "Shared Map(1) { 'dark' => { percent: 10 } }");
+    await flags.set("size", "XL");
+    assert.deepEqual(
+      [JSON.parse(JSON.stringify(flags)).size, Object(flags).toJSON().size],
+      ["XL", 2],
+    );
     await cluster.close();
   },
 );

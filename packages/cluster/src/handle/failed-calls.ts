@@ -54,10 +54,12 @@ export class FailedCalls {
     const now = this.#clock.now();
     if (now >= this.#refillAt) [this.#stacksLeft, this.#refillAt] = [STACKS_PER_SECOND, now + 1000];
     if (this.#stacksLeft-- <= 0 || !Object.isExtensible(error)) return error;
-    // A wrong argument keeps its original stack too, as only that names a caller without `await`.
+    // The new stack lacks a caller that doesn't await the call. The error for a wrong argument was
+    // made during the call, so its original stack has that caller, and is kept too.
     const own = error instanceof ConfigError ? error.stack : undefined;
     Object(Error).captureStackTrace?.(error, this.note);
-    if (own !== undefined) error.stack = own + (error.stack?.match(/\n +at .*/s) ?? "");
+    // With `Error.prepareStackTrace`, a program can turn stacks into any value.
+    if (typeof own === "string") error.stack = own + (/\n +at .*/s.exec(error.stack ?? "") ?? "");
     return error;
   }
 }
