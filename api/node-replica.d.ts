@@ -254,7 +254,7 @@ export interface NodeOptions<M> {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly KnownCondition[];
+    readonly conditions?: readonly Condition[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -703,6 +703,6 @@ type Optional<T> = {
     [Name in keyof T]?: T[Name] | undefined;
 };
 
-type WithKnownKind<Event> = Omit<Event, "kind"> & {
+type WithKnownKind<Event> = Event extends unknown ? Omit<Event, "kind"> & {
     readonly kind: EventKind;
-};
+} : never;

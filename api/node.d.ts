@@ -131,7 +131,7 @@ export interface Logger {
 export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     readonly peek: Peeks<Q>;
     readonly members: ClusterMembers;
-    status(): NodeStatus;
+    status(): MemberStatus;
     explain(): readonly string[];
     events(options?: {
         readonly signal?: AbortSignal | undefined;
@@ -194,7 +194,7 @@ export interface NodeEvent extends ClusterEvent {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly KnownCondition[];
+    readonly conditions?: readonly Condition[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -452,9 +452,15 @@ interface TextLogger {
 
 type AnyLogger = Logger | TextLogger;
 
+type Conditions = readonly KnownCondition[];
+
 type EventKind = MachineEvent["kind"] | "connected" | "disconnected" | "slow" | "trouble" | "certificate" | "became-leader" | "leader-known" | "became-follower" | "became-candidate" | "stepped-down" | "transfer-began" | "transfer-failed" | "members-changed" | "listening" | "truncated" | "snapshot-taken" | "snapshot-installed" | "recovered" | "progress" | "open-directory" | "build-output" | "data-lost" | "rejected" | "bad-frame" | "refused-message" | "dropped" | "stalled" | "failed" | "missed" | "host" | "started" | (string & {});
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+
+type MemberStatus = Omit<NodeStatus, "conditions"> & {
+    readonly conditions?: Conditions;
+};
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];
 
@@ -517,9 +523,9 @@ type Optional<T> = {
 
 type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
 
-type WithKnownKind<Event> = Omit<Event, "kind"> & {
+type WithKnownKind<Event> = Event extends unknown ? Omit<Event, "kind"> & {
     readonly kind: EventKind;
-};
+} : never;
 
 type WorkerCalls = {
     status(): WorkerStatus;
@@ -531,6 +537,6 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: readonly KnownCondition[];
+        readonly conditions: NonNullable<ReturnType<Member["status"]>["conditions"]>;
     } | undefined;
 };

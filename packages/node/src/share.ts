@@ -3,7 +3,6 @@
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
 import { Deadline, graceOf } from "@holdfast/cluster/internal";
-import type { KnownCondition } from "@holdfast/member/internal";
 import { checkBackup } from "./backups/backup-settings.ts";
 import { ClientLog } from "./clients/client-log.ts";
 import {
@@ -14,6 +13,7 @@ import {
   openClientParts,
 } from "./connect.ts";
 import { checkDiscover } from "./member/open-discovering.ts";
+import type { Member } from "./member/running-member.ts";
 import { addressFlaw } from "./network/address.ts";
 import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
 import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
@@ -34,7 +34,7 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: readonly KnownCondition[];
+        readonly conditions: NonNullable<ReturnType<Member["status"]>["conditions"]>;
       }
     | undefined;
 };

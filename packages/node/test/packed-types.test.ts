@@ -3,12 +3,15 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Program } from "@holdfast/testkit";
-import { userProject } from "./user-project.ts";
+import { outputOf, userProject } from "./user-project.ts";
 
-const PROGRAM = readFileSync(new URL("../../testdata/types/program.ts", import.meta.url), "utf8");
+const read = (name: string) =>
+  readFileSync(new URL(`../../testdata/types/${name}`, import.meta.url), "utf8");
+const PROGRAM = read("program.ts");
 const COMPILERS = {
   5: createRequire(import.meta.url).resolve("typescript/bin/tsc"),
   7: fileURLToPath(new URL("../../../../node_modules/typescript/bin/tsc", import.meta.url)),
@@ -49,4 +52,18 @@ for (const [version, compiler] of Object.entries(COMPILERS)) {
       }
     });
   }
+
+  test(`TypeScript ${version} declares inferred exports with entry points only`, async (t) => {
+    const compilerOptions = { ...COMMON, ...NEST, strict: true, emitDeclarationOnly: true };
+    const cwd = userProject(t, {
+      "package.json": '{ "type": "module" }',
+      "tsconfig.json": JSON.stringify({ compilerOptions }),
+      "app.ts": read("inferred.ts"),
+    });
+
+    await outputOf(t, cwd, compiler);
+
+    const paths = readFileSync(join(cwd, "app.d.ts"), "utf8").match(/(?<=import\(|from )".*?"/g);
+    assert.deepEqual(new Set(paths), new Set(['"holdfast"', '"holdfast/replica"']));
+  });
 }

@@ -87,11 +87,12 @@ export interface Condition {
 
 /**
  * Editors complete these codes. `Condition` itself must keep `string`, or a program's
- * `Record<Condition["code"], number>` would need every code.
+ * `Record<Condition["code"], number>` would need every code. Programs can't import this alias.
+ * A conditional type drops its name, so that their declaration files spell out the result instead.
  */
-export type KnownCondition = Omit<Condition, "code"> & {
-  readonly code: ConditionCode | (string & {});
-};
+export type KnownCondition = Condition extends unknown
+  ? Omit<Condition, "code"> & { readonly code: ConditionCode | (string & {}) }
+  : never;
 
 interface Sources {
   readonly replica: Pick<Replica<unknown>, "space" | "standing" | "status">;

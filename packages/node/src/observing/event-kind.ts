@@ -4,9 +4,12 @@ import type { MachineEvent } from "@holdfast/cluster/internal";
 
 /**
  * The exported types of events must keep `string`, or a program's
- * `Record<NodeEvent["kind"], number>` would need every kind.
+ * `Record<NodeEvent["kind"], number>` would need every kind. Programs can't import this alias.
+ * A conditional type drops its name, so that their declaration files spell out the result instead.
  */
-export type WithKnownKind<Event> = Omit<Event, "kind"> & { readonly kind: EventKind };
+export type WithKnownKind<Event> = Event extends unknown
+  ? Omit<Event, "kind"> & { readonly kind: EventKind }
+  : never;
 
 type EventKind =
   | MachineEvent["kind"]

@@ -1,6 +1,6 @@
 /** The status of a running node: plain data. */
 
-import type { BackupStatus, KnownCondition, Versions } from "@holdfast/member/internal";
+import type { BackupStatus, Condition, Versions } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
 import type { PeerStats } from "../network/peer.ts";
@@ -10,7 +10,7 @@ import type { TraceStats } from "./trace-file.ts";
 /** What `status()` of a member returns. */
 export interface NodeStatus extends ReplicaStatus {
   /** All that is wrong with this member, each with a code and a remedy. Absent if nothing is. */
-  readonly conditions?: readonly KnownCondition[];
+  readonly conditions?: readonly Condition[];
   /** Address that the node listens on, with the actual port. */
   readonly address: string;
   readonly dir: string;

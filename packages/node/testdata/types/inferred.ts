@@ -1,0 +1,19 @@
+// A library that exports what Holdfast returns. Its declaration file must spell out these types
+// with nothing but the package's entry points.
+
+import { type Client, type Member, type NodeStatus, NotDone, share } from "holdfast";
+import type { HoldfastNode } from "holdfast/replica";
+
+export const ofMember = (member: Member) => [member.events(), member.status()] as const;
+export const ofClient = (client: Client) => [client.events(), client.status()] as const;
+export const ofNode = (node: HoldfastNode<unknown>) => [node.events(), node.status()] as const;
+export const conditionsOf = (member: Member) => member.status().conditions?.[0];
+export const caught = (error: unknown) => error instanceof NotDone && { error, why: error.reason };
+
+export async function ofWorker() {
+  const worker = await share({ dir: "data" });
+  for await (const event of worker.events()) return { worker, event, host: worker.status().host };
+}
+
+export const byCode: Record<NonNullable<NodeStatus["conditions"]>[number]["code"], number> = {};
+export const mock = (status: NodeStatus): Pick<Member, "status"> => ({ status: () => status });
