@@ -94,7 +94,7 @@ export class CommandFailed extends Error {
 }
 
 /**
- * The condition tests for `any`, because `instanceof` narrows to `NotDone<any>`. So editors
+ * `instanceof` narrows to `NotDone<any>`, and `0 extends 1 & Caught` detects that `any`. So editors
  * complete the reason of a caught error. The plain type must keep `string`, or a program's
  * `Record<NotDone["reason"], number>` would need every reason.
  */

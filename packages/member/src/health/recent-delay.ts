@@ -7,7 +7,7 @@ const SAMPLES = 11;
 const SAMPLE_GAP_MS_MIN = 250;
 
 export class RecentDelay {
-  /** The median of the samples, or the lower bound that `note` last got if that is higher. */
+  /** The median of the samples, but at least the `leastMs` that came with the last sample. */
   typicalMs = 0;
   /** Undefined unless the member is slow. */
   slowSince: number | undefined;

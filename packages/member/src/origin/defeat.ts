@@ -43,7 +43,10 @@ export function isFinal(defeat: Defeat | undefined): defeat is Defeat & { readon
   return defeat?.to === "rival";
 }
 
-/** Why a start would be refused, if the member has given way. Prepend the directory's name. */
+/**
+ * Says why a start would be refused, if the member has given way. The sentence lacks its subject,
+ * so the caller must put the directory's name before it.
+ */
 export async function describeDefeat(disk: Disk): Promise<string | undefined> {
   const defeat = await readDefeat(disk);
   if (defeat === undefined) return undefined;

@@ -32,8 +32,9 @@ export function packSizesFor(
 }
 
 /**
- * With a budget, a store also gets packs once two more copies of it no longer fit the volume.
- * `replica` is undefined while a start replays the log.
+ * A store also gets packs once two more copies of it no longer fit the volume, unless `budget` is
+ * undefined, which means that disk space is no limit. `replica` is undefined while a start replays
+ * the log.
  */
 export function packingOf(
   sizes: PackSizes,

@@ -32,7 +32,7 @@ const LONG_TIMEOUTS = 60;
  */
 const SNAPSHOT_MS_MAX = 600_000;
 const LAG_MS_MAX = 15_000;
-/** A snapshot that moves at less than 1 Mbit/s is stuck, or at least no burden on the leader. */
+/** 1 Mbit/s. A slower transfer costs the leader little, so another may begin beside it. */
 const SNAPSHOT_BYTES_PER_MS_MIN = 125;
 
 /** A member without a recent answer counts as if it had reported no flaw. */
@@ -124,6 +124,7 @@ function isLoading(peer: Follower, outlook: Outlook): boolean {
   // An ill member may need one snapshot after the other.
   const isRelapse = match > 0 && reportOf(peer)?.leadership === "unfit";
   if (flow === "snapshot" && !isRelapse) {
+    // Each byte that arrives earns more time, so a stuck snapshot soon stops counting.
     const startedAt = Math.max(following.caughtUpAt, peer.upSince);
     const allowedMs = LAG_MS_MAX + snapshotBytesOf(peer.id) / SNAPSHOT_BYTES_PER_MS_MIN;
     return now - startedAt < allowedMs && now - following.caughtUpAt < SNAPSHOT_MS_MAX;

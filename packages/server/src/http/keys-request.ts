@@ -12,7 +12,7 @@ interface KeysRequest {
 /** Throws `RpcError` if the body is invalid. */
 export function readKeysRequest(body: string): KeysRequest {
   const { key, rangeEnd = [] } = readJson(RANGE_REQUEST, body);
-  // The page sends the request on to a member, and a Buffer can't be sent.
+  // The page forwards this request to a member's peer port, whose encoding refuses a Buffer.
   const range = { key: Uint8Array.from(key), rangeEnd: Uint8Array.from(rangeEnd) };
   try {
     return { ...range, hidesLocks: JSON.parse(body).hide_locks === true };
