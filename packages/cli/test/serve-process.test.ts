@@ -1,7 +1,7 @@
 /** `holdfast serve` and `holdfast status` as real processes: start, stop, and one-line errors. */
 
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -201,7 +201,8 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
   const program = startCli(t, single(dir, base));
   await program.prints(READY);
   // New log files can't be created any more, but the open one can still be written.
-  rmSync(dir, { recursive: true });
+  // Deleting the directory would race with the server, which still creates files in it.
+  renameSync(dir, `${dir}-gone`);
   const value = "x".repeat(1 << 20);
   const ended = program.exited.then((exit) => exit.code);
   let code: number | null | undefined;
