@@ -1,5 +1,7 @@
-// A library that exports what Holdfast returns. Its declaration file must spell out these types
-// with nothing but the package's entry points.
+/**
+ * A library that exports what Holdfast returns. Its declaration file must spell out these types
+ * with nothing but the package's entry points.
+ */
 
 import { type Client, type Member, type NodeStatus, NotDone, share } from "holdfast";
 import type { HoldfastNode } from "holdfast/replica";
