@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { tmpdir } from "node:os";
@@ -56,40 +56,40 @@ test("claims: exactly one of many simultaneous claims gets the directory", async
 });
 
 test("claims: two processes never hold the directory, even if some are killed", async (t) => {
-  if (process.platform !== "linux") return t.skip("the witness is an abstract socket");
+  if (process.platform === "win32") return t.skip("no Unix sockets in directories here");
   const dir = freshDir();
-  // The process that has the directory takes a name that only one process can have.
+  // Holders append to one journal. A port or socket can't be the witness: the kernel frees those of
+  // a killed process one by one, so it could outlive the claim.
+  const journal = join(freshDir(), "journal");
+  writeFileSync(journal, "");
   const race = `
-    const { claimDirectory, closed, listening } = await import(${JSON.stringify(moduleUrl("disk/directory-claims"))});
-    const { createServer } = await import("node:net");
+    const { claimDirectory } = await import(${JSON.stringify(moduleUrl("disk/directory-claims"))});
+    const { appendFileSync } = await import("node:fs");
+    const { setTimeout: sleep } = await import("node:timers/promises");
+    const record = (event) => appendFileSync(${JSON.stringify(journal)}, event + " " + process.pid + "\\n");
     for (;;) {
       const claim = await claimDirectory(${JSON.stringify(dir)});
       if (claim.kind !== "held") continue;
-      const witness = createServer();
-      await listening(witness, "\\0" + ${JSON.stringify(dir)}).then(
-        () => process.stdout.write("+"),
-        () => process.stdout.write("two"));
-      await closed(witness);
+      record("enter");
+      await sleep(1);
+      record("leave");
       await claim.release();
     }`;
-  let output = "";
-  const racer = () => {
-    const { child } = start(race);
-    child.stdout?.on("data", (data) => {
-      output += data;
-    });
-    return child;
-  };
+  const lines = () => readFileSync(journal, "utf8").match(/.+(?=\n)/g) ?? [];
+  const racer = () => start(race).child;
   const racers = Array.from({ length: 4 }, racer);
   for (let round = 0; round < 8; round++) {
-    const before = output.length;
-    await eventually("the directory changes hands", () => output.length > before + 50);
+    const before = lines().length;
+    await eventually("the directory changes hands", () => lines().length > before + 100);
     const next = racer();
     await kill(racers.splice(round % 4, 1, next)[0] ?? next);
   }
   await Promise.all(racers.map(kill));
-  t.diagnostic(`held ${output.length} times`);
-  assert.match(output, /^\+{20,}$/);
+  // A holder that is killed never leaves. If one does leave, nobody may have entered in between.
+  const events = lines();
+  for (const [index, event] of events.entries()) {
+    if (event.startsWith("leave")) assert.equal(events[index - 1], event.replace("leave", "enter"));
+  }
 });
 
 test("claims: a long path is reached through a symbolic link if necessary", async (t) => {
