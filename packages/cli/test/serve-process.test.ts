@@ -248,22 +248,28 @@ test("help lists all commands and shows their flags", async (t) => {
 
 test("status shows every node, and fails if there is no leader", async (t) => {
   const servers = await Servers.start(t, { dir: tmpDir(t), count: 3, flags: [] });
-  const leader = await servers.leader();
-  const endpoints = servers.ids.map((id) => servers.url(id).replace("http://", "")).join(",");
+  const addresses = servers.ids.map((id) => servers.url(id).replace("http://", ""));
+  const endpoints = addresses.join(",");
 
-  const up = await runCli(t, ["status", `--endpoints=${endpoints}`]);
-  assert.equal(up.code, 0);
-  const [header, ...rows] = up.stdout.trimEnd().split("\n");
+  // On a busy machine, the leader can change, and nodes explain their trouble below the table.
+  let lines: string[] = [];
+  await eventually("status succeeds, and names the leader", async () => {
+    const leader = await servers.leader();
+    const { code, stdout } = await runCli(t, ["status", `--endpoints=${endpoints}`]);
+    lines = stdout.trimEnd().split("\n");
+    const leaderRow = new RegExp(`^127.0.0.1:\\d+ +${leader} +leader +\\d+ +${leader} `);
+    return code === 0 && leaderRow.test(lines[leader] ?? "");
+  });
+  const [header, ...rest] = lines;
   assert.match(header ?? "", /^endpoint +id +role +term +leader +commit +applied +log +snapshot$/);
-  assert.match(rows.pop() ?? "", /^(1 more voter|no more voters) may fail/);
-  assert.equal(rows.length, 3);
-  assert.match(
-    rows[leader - 1] ?? "",
-    new RegExp(`^127.0.0.1:\\d+ +${leader} +leader +\\d+ +${leader} `),
+  assert.match(rest.pop() ?? "", /^(1 more voter|no more voters) may fail/);
+  const rows = rest.filter((line) => !addresses.some((one) => line.startsWith(`${one}: `)));
+  assert.deepEqual(
+    rows.map((row) => row.split(" ")[0]),
+    addresses,
   );
 
-  for (const id of servers.ids.filter((id) => id !== leader)) await servers.crash(id);
-  await servers.crash(leader);
+  for (const id of servers.ids) await servers.crash(id);
   const down = await runCli(t, ["status", "--json", `--endpoints=${endpoints}`]);
   assert.equal(down.code, 1);
   const page = JSON.parse(down.stdout) as { leader: unknown; endpoints: { error?: string }[] };
