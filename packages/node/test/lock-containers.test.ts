@@ -58,8 +58,8 @@ test("claims: exactly one of many simultaneous claims gets the directory", async
 test("claims: two processes never hold the directory, even if some are killed", async (t) => {
   if (process.platform === "win32") return t.skip("no Unix sockets in directories here");
   const dir = freshDir();
-  // Holders append to one journal. A port or socket can't be the witness: the kernel frees those of
-  // a killed process one by one, so it could outlive the claim.
+  // Each process records in a journal when it holds the directory. Binding a socket would report
+  // false overlaps, because the kernel may close a killed process's claim before its other sockets.
   const journal = join(freshDir(), "journal");
   writeFileSync(journal, "");
   const race = `
@@ -85,11 +85,15 @@ test("claims: two processes never hold the directory, even if some are killed", 
     await kill(racers.splice(round % 4, 1, next)[0] ?? next);
   }
   await Promise.all(racers.map(kill));
-  // A holder that is killed never leaves. If one does leave, nobody may have entered in between.
+  // A killed process records no "leave", so only the turns that were completed can be checked.
   const events = lines();
+  let turns = 0;
   for (const [index, event] of events.entries()) {
-    if (event.startsWith("leave")) assert.equal(events[index - 1], event.replace("leave", "enter"));
+    if (!event.startsWith("leave")) continue;
+    assert.equal(events[index - 1], event.replace("leave", "enter"));
+    turns++;
   }
+  assert.ok(turns >= 300, `only ${turns} turns were completed`);
 });
 
 test("claims: a long path is reached through a symbolic link if necessary", async (t) => {
