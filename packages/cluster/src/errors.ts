@@ -94,13 +94,6 @@ export class CommandFailed extends Error {
 }
 
 /**
- * `instanceof` narrows to `NotDone<any>`, and `0 extends 1 & Caught` detects that `any`. So editors
- * complete the reason of a caught error. The plain type must keep `string`, or a program's
- * `Record<NotDone["reason"], number>` would need every reason.
- */
-type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
-
-/**
  * The call had no effect and never will have one, so it is safe to try again. Its `reason` says
  * whether that can help.
  *
@@ -109,7 +102,8 @@ type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (strin
  * if (error instanceof NotDone) console.warn(`Again in a second: ${error.message}`);
  * ```
  */
-export class NotDone<Caught = unknown> extends Error {
+export class NotDone<_Caught = unknown> extends Error {
+  // The type parameter has no effect, but programs written for 0.8 may pass one.
   readonly code = "NOT_DONE";
   readonly statusCode = 503;
   /**
@@ -150,7 +144,7 @@ export class NotDone<Caught = unknown> extends Error {
    * - `refused`, `failed-call`: A member has refused a client's call, or has failed at it, for a
    *   cause that only the message names.
    */
-  readonly reason: ReasonOf<Caught>;
+  readonly reason: string;
 
   constructor(reason: string, message: string, options?: { readonly cause: unknown }) {
     super(message, options);

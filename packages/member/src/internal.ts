@@ -50,7 +50,6 @@ export {
   Health,
   isDifference,
   isMachineProblem,
-  type KnownCondition,
   raise,
   troubleIn,
   warningsIn,

@@ -21,7 +21,6 @@ import { addressFlaw } from "./network/address.ts";
 import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
-import type { WithKnownKind } from "./observing/event-kind.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import {
   type AnyLogger,
@@ -70,7 +69,7 @@ export interface Client<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
   /** What happens to the connection from now on. Ends when it is closed, or the signal fires. */
   events(options?: {
     readonly signal?: AbortSignal | undefined;
-  }): AsyncIterableIterator<WithKnownKind<ClusterEvent>>;
+  }): AsyncIterableIterator<Readonly<ClusterEvent>>;
 }
 
 /** What `status()` of a client returns. */

@@ -13,7 +13,6 @@ import {
   openClientParts,
 } from "./connect.ts";
 import { checkDiscover } from "./member/open-discovering.ts";
-import type { Member } from "./member/running-member.ts";
 import { addressFlaw } from "./network/address.ts";
 import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
 import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
@@ -34,7 +33,7 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: NonNullable<ReturnType<Member["status"]>["conditions"]>;
+        readonly conditions: NonNullable<NodeStatus["conditions"]>;
       }
     | undefined;
 };

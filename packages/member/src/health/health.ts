@@ -75,7 +75,15 @@ type ConditionCode = keyof typeof CONDITIONS;
 
 /** Something that is wrong with a member now. */
 export interface Condition {
-  /** A stable name to alert on. The reference lists the codes, and later releases may add some. */
+  /**
+   * A stable name to alert on. Later releases may add to these codes: `values-stuck`, `stopped`,
+   * `closed`, `no-cluster`, `no-leader`, `no-quorum`, `not-a-member`, `joining`, `busy`, `behind`,
+   * `replacing`, `disk-full`, `disk-threads-busy`, `disk-silent`, `disk-low`, `disk-slow`,
+   * `directory-lost`, `process-slow`, `peer-unreachable`, `calls-time-out`, `certificate`,
+   * `snapshot-failed`, `snapshot-damaged`, `unsafe-settings`, `file-damaged`, `backup-failed`,
+   * `differs-must-rejoin`, `differs-quarantined`, `differs-suspect`, `differs`, `checking-state`,
+   * `value-awaited`, `value-lost`, `upgrade-failed`, `quota`, `heap`, `earlier-backups`.
+   */
   readonly code: string;
   /** The details, as the predicate of a sentence about the member: "knows no leader". */
   readonly text: string;
@@ -84,15 +92,6 @@ export interface Condition {
   /** The member isn't ready, so requests should go to others. */
   readonly isTrouble: boolean;
 }
-
-/**
- * Editors complete these codes. `Condition` itself must keep `string`, or a program's
- * `Record<Condition["code"], number>` would need every code. Programs can't import this alias.
- * A conditional type drops its name, so that their declaration files spell out the result instead.
- */
-export type KnownCondition = Condition extends unknown
-  ? Omit<Condition, "code"> & { readonly code: ConditionCode | (string & {}) }
-  : never;
 
 interface Sources {
   readonly replica: Pick<Replica<unknown>, "space" | "standing" | "status">;

@@ -31,7 +31,6 @@ import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { Committed } from "../observing/commit-stages.ts";
-import type { WithKnownKind } from "../observing/event-kind.ts";
 import type { EventLog, NodeEvent } from "../observing/event-log.ts";
 import { explain } from "../observing/explain.ts";
 import { metricsText } from "../observing/metrics-text.ts";
@@ -286,7 +285,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     signal,
   }: {
     readonly signal?: AbortSignal | undefined;
-  } = {}): AsyncIterableIterator<WithKnownKind<NodeEvent>> {
+  } = {}): AsyncIterableIterator<Readonly<NodeEvent>> {
     return this.#parts.log.events.follow(signal);
   }
 

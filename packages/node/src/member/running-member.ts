@@ -8,9 +8,8 @@ import {
   knownArguments,
   type QueriesOf,
 } from "@holdfast/cluster/internal";
-import type { KnownCondition, Member as MemberPort } from "@holdfast/member/internal";
+import type { Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
-import type { WithKnownKind } from "../observing/event-kind.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
@@ -26,14 +25,8 @@ export type Peeks<F> = {
   readonly [Name in keyof F]: (...input: Input<F[Name]>) => Output<F[Name]>;
 };
 
-/** A `NodeStatus` in which editors complete the codes of conditions. */
-type MemberStatus = Omit<NodeStatus, "conditions"> & {
-  /** All that is wrong with this member, each with a code and a remedy. Absent if nothing is. */
-  readonly conditions?: Conditions;
-};
-
-/** Without this local alias, a user's declaration files would import an internal name. */
-type Conditions = readonly KnownCondition[];
+// `status` and `events` wrap their results in `Readonly`, because an interface isn't assignable to
+// the `Record<string, unknown>` that many loggers take, while a mapped type is.
 
 /** A process that keeps the data and votes. */
 export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
@@ -50,13 +43,13 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
   /** Who belongs to the cluster, and how to change that. */
   readonly members: ClusterMembers;
   /** Plain data about this member. `trouble` says why it can't be relied on, if so. */
-  status(): MemberStatus;
+  status(): Readonly<NodeStatus>;
   /** What is wrong with this member and why, in sentences. Empty if all is well. */
   explain(): readonly string[];
   /** What happens to this member from now on. Ends when it is closed, or when the signal fires. */
   events(options?: {
     readonly signal?: AbortSignal | undefined;
-  }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
+  }): AsyncIterableIterator<Readonly<NodeEvent>>;
   /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
   metrics(): string;
 }

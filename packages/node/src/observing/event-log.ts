@@ -10,8 +10,22 @@ export interface ClusterEvent {
   /** Unix time in ms. */
   readonly at: number;
   /**
-   * What happened: `became-leader`, `leader-known`, `stepped-down`, `trouble`, `stalled`, ... The
-   * API reference lists them.
+   * What happened. Later releases may add to these kinds:
+   *
+   * - Clients and members: `connected`, `disconnected`, `slow`, `trouble`, `certificate`, `task`
+   * - Leadership: `became-leader`, `leader-known`, `became-follower`, `became-candidate`,
+   *   `stepped-down`, `transfer-began`, `transfer-failed`, `priority`
+   * - Membership: `members-changed`, `members`, `listening`, `other-cluster`
+   * - The log and the disk: `truncated`, `snapshot-taken`, `snapshot-installed`, `recovered`,
+   *   `progress`, `open-directory`, `build-output`, `data-lost`
+   * - The network: `rejected`, `bad-frame`, `refused-message`, `dropped`
+   * - Your machine: `command-failed`, `unstorable`, `first-state`, `lost-validator`, `old-client`,
+   *   `upgraded`, `upgrade-failed`, `orphaned-timers`
+   * - Comparing states: `differs`, `adopted`, `adopt-failed`, `set-aside`, `saved-state`
+   * - Backups: `backup`, `backup-failed`, `earlier-backups`, `restored`
+   * - The process: `stalled`, `failed`, `quota`, `heap`, `history`
+   * - Workers of `share`: `host`
+   * - A reader that falls behind: `missed`
    */
   readonly kind: string;
   readonly text: string;

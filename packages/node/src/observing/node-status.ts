@@ -10,7 +10,7 @@ import type { TraceStats } from "./trace-file.ts";
 /** What `status()` of a member returns. */
 export interface NodeStatus extends ReplicaStatus {
   /** All that is wrong with this member, each with a code and a remedy. Absent if nothing is. */
-  readonly conditions?: readonly Condition[];
+  readonly conditions?: readonly Readonly<Condition>[];
   /** Address that the node listens on, with the actual port. */
   readonly address: string;
   readonly dir: string;

@@ -212,20 +212,21 @@ export class Busy extends NotDone {
   override readonly reason = "my own";
 }
 
-/** An editor offers the literals of a union, and `string` has none. */
-declare function offers<T>(value: T): (literal: T extends (string extends T ? never : T) ? T : never) => void;
+/** A table needs every literal of its key type, and `string` has none. */
+declare function lookUp<K extends string>(key: K, table: Record<K, number>): number;
+declare function logFields(...fields: readonly Record<string, unknown>[]): void;
 
-export async function completed(error: unknown) {
+export async function inferred(error: unknown) {
   const [member, client] = [await open({ dir: "data" }), await connect({ members: [] })];
   if (!(error instanceof NotDone)) throw error;
-  offers(error.reason)("no-leader");
+  lookUp(error.reason, { busy: 409 });
   const { conditions = [] } = member.status();
-  for (const { code } of conditions) offers(code)("disk-full");
-  for await (const { kind } of client.events()) offers(kind)("connected");
+  for (const { code } of conditions) lookUp(code, { quota: 2 });
+  for await (const event of client.events()) logFields(event, { n: lookUp(event.kind, { slow: 1 }) });
   for await (const event of member.events()) {
-    offers(event.kind)("became-leader");
-    offers(event.text)("became-leader"); // error: never
-    const named: [NotDone, readonly Condition[], NodeEvent] = [error, conditions, event];
+    lookUp(event.kind, { slow: 1 });
+    logFields(event, member.status(), ...conditions);
+    const named: [NotDone, NotDone<any>, readonly Condition[], NodeEvent] = [error, error, conditions, event];
     // A declaration file must be able to spell out all of these.
     return { named, error, reason: error.reason, conditions, event, kind: event.kind };
   }
