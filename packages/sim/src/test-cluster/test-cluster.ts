@@ -50,7 +50,10 @@ export interface TestCluster<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q
 
 /** Another process that uses a {@link TestCluster}. */
 export interface TestClient<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
-  /** Like `kill -9`: its leases are neither released nor renewed, and its calls never end. */
+  /**
+   * Like `kill -9`: its leases are neither released nor renewed, its calls never end, and it adds
+   * nothing to `warnings`.
+   */
   kill(): void;
 }
 
@@ -103,7 +106,7 @@ export async function testCluster<
   let processes = 1;
 
   const connect = (): TestClient<C, Q> => {
-    const own = new TestProcess(clock, port);
+    const own = new TestProcess(clock, port, observe);
     const client = new TestHandle<S, C, Q>(clock, own, {
       port: own.port,
       platform: { ...platform, ...own.platform, holder: `process ${++processes}` },

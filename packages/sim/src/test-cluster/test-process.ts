@@ -1,21 +1,23 @@
 /** What one process sees of a test cluster, until it is closed or killed. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { ClusterPort, Platform } from "@holdfast/cluster/internal";
+import type { ClusterPort, Observe, Platform } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 import type { ManualClock } from "./manual-clock.ts";
 
 export class TestProcess {
-  /** Its timers don't fire once the process is killed. Its stand-in outlasts `close`. */
-  readonly platform: Pick<Platform, "clock" | "whenSettled" | "openStandIn">;
+  /** Its timers and its log stop once the process is killed. Its stand-in outlasts `close`. */
+  readonly platform: Pick<Platform, "clock" | "whenSettled" | "openStandIn" | "observe">;
   /** Its calls fail once the process is closed, and never end once it is killed. */
   readonly port: ClusterPort;
   /** Resolves when the process is killed. */
   readonly killed: Promise<void>;
   #state: "running" | "closed" | "killed" = "running";
+  #log: Observe | undefined;
   #onKilled = (): void => {};
 
-  constructor(clock: ManualClock, { application, store }: ClusterPort) {
+  constructor(clock: ManualClock, { application, store }: ClusterPort, log: Observe) {
+    this.#log = log;
     const ifAlive = (run: () => void) => (): void => {
       if (!this.#isKilled()) run();
     };
@@ -38,7 +40,8 @@ export class TestProcess {
       close: async () => {},
     });
     const whenSettled = (run: () => void) => clock.whenSettled(ifAlive(run));
-    this.platform = { clock: ownClock, whenSettled, openStandIn };
+    const observe: Observe = (event) => this.#log?.(event);
+    this.platform = { clock: ownClock, whenSettled, openStandIn, observe };
     this.port = {
       application: {
         run: (...args) => this.#call(() => application.run(...args)),
@@ -61,6 +64,7 @@ export class TestProcess {
 
   kill(): void {
     this.#state = "killed";
+    this.#log = undefined;
     this.#onKilled();
   }
 
