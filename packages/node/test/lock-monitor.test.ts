@@ -15,7 +15,9 @@ function scene() {
   let now = 0;
   const [store, warnings] = [new Store({ isLockKey: () => true }), [] as string[]];
   const clock = { now: () => now, setTimer: () => ({ cancel() {} }), soon() {} };
-  const monitor = new LockMonitor(store, clock, ({ text }) => warnings.push(text));
+  const monitor = new LockMonitor(store, clock, ({ text, only }) => {
+    if (only !== "events") warnings.push(text);
+  });
   const apply = (command: Command) => {
     for (let done = store.apply(command, now); done === undefined; ) done = store.resume();
   };

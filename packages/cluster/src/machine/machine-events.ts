@@ -32,6 +32,11 @@ export interface MachineEvent {
   readonly text: string;
   /** What the application's code has thrown. */
   readonly thrown?: unknown;
+  /**
+   * Many `task` reports may share one line of the log. That line goes only to the log, and each
+   * report goes only to `events()`. Default: both get it.
+   */
+  readonly only?: "log" | "events";
 }
 
 export type Observe = (event: MachineEvent) => void;

@@ -1,6 +1,7 @@
 /**
  * Warns when something that a handle keeps going ends or stalls: a lease, a watch, a map. One
- * outage can hit thousands of them, so those with the same cause share a line.
+ * outage can hit thousands of them, so those with the same cause share a line of the log.
+ * Programs act on events, so each report has its own event.
  */
 
 import type { Timer } from "@holdfast/replica";
@@ -49,6 +50,7 @@ export class WorkLog {
       this.#host.observe?.({ kind: "task", subject: name, text });
       return;
     }
+    this.#host.observe?.({ kind: "task", subject: name, text, only: "events" });
     const isWanted = this.#count(cause) <= REPORTS_MAX;
     const batch = this.#batches.get(cause);
     if (batch !== undefined) {
@@ -114,7 +116,8 @@ export class WorkLog {
       const [subject = "", ...others] = names;
       const more = count > names.length ? ` and at least ${count - names.length} more` : "";
       const rest = ` (the same goes for ${others.map((one) => shown(one)).join(", ")}${more})`;
-      this.#host.observe?.({ kind: "task", subject, text: count === 1 ? text : text + rest });
+      const line = count === 1 ? text : text + rest;
+      this.#host.observe?.({ kind: "task", subject, text: line, only: "log" });
     }
   }
 

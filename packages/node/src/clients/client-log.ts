@@ -37,9 +37,9 @@ export class ClientLog {
   }
 
   /** Reports a task that has failed. Never throws. */
-  task({ kind, text, thrown }: MachineEvent): void {
+  task({ kind, text, ...details }: MachineEvent): void {
     try {
-      this.#write(thrown === undefined ? "warn" : "error", kind, text, thrown);
+      this.#write(details.thrown === undefined ? "warn" : "error", kind, text, details);
     } catch {
       // The user's logger has failed, and there is no other.
     }
@@ -54,9 +54,16 @@ export class ClientLog {
     }
   }
 
-  #write(level: "info" | "warn" | "error", kind: string, text: string, thrown?: unknown): void {
+  #write(
+    level: "info" | "warn" | "error",
+    kind: string,
+    text: string,
+    { thrown, only }: Partial<MachineEvent> = {},
+  ): void {
     const error = isError(thrown) ? { error: thrown } : {};
-    writeLog(this.#log, level, { event: kind, ...error }, `client: ${text}`, thrown);
+    if (only !== "events")
+      writeLog(this.#log, level, { event: kind, ...error }, `client: ${text}`, thrown);
+    if (only === "log") return;
     const trouble = level === "info" ? {} : { isTrouble: true };
     const event = { at: Date.now(), node: NO_NODE, kind, text: `This client ${text}.`, ...trouble };
     this.events.add(event);

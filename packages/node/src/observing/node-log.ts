@@ -264,7 +264,8 @@ export class NodeLog {
     );
   }
 
-  machine({ kind, subject, text, thrown }: MachineEvent): void {
+  machine(report: MachineEvent): void {
+    const { kind, subject, text, thrown } = report;
     if (["backup", "priority", "members"].includes(kind))
       this.#write("info", text, { event: kind });
     // These can't be undone, so even the default logger prints each of them.
@@ -275,7 +276,7 @@ export class NodeLog {
       const error = isError(thrown) ? { error: thrown } : {};
       const level = thrown === undefined ? "warn" : "error";
       const code = EVENTS.includes(kind) && { code: kind };
-      this.#write(level, text, { event: kind, ...code, ...error }, thrown);
+      this.#write(level, text, { event: kind, ...code, ...error }, report);
       // If the difference makes the member unready, `check` repeats it, but only after a minute.
       if (kind === "differs") this.#warnedAt.set(keyOf("node", text), this.#now());
     }
@@ -399,8 +400,14 @@ export class NodeLog {
   }
 
   /** The stack of `thrown` is only for the log. */
-  #write(level: Level, text: string, fields: LogFields, thrown?: unknown): void {
-    writeLog(this.#log, level, { node: this.#id, ...fields }, text, thrown);
+  #write(
+    level: Level,
+    text: string,
+    fields: LogFields,
+    { thrown, only }: Partial<MachineEvent> = {},
+  ): void {
+    if (only !== "events") writeLog(this.#log, level, { node: this.#id, ...fields }, text, thrown);
+    if (only === "log") return;
     const { event: kind, term, leader } = fields;
     this.events.add({
       at: Date.now(),

@@ -86,7 +86,9 @@ export class Program {
       drawLeaseId,
       firstLeaseId: drawLeaseId(),
       holder: this.name,
-      observe: ({ text }) => void this.warnings.push(text),
+      observe: ({ text, only }) => {
+        if (only !== "events") this.warnings.push(text);
+      },
     };
   }
 
