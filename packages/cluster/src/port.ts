@@ -11,6 +11,8 @@ export interface ClusterPort {
   readonly store: StorePort;
   /** The handle counts its failed calls here. */
   readonly failedCalls?: FailureCounts | undefined;
+  /** The handle has begun to close, so its last calls have only a few seconds left. */
+  readonly beginClosing?: (() => void) | undefined;
   /** Passes on what the cluster needs of this process, within `graceMs`. Never rejects. */
   readonly handOver?: ((graceMs: number) => Promise<void>) | undefined;
 }

@@ -10,8 +10,8 @@ test("the time for which the process is blocked doesn't count as silence", async
     now: () => now,
     soon: queueMicrotask,
     setTimer(ms: number, run: () => void) {
-      // The first timer fires four seconds late.
-      now += now === 0 ? ms + 4000 : ms;
+      // The first timer fires nine seconds late.
+      now += now === 0 ? ms + 9000 : ms;
       queueMicrotask(run);
       return { cancel() {} };
     },
@@ -19,5 +19,5 @@ test("the time for which the process is blocked doesn't count as silence", async
 
   await new CloseDeadline(clock).wait(new Promise(() => {}), { timeoutMs: 60_000 });
 
-  assert.equal(now, 4000 + 3000);
+  assert.equal(now, 9000 + 3000);
 });

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { type Lease, NotDone } from "@holdfast/cluster";
-import { ClusterHandle, type ClusterPort } from "@holdfast/cluster/internal";
+import { ClusterHandle, type ClusterPort, type MachineEvent } from "@holdfast/cluster/internal";
 import { type ClientScene, withClients } from "./client-scene.ts";
 import { startThree } from "./three-scene.ts";
 
@@ -17,6 +17,7 @@ const untilAborted = ({ signal }: Lease) =>
 function processOn(stage: ClientScene, memberPort?: ClusterPort) {
   const { clock, random } = stage;
   const warnings: string[] = [];
+  const events: string[] = [];
   const wall = { aheadMs: 0 };
   const platform = {
     clock,
@@ -24,7 +25,10 @@ function processOn(stage: ClientScene, memberPort?: ClusterPort) {
     createController: () => new AbortController(),
     drawLeaseId: () => BigInt(random.word()) * 100_000n + 1n,
     holder: "web 7",
-    observe: ({ text }: { text: string }) => void warnings.push(text),
+    observe({ text, only }: MachineEvent) {
+      if (only !== "events") warnings.push(text);
+      if (only !== "log") events.push(text);
+    },
   };
   const client = memberPort ? undefined : stage.connect();
   const closed = { waitMs: 0 };
@@ -36,6 +40,7 @@ function processOn(stage: ClientScene, memberPort?: ClusterPort) {
   return {
     cluster: new ClusterHandle({ port, platform, machine: undefined, close }),
     warnings,
+    events,
     wall,
     closed,
   };
@@ -125,8 +130,8 @@ scene("a run that keeps the next one waiting for minutes is logged once", async 
   await cluster.close({ graceMs: 0 });
 });
 
-scene("many schedules that fail at once share a line after the first ten", async (stage) => {
-  const { cluster, warnings } = processOn(stage);
+scene("many schedules that fail at once share a line, but not an event", async (stage) => {
+  const { cluster, warnings, events } = processOn(stage);
   const fail = () => Promise.reject(new Error("No database"));
   for (let nth = 0; nth < 100; nth++)
     cluster.schedule(`job ${nth}`, { everyMs: 60_000 }, fail, { attempts: 1 });
@@ -135,6 +140,7 @@ scene("many schedules that fail at once share a line after the first ten", async
   await cluster.close();
 
   assert.equal(warnings.length, 11);
+  assert.deepEqual([events.length, new Set(events.join().match(/job \d+/g)).size], [100, 100]);
 });
 
 scene("each different error of a schedule is logged, also amid many others", async (stage) => {
@@ -156,9 +162,18 @@ scene(
   async (stage, { leader }) => {
     const { cluster, closed } = processOn(stage, leader.port);
     const execute = leader.port.store.execute.bind(leader.port.store);
-    leader.port.store.execute = (...all) => stage.clock.sleep(1500).then(() => execute(...all));
+    leader.port.store.execute = (command, ...rest) =>
+      stage.clock
+        .sleep(command.kind === "lease-revoke" ? 0 : 1500)
+        .then(() => execute(command, ...rest));
+    // The task uses up the 8 s that `close` has in any case.
+    const task = cluster.lock("slow", async () => {
+      await stage.clock.sleep(10_000);
+      void cluster.kv.put("key", "value");
+    });
+    await stage.clock.sleep(3500);
 
-    await Promise.all([cluster.kv.put("key", "value"), cluster.close()]);
+    await Promise.all([task, cluster.close({ graceMs: 20_000 })]);
 
     assert.equal(Math.round(closed.waitMs), 3000);
   },
@@ -253,8 +268,8 @@ scene("the guide's registry has its worker again after an outage", async (stage,
   await cluster.close();
 });
 
-for (const graceMs of [undefined, 3000]) {
-  scene(`close waits 3 s in all for an absent majority, with graceMs ${graceMs}`, async (stage) => {
+for (const graceMs of [undefined, 0, 3000]) {
+  scene(`close waits 8 s in all for an absent majority, with graceMs ${graceMs}`, async (stage) => {
     const { cluster, warnings } = processOn(stage);
     await cluster.lock("order");
     await new Promise((began) =>
@@ -271,10 +286,49 @@ for (const graceMs of [undefined, 3000]) {
 
     await cluster.close({ graceMs });
 
-    assert.equal(Math.round((stage.clock.now() - beganAt) / 1000), 2 + 3);
+    assert.equal(Math.round((stage.clock.now() - beganAt) / 1000), 8);
     assert.match(warnings.join(), /the end of the task of "import", so it may run again/);
   });
 }
+
+for (const graceMs of [undefined, 1000, 20_000]) {
+  for (const outageMs of [4000, 7500]) {
+    scene(
+      `close outlasts an outage of ${outageMs} ms, with graceMs ${graceMs}`,
+      async (stage, { leader }) => {
+        const [holder, worker, expired] = [processOn(stage), processOn(stage), processOn(stage)];
+        await holder.cluster.lock("order", { ttlMs: 600_000 });
+        const task = (lease: Lease) => untilAborted(lease).catch(() => {});
+        worker.cluster.once("mail", task).catch(() => {});
+        expired.cluster.once("bill", task, { ttlMs: 5000 }).catch(() => {});
+        await stage.clock.sleep(1000);
+        stage.isOpen = false;
+        for (const [connection, ends] of stage.connections) connection.break(ends);
+        stage.clock.setTimer(outageMs, () => Object.assign(stage, { isOpen: true }));
+
+        await Promise.all(
+          [holder, worker, expired].map(({ cluster }) => cluster.close({ graceMs })),
+        );
+
+        assert.equal(await leader.cluster.holder("order"), undefined);
+        for (const name of ["mail", "bill"])
+          assert.equal(await leader.cluster.once(name, () => {}), false, name);
+      },
+    );
+  }
+}
+
+scene("close doesn't wait for an absent majority if it has nothing to free", async (stage) => {
+  const { cluster } = processOn(stage);
+  await cluster.lock("order", () => {});
+  await cluster.map("flags");
+  await crashAll(stage);
+  const beganAt = stage.clock.now();
+
+  await cluster.close();
+
+  assert.equal(stage.clock.now(), beganAt);
+});
 
 scene("close records a task that has ended, even if that takes a slow failover", async (stage) => {
   const { cluster, warnings } = processOn(stage);

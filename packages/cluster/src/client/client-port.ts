@@ -75,6 +75,10 @@ export class ClientPort implements ClusterPort {
     this.#calls.link.redirect(members, clusterId);
   }
 
+  beginClosing(): void {
+    this.#calls.link.beginClosing();
+  }
+
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */
   async close(waitMs?: number): Promise<void> {
     this.#pacing.end();

@@ -40,6 +40,7 @@ const ATTEMPT_MS_MAX = 3000;
 /** Before a second try. */
 const PAUSE_MS = 25;
 const PAUSE_MS_MAX = 2000;
+const CLOSING_PAUSE_MS_MAX = 300;
 const CHECK_MS = 1000;
 /** Checks without any bytes after which an idle client shows that it is alive. */
 const IDLE_CHECKS = 16;
@@ -78,6 +79,7 @@ export class MemberLink {
   #clusterId = 0;
   /** Failures in a row. */
   #failures = 0;
+  #pauseMsMax = PAUSE_MS_MAX;
   #dialing: Timer | undefined;
   #checking: Timer | undefined;
   /** Checks since the last bytes. */
@@ -209,6 +211,11 @@ export class MemberLink {
     this.#dialIn(0);
   }
 
+  /** Shortens the backoff, or the client could miss a member that returns in its last seconds. */
+  beginClosing(): void {
+    this.#pauseMsMax = CLOSING_PAUSE_MS_MAX;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#dialing?.cancel();
@@ -274,7 +281,7 @@ export class MemberLink {
   }
 
   #pauseMs(): number {
-    return backoffMs(this.#options.clock, PAUSE_MS, PAUSE_MS_MAX, this.#failures);
+    return backoffMs(this.#options.clock, PAUSE_MS, this.#pauseMsMax, this.#failures);
   }
 
   #dialIn(delayMs: number): void {

@@ -217,6 +217,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   }
 
   async #close(graceMs: number | undefined): Promise<void> {
+    this.#options.port.beginClosing?.();
     const released = this.#recipes.close(graceMs);
     // At the same time, so that both fit into one grace period.
     const handedOver = this.#options.port.handOver?.(graceMs ?? GRACE_MS);

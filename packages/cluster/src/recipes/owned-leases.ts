@@ -78,8 +78,8 @@ export class OwnedLeases {
   readonly #stopped = new JoinedSignal();
   #failure: Error | undefined;
   #watched = 0;
-  /** The leases that outlast `close`. Undefined until it frees the others. */
-  #kept: ReadonlySet<HeldLease> | undefined;
+  /** The leases whose tasks may still be recorded. Undefined until `close` frees the names. */
+  #recordable: ReadonlySet<HeldLease> | undefined;
 
   constructor(platform: Platform, log: WorkLog) {
     this.log = log;
@@ -161,7 +161,7 @@ export class OwnedLeases {
    */
   async takeBack(lost: HeldLease): Promise<HeldLease | undefined> {
     // The port is about to stop, so nothing would release the new lease.
-    if (this.#kept?.has(lost) === false) this.checkOpen();
+    if (this.#recordable?.has(lost) === false) this.checkOpen();
     const next = this.#newLease({ name: lost.name, options: { ttlMs: lost.ttlS * 1000 } });
     try {
       await this.#waiters.enqueue(next, 1, noTimeout(this.#stopped));
@@ -221,6 +221,7 @@ export class OwnedLeases {
     openStandIn?: () => Promise<StandIn | undefined>,
   ): Promise<CloseDeadline> {
     const { clock } = this.#platform;
+    const calledAt = clock.now();
     this.#closing.fire();
     const leases = [...this.#leases];
     const working = leases.flatMap((lease) =>
@@ -231,7 +232,7 @@ export class OwnedLeases {
     await this.#forEach(leases, (lease) => lease.fire("ends, as the cluster is being closed"));
     const grace = new Deadline(clock, { timeoutMs: graceMs, signal: this.#stopped });
     await settles(clock, Promise.all(working.map(({ lease }) => lease.untilTaskEnds())), grace);
-    const deadline = new CloseDeadline(clock);
+    const deadline = new CloseDeadline(clock, calledAt);
     const onAnswer = (): unknown => this.#stopped.aborted || deadline.restart();
     for (const { ended, lastWrite } of this.#leases) {
       void ended.then(onAnswer);
@@ -248,7 +249,7 @@ export class OwnedLeases {
       this.#warnOfWork(lease, graceMs, standIn !== undefined);
     }
     const kept = new Set(standIn === undefined ? [] : late.map(({ lease }) => lease));
-    this.#kept = kept;
+    this.#recordable = new Set([...this.#leases].filter((one) => kept.has(one) || one.lastWrite));
     await this.#free(
       [...this.#leases].filter((lease) => !kept.has(lease)),
       deadline,
@@ -272,7 +273,8 @@ export class OwnedLeases {
   async #free(leases: readonly HeldLease[], deadline: CloseDeadline): Promise<void> {
     await this.#forEach(leases, (lease) => lease.drop());
     const ended = Promise.all(leases.map((one) => one.ended));
-    await deadline.wait(ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
+    const timeoutMs = Math.max(RELEASE_MS, deadline.minimumMs);
+    await deadline.wait(ended, { timeoutMs, signal: this.#stopped });
     for (const { name } of leases.filter((one) => one.lastWrite && this.#leases.has(one))) {
       const problem = `closes before the cluster has confirmed the end of the task of ${shown(name)}`;
       this.log.warn(

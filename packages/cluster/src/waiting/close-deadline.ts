@@ -1,7 +1,8 @@
 /**
  * The time for which `close` waits for the cluster. Its steps share it, because each of them would
- * wait in vain if the majority is gone. With the grace period of tasks, it fits into the ten
- * seconds that Docker gives a process to stop.
+ * wait in vain if the majority is gone. It passes once the cluster has been silent for a while, but
+ * not before a minimum time since the call, which outlasts a failover or a member's restart. With
+ * the default grace period of tasks, it fits into the ten seconds that Docker gives a process.
  */
 
 import type { Clock } from "@holdfast/replica";
@@ -9,12 +10,26 @@ import { type CallOptions, Deadline } from "./deadline.ts";
 import { settles } from "./signals.ts";
 
 const SILENCE_MS = 3000;
+const WAIT_MS_MIN = 8000;
 /** The wait is cut into slices, because only a late timer reveals that the process was blocked. */
 const SLICE_MS = 500;
 
 export class CloseDeadline extends Deadline {
-  constructor(clock: Clock) {
+  readonly #calledAt: number;
+
+  /** The silence counts from now, and the minimum from `calledAt`. */
+  constructor(clock: Clock, calledAt: number = clock.now()) {
     super(clock, {}, SILENCE_MS);
+    this.#calledAt = calledAt;
+  }
+
+  /** What is left of the minimum. It is negative once that has passed. */
+  get minimumMs(): number {
+    return this.#calledAt + WAIT_MS_MIN - this.clock.now();
+  }
+
+  override get timeoutMs(): number {
+    return Math.max(super.timeoutMs, this.minimumMs);
   }
 
   /** The cluster has answered, so it is worth waiting for. */
