@@ -95,6 +95,9 @@ test("programs that use the frozen parts of fc882c7 compile, and print the same"
 test("the scripts and validators of 1427bb3e compile, and print the same", (t) =>
   checkPrograms(t, join(FIXTURES, "1427bb3e", "programs"), 2));
 
+test("the shutdowns, tests, event readers and tables of 3004150d compile, and print the same", (t) =>
+  checkPrograms(t, join(FIXTURES, "3004150d", "programs"), 4));
+
 test("the frozen parts of fc882c7 are not in the entry of holdfast", async () => {
   const names = Object.keys(await import("holdfast"));
   assert.deepEqual(
