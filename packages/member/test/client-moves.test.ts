@@ -3,65 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { type ClientPort, decodePacket, readAnswer } from "@holdfast/cluster/internal";
-import {
-  ADDRESSES,
-  type ClientScene,
-  type SimulatedConnection,
-  withClients,
-} from "./client-scene.ts";
-
-const counter = machine({
-  state: () => ({ total: 0 }),
-  commands: { add: (state, by: number) => (state.total += by) },
-  queries: { total: (state) => state.total },
-});
-const KEY = Uint8Array.of(107);
-
-const add = async (client: ClientPort, options = {}): Promise<unknown> =>
-  readAnswer(await client.application.run("add", 1, options));
-const upTo = (last: number, first = 1): number[] =>
-  Array.from({ length: last - first + 1 }, (_, at) => first + at);
-
-/** A cluster with a leader, and a client that is connected to a follower. */
-async function atFollower(stage: ClientScene) {
-  const members = await stage.startAll(counter);
-  await members[0].cluster.ask.total();
-  await stage.clock.sleep(100);
-  const leads = () =>
-    members.findIndex(({ replica }) => {
-      const { role, state } = replica.status();
-      return role === "leader" && state === "running";
-    });
-  const leader = (): string => ADDRESSES[leads()] ?? "";
-  const follower = ADDRESSES.find((address) => address !== leader()) ?? "";
-  const client = stage.connect([follower]);
-  await client.application.ask("total", undefined, {});
-  const [connection] = stage.connections.keys();
-  return {
-    members,
-    leads,
-    leader,
-    follower,
-    client,
-    connection: connection as SimulatedConnection,
-  };
-}
-
-/** Calls without waiting for the answers. Resolves with them. */
-async function stream(
-  stage: ClientScene,
-  count: number,
-  gapMs: number,
-  call: () => Promise<unknown>,
-) {
-  const answers: Promise<unknown>[] = [];
-  while (answers.length < count) {
-    answers.push(call());
-    await stage.clock.sleep(gapMs);
-  }
-  return await Promise.all(answers);
-}
+import { decodePacket, readAnswer } from "@holdfast/cluster/internal";
+import { ADDRESSES, withClients } from "./client-scene.ts";
+import { add, atFollower, counter, KEY, strand, stream, upTo } from "./move-scene.ts";
 
 test("a busy client moves to each new leader, and sends each command once, in order", () =>
   withClients(1, async (stage) => {
@@ -241,18 +185,6 @@ test("a client leaves a leader whose disk hangs, and its open calls apply once, 
     assert.deepEqual(await stream(stage, 40, 250, () => add(client)), upTo(70, 31));
     assert.equal(client.member, leader());
   }));
-
-/** From now on this member gets heartbeats, but no entries. */
-async function strand(
-  stage: ClientScene,
-  { members, leads, follower }: Awaited<ReturnType<typeof atFollower>>,
-) {
-  const id = ADDRESSES.indexOf(follower) + 1;
-  stage.network.filter = (_from, to, _lane, { length }) => to !== id || length < 1000;
-  const { kv } = members[leads()]?.cluster ?? assert.fail();
-  await kv.put("large", "x".repeat(2000));
-  return kv;
-}
 
 test("an idle client stays with a member that is behind, and leaves at its first call", () =>
   withClients(10, async (stage) => {

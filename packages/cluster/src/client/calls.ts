@@ -6,82 +6,27 @@
 import { LARGE_BYTES } from "@holdfast/raft/internal";
 import type { Clock, Signal } from "@holdfast/replica";
 import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica/internal";
-import { NotDone, Refused } from "../errors.ts";
-import type { CallOptions } from "../waiting/deadline.ts";
+import { Refused } from "../errors.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED, SUPERSEDED } from "../waiting/retry.ts";
 import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
+import type { Attempt } from "./attempt.ts";
+import { FormerMembers } from "./former-members.ts";
 import { Hedges } from "./hedges.ts";
-import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
+import type { Line } from "./line.ts";
+import type { MemberLinkOptions } from "./link-events.ts";
+import { MemberLink } from "./member-link.ts";
 import { Move } from "./move.ts";
-import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
+import { encodeLimited, encodePacket, LOST, type Packet, REFUSED } from "./packets.ts";
 import { ServiceRecord } from "./service-record.ts";
+import { CallEnded, type Request, ResultAwaited, Waiting } from "./waiting-call.ts";
 
 export interface CallsOptions extends MemberLinkOptions {
   /** What else is known about the member, for the error of a call that has no answer. */
   readonly whereabouts?: () => string;
   /** Whether a call waits for a rollout if the member's machine lacks its name. Default: no. */
   readonly awaitsNames?: () => boolean;
-}
-
-export type Call = readonly [word: string, ...args: unknown[]];
-
-/**
- * What to send. Made each time, as some of it changes; `tries` is that of `CallEnded`. Undefined:
- * it can't be sent before `Calls.sendNew`.
- */
-export type Request = (tries: number) => Call | undefined;
-
-/** A call without an answer. */
-export class CallEnded extends NotDone {
-  /** How often it was sent and may have had an effect. */
-  readonly tries: number;
-  /** A member has refused it, and others would, too. Otherwise the caller has stopped waiting. */
-  readonly isRefused: boolean;
-
-  constructor(reason: string, message: string, tries: number, isRefused = false) {
-    super(reason, message);
-    this.tries = tries;
-    this.isRefused = isRefused;
-  }
-}
-
-/** A call, or with `item` a watch. */
-class Waiting {
-  readonly request: Request;
-  readonly deadline: number;
-  /** The only answer, or the end of several. */
-  readonly done: (value: unknown) => void;
-  readonly failed: (error: NotDone | Refused) => void;
-  /** One of several answers. */
-  item: ((value: unknown) => void) | undefined;
-  /** Called when it turns out to wait for an upgrade, which may take days. */
-  onPutOff: (() => void) | undefined;
-  /** Stops listening to the caller's signal. */
-  release: (() => void) | undefined;
-  /** See `CallEnded`. */
-  tries = 0;
-  /** The member that is connected has it. */
-  isSent = false;
-  sentAt = 0;
-  /** It is sent again at this time; 0 if that isn't necessary. */
-  retryAt = 0;
-  /** How often a member couldn't do it yet. */
-  delays = 0;
-  /** It also goes to other members at this time; Infinity once it has, or if it never does. */
-  hedgeAt = Number.POSITIVE_INFINITY;
-
-  constructor(
-    request: Request,
-    deadline: number,
-    done: Waiting["done"],
-    failed: Waiting["failed"],
-  ) {
-    this.request = request;
-    this.deadline = deadline;
-    this.done = done;
-    this.failed = failed;
-  }
 }
 
 /** How many calls may be pending. The rest is refused, as the cluster can't keep up. */
@@ -102,6 +47,7 @@ export class Calls {
   readonly #options: CallsOptions;
   readonly #alarm: Alarm;
   readonly #hedges: Hedges;
+  readonly #formers: FormerMembers;
   readonly #record: ServiceRecord;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
@@ -129,10 +75,12 @@ export class Calls {
       offered: (isUrgent) => this.#onOffer(isUrgent),
       receivedFromOffer: (packet) => this.#move?.heard(packet),
       withdrawn: () => this.#move?.giveUp(),
+      retired: (line) => this.#retire(line),
     });
+    this.#formers = new FormerMembers(options.clock, (packet) => this.#onOtherAnswer(packet));
     this.#hedges = new Hedges(options, this.link, {
       copyOf: (id) => this.#copyOf(id),
-      answered: (packet) => this.#onHedgeAnswer(packet),
+      answered: (packet) => this.#onOtherAnswer(packet),
     });
   }
 
@@ -218,10 +166,14 @@ export class Calls {
 
   /** Resolves when no call waits for its answer, but after two seconds at the latest. */
   async settled(waitMs: number = SETTLE_MS): Promise<void> {
-    if (this.#single === 0) return;
-    const { opened, open } = latch();
-    this.#onSettled = open;
-    await settles(this.clock, opened, { timeoutMs: Math.min(waitMs, SETTLE_MS) });
+    const limit = new Deadline(this.clock, { timeoutMs: Math.min(waitMs, SETTLE_MS) });
+    if (this.#single > 0) {
+      const { opened, open } = latch();
+      this.#onSettled = open;
+      await settles(this.clock, opened, limit);
+    }
+    const drained = this.#formers.drained();
+    if (drained !== undefined) await settles(this.clock, drained, limit);
   }
 
   close(): void {
@@ -230,6 +182,7 @@ export class Calls {
     this.#move?.giveUp();
     for (const id of this.#waiting.keys()) this.#giveUp(id, "closed", "The client was closed");
     this.#alarm.stop();
+    this.#formers.close();
     this.link.close();
   }
 
@@ -256,6 +209,7 @@ export class Calls {
     this.#waiting.take(id);
     if (this.#large.size > 0) this.#large.take(id);
     this.#hedges.delete(id);
+    this.#formers.delete(id);
     waiting.release?.();
     if (waiting.item === undefined && --this.#single === 0) this.#onSettled();
   }
@@ -289,7 +243,8 @@ export class Calls {
     return encodeLimited([id, ...request]);
   }
 
-  #onHedgeAnswer(packet: Packet): void {
+  /** The answer has come by a hedged request, or from a former member. */
+  #onOtherAnswer(packet: Packet): void {
     const [id] = packet;
     if (this.#waiting.get(id) === undefined) return;
     this.link.send(encodePacket(id, "cancel"));
@@ -337,6 +292,15 @@ export class Calls {
     this.sendNew();
   }
 
+  /** Keeps the line to the former member for the answers to open calls, but not for watches. */
+  #retire(line: Line): Attempt["listener"] {
+    const sent = [...this.#waiting].filter(([, { isSent }]) => isSent);
+    const open = sent.filter(([, { item, retryAt }]) => item === undefined && retryAt === 0);
+    if (open.length === 0) return undefined;
+    for (const [id, { item }] of sent) if (item) line.send(encodePacket(id, "cancel"));
+    return this.#formers.keep(line, new Map(open.map(([id, { deadline }]) => [id, deadline])));
+  }
+
   /** Another member answers now. */
   #sendAll(): void {
     for (const [id, waiting] of this.#waiting) this.#send(id, waiting);
@@ -353,15 +317,21 @@ export class Calls {
     }
     if (word === "item") waiting.item?.(first);
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
-    else {
-      this.#remove(id, waiting);
-      if (waiting.item === undefined) this.#noteAnswer(waiting);
-      if (word === "done") waiting.done(first);
-      else if (first === REFUSED) waiting.failed(new Refused(String(second)));
-      else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
-    }
+    else this.#finish(waiting, packet);
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
+  }
+
+  #finish(waiting: Waiting, packet: Packet): void {
+    const [id, word, first, second] = packet;
+    const late = word === "refused" && first === LOST ? this.#formers.lateAnswer(id) : undefined;
+    this.#remove(id, waiting);
+    if (waiting.item === undefined) this.#noteAnswer(waiting);
+    if (word === "done") waiting.done(first);
+    else if (first === REFUSED) waiting.failed(new Refused(String(second)));
+    else if (late !== undefined)
+      waiting.failed(new ResultAwaited(String(second), waiting.tries, late));
+    else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
   }
 
   /** A member with the old code can't know that a name is new, and refuses the call. */
@@ -389,7 +359,9 @@ export class Calls {
     waiting.retryAt = now + backoffMs(this.clock, RETRY_MS, RETRY_MS_MAX, ++waiting.delays);
     // Without an answer to the last try, it wouldn't be certain that nothing was done.
     const answerMs = RETRY_MS + 2 * Math.min(now - waiting.sentAt, ROUND_TRIP_MS_MAX);
-    if (waiting.retryAt + answerMs > waiting.deadline) this.#giveUp(id, reason, message);
+    // A superseded call waits until its deadline, as the copy that replaced it may be answered.
+    const isTooLate = reason !== SUPERSEDED && waiting.retryAt + answerMs > waiting.deadline;
+    if (isTooLate) this.#giveUp(id, reason, message);
     else this.#alarm.by(waiting.retryAt);
     if (reason === OLD_MEMBERS) waiting.onPutOff?.();
   }

@@ -16,10 +16,11 @@ import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
-import { CallEnded, Calls, type CallsOptions } from "./calls.ts";
+import { Calls, type CallsOptions } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import { Pacing } from "./pacing.ts";
 import { watchQuery } from "./query-watch.ts";
+import { CallEnded } from "./waiting-call.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 /** A member sends many events in several parts, which have an `offset`. */

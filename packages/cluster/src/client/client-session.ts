@@ -8,16 +8,16 @@ import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import type { WindowSlot } from "../waiting/call-window.ts";
 import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.ts";
-import { type Call, CallEnded, type Calls, type Request } from "./calls.ts";
+import { settles } from "../waiting/signals.ts";
+import type { Calls } from "./calls.ts";
 import type { Pacing } from "./pacing.ts";
-import { REFUSED } from "./packets.ts";
+import { LOST, REFUSED } from "./packets.ts";
+import { type Call, CallEnded, type Request, ResultAwaited } from "./waiting-call.ts";
 
 /** Reasons of members. The session has ended, so the command isn't carried out from now on. */
 export const EXPIRED = "expired";
 /** The command was settled, and never will be carried out (sessions-9). */
 export const SETTLED = "settled";
-/** The command was carried out, or may have been, and the cluster has no answer to it any more. */
-export const LOST = "lost";
 
 /** Numbers of clients start here. Those below belong to the directories of members. */
 export const CLIENT_MIN: number = 2 ** 48;
@@ -94,9 +94,27 @@ export class ClientSession {
       } catch (error) {
         if (place === undefined) throw error;
         if (!(error instanceof CallEnded)) throw this.#refusalOf(place, error, earlierTries);
-        if (!this.#canStartAgain(place, error, isFirst)) throw this.#failureOf(place, error);
+        if (!this.#canStartAgain(place, error, isFirst))
+          return await this.#lateResult(place, error, deadline, slot);
       }
     }
+  }
+
+  /** Rejects with the failure of the call, unless a former member sends its result in time. */
+  async #lateResult(
+    place: Place,
+    ended: CallEnded,
+    deadline: Deadline,
+    slot: WindowSlot | undefined,
+  ): Promise<unknown> {
+    if (!(ended instanceof ResultAwaited)) throw this.#failureOf(place, ended);
+    // The cluster is done with the command, so later ones must not wait for the slow member.
+    place.session.open.delete(place.seq);
+    slot?.free();
+    const result = ended.result();
+    if (await settles(this.#calls.clock, result, deadline)) return await result;
+    const message = "Only a member that is behind can send the result: wait for it with outcome()";
+    throw new Unknown(message, { cause: ended, outcome: () => result });
   }
 
   /** Undefined while there is no session. */
@@ -173,8 +191,10 @@ export class ClientSession {
   #settle(place: Place, given: CallEnded): Promise<unknown> {
     return this.#calls
       .call(() => this.#packetOf("settle", place, []), FOREVER, true)
-      .catch((error: CallEnded) => Promise.reject(outcomeOf(error, given)))
-      .finally(() => place.session.open.delete(place.seq));
+      .finally(() => place.session.open.delete(place.seq))
+      .catch((error: CallEnded) =>
+        error instanceof ResultAwaited ? error.result() : Promise.reject(outcomeOf(error, given)),
+      );
   }
 }
 

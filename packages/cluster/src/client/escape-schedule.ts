@@ -1,19 +1,25 @@
 /**
- * Which member a client tries next, while its own member doesn't get its calls done. A round tries
- * each candidate once. Rounds back off even if they succeed, because in an overloaded cluster the
- * next member may soon be no better, and each move sends the open calls again.
+ * When a client tries other members, while its member doesn't get its calls done. A round dials the
+ * candidates at short intervals, without waiting for those that don't answer. Rounds back off even
+ * if they succeed, because in an overloaded cluster the next member may soon be no better, and each
+ * move sends the open calls again.
  */
 
-import type { Clock } from "@holdfast/replica";
+import type { Clock, Timer } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
+import { NEXT_MS } from "./address-book.ts";
 
 const PAUSE_MS = 1000;
 const PAUSE_MS_MAX = 16_000;
 
+/** Returns false if the address can't be dialed yet. */
+type Dial = (address: string) => boolean;
+
 export class EscapeSchedule {
   readonly #clock: Clock;
   readonly #backoff: Backoff;
-  #round: string[] = [];
+  /** Set while a round has candidates left. */
+  #timer: Timer | undefined;
   #nextRoundAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -21,19 +27,25 @@ export class EscapeSchedule {
     this.#backoff = new Backoff(clock, PAUSE_MS, PAUSE_MS_MAX);
   }
 
-  /** The address to dial now, if any. `candidates` lists those of a new round, the best first. */
-  next(candidates: () => readonly string[]): string | undefined {
+  /** Begins a round, unless it is too early for one. `candidates` lists the best first. */
+  beginRound(candidates: () => readonly string[], dial: Dial): void {
     const now = this.#clock.now();
-    if (this.#round.length === 0 && now >= this.#nextRoundAt) {
-      if (now >= this.#nextRoundAt + 2 * PAUSE_MS_MAX) this.#backoff.reset();
-      this.#nextRoundAt = now + this.#backoff.next();
-      this.#round = [...new Set(candidates())];
-    }
-    return this.#round.shift();
+    if (this.#timer !== undefined || now < this.#nextRoundAt) return;
+    if (now >= this.#nextRoundAt + 2 * PAUSE_MS_MAX) this.#backoff.reset();
+    this.#nextRoundAt = now + this.#backoff.next();
+    this.#dialEach(candidates(), dial);
   }
 
   /** The client has another member, or news from its member, so the candidates are outdated. */
   endRound(): void {
-    this.#round = [];
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #dialEach(addresses: readonly string[], dial: Dial): void {
+    const [address] = addresses;
+    const rest = address !== undefined && dial(address) ? addresses.slice(1) : addresses;
+    const next = (): void => this.#dialEach(rest, dial);
+    this.#timer = rest.length > 0 ? this.#clock.setTimer(NEXT_MS, next) : undefined;
   }
 }

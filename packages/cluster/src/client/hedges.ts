@@ -5,8 +5,10 @@
  */
 
 import type { Timer } from "@holdfast/replica";
+import { NEXT_MS } from "./address-book.ts";
 import type { Line } from "./line.ts";
-import { type MemberLink, type MemberLinkOptions, NEXT_MS } from "./member-link.ts";
+import type { MemberLinkOptions } from "./link-events.ts";
+import type { MemberLink } from "./member-link.ts";
 import { CLIENT_PROTOCOL, decodePacket, encodePacket, type Packet } from "./packets.ts";
 
 interface HedgedCalls {
@@ -17,6 +19,7 @@ interface HedgedCalls {
 }
 
 interface Hedge {
+  readonly address: string;
   readonly line: Line;
   isWelcome: boolean;
 }
@@ -26,8 +29,8 @@ export class Hedges {
   readonly #link: MemberLink;
   readonly #calls: HedgedCalls;
   readonly #overdue = new Set<number>();
-  /** By address. Empty unless a call is overdue. */
-  readonly #hedges = new Map<string, Hedge>();
+  /** Empty unless a call is overdue. */
+  readonly #hedges = new Set<Hedge>();
   /** Set while further members are to be dialed. */
   #dialing: Timer | undefined;
 
@@ -40,11 +43,15 @@ export class Hedges {
   /** The call is overdue. Each other member is tried once. */
   add(id: number): void {
     this.#overdue.add(id);
-    for (const { line, isWelcome } of this.#hedges.values()) if (isWelcome) this.#send(id, line);
+    for (const { line, isWelcome } of this.#hedges) if (isWelcome) this.#send(id, line);
     if (this.#dialing !== undefined) return;
     // With only one member, a second connection still passes a large call on the first (links-7).
-    const { others, members } = this.#link;
-    this.#dialEach(others.length > 0 ? others : members);
+    const { alternatives, members } = this.#link;
+    const missing = [...(alternatives.length > 0 ? alternatives : members)];
+    // A load balancer is in the list several times, and each open connection stands for one entry.
+    for (const { address } of this.#hedges)
+      if (missing.includes(address)) missing.splice(missing.indexOf(address), 1);
+    this.#dialEach(missing);
   }
 
   /** The call has ended. */
@@ -52,31 +59,31 @@ export class Hedges {
     if (!this.#overdue.delete(id) || this.#overdue.size > 0) return;
     this.#dialing?.cancel();
     this.#dialing = undefined;
-    for (const address of this.#hedges.keys()) this.#close(address);
+    for (const hedge of this.#hedges) this.#close(hedge);
   }
 
   #dialEach(addresses: readonly string[]): void {
-    const [address, ...rest] = addresses.filter((one) => !this.#hedges.has(one));
+    const [address, ...rest] = addresses;
     this.#dialing = undefined;
     if (address === undefined) return;
     const { clock, dialer } = this.#options;
     this.#dialing = clock.setTimer(NEXT_MS, () => this.#dialEach(rest));
-    const isOpen = (): boolean => this.#hedges.get(address) === hedge;
+    const isOpen = (): boolean => this.#hedges.has(hedge);
     const line = dialer.dial(address, {
       opened: () => line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL)),
       arriving: () => {},
       received: (bytes) => {
-        if (isOpen() && bytes.length > 0) this.#onPacket(address, hedge, decodePacket(bytes));
+        if (isOpen() && bytes.length > 0) this.#onPacket(hedge, decodePacket(bytes));
       },
       closed: () => {
-        if (isOpen()) this.#close(address);
+        if (isOpen()) this.#close(hedge);
       },
     });
-    const hedge: Hedge = { line, isWelcome: false };
-    this.#hedges.set(address, hedge);
+    const hedge: Hedge = { address, line, isWelcome: false };
+    this.#hedges.add(hedge);
   }
 
-  #onPacket(address: string, hedge: Hedge, packet: Packet | undefined): void {
+  #onPacket(hedge: Hedge, packet: Packet | undefined): void {
     const [id, word, , clusterId] = packet ?? [];
     if (word === "welcome" && clusterId === this.#link.clusterId) {
       hedge.isWelcome = true;
@@ -84,7 +91,7 @@ export class Hedges {
     } else if (packet !== undefined && id !== 0 && word !== "later") {
       this.#calls.answered(packet);
     } else if (word !== "members") {
-      this.#close(address);
+      this.#close(hedge);
     }
   }
 
@@ -93,9 +100,8 @@ export class Hedges {
     if (copy !== undefined) line.send(copy);
   }
 
-  #close(address: string): void {
-    const hedge = this.#hedges.get(address);
-    this.#hedges.delete(address);
-    hedge?.line.close();
+  #close(hedge: Hedge): void {
+    this.#hedges.delete(hedge);
+    hedge.line.close();
   }
 }

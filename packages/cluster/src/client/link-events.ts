@@ -1,6 +1,23 @@
-/** What the link to a member tells the log of its client, and the calls that use it. */
+/** What the link to a member needs, and what it tells its client's log and calls. */
 
+import type { Clock } from "@holdfast/replica";
+import type { Attempt } from "./attempt.ts";
+import type { Dialer, Line } from "./line.ts";
 import type { Packet } from "./packets.ts";
+
+export interface MemberLinkOptions {
+  /** Addresses of members, `host:port`. One that works is enough: the others are learned. */
+  readonly members: readonly string[];
+  /** Finds more addresses to try, at the start and whenever all have failed. */
+  readonly lookUp?: () => Promise<readonly string[]>;
+  /** The version of the machine that the client's code has, if it has one. */
+  readonly machineVersion?: number | undefined;
+  readonly dialer: Dialer;
+  readonly clock: Clock;
+  /** Returns a number from 0 to 1, exclusive. */
+  readonly random: () => number;
+  readonly observe?: (event: LinkEvent) => void;
+}
 
 export type LinkEvent =
   /** This member serves the client from now on. */
@@ -26,4 +43,9 @@ export interface LinkEvents {
   receivedFromOffer(packet: Packet): void;
   /** One of the two connections has ended, so there is no move. */
   withdrawn(): void;
+  /**
+   * The link no longer uses this line, but its member may still answer. A listener that is returned
+   * takes over the line, and has to close it.
+   */
+  retired(line: Line): Attempt["listener"];
 }

@@ -1,15 +1,16 @@
 /**
  * Keeps a client connected to one member, whichever works. Members pass commands on to the leader,
  * so following it only saves time: a second connection goes there, and may replace the first.
- * A client whose member doesn't get its calls done looks for a better one in the same way.
+ * A client whose member doesn't get its calls done looks for a better one in the same way, and
+ * later for the member that it has left.
  */
 
-import type { Clock, Timer } from "@holdfast/replica";
+import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import { type Attempt, attemptAt, isBetter } from "./attempt.ts";
+import { AddressBook, NEXT_MS } from "./address-book.ts";
+import { type Attempt, attemptAt, isBetter, isUrgent, type Purpose } from "./attempt.ts";
 import { EscapeSchedule } from "./escape-schedule.ts";
-import type { Dialer } from "./line.ts";
-import type { LinkEvent, LinkEvents } from "./link-events.ts";
+import type { LinkEvents, MemberLinkOptions } from "./link-events.ts";
 import { MoveSchedule } from "./move-schedule.ts";
 import { Outages } from "./outages.ts";
 import {
@@ -19,23 +20,8 @@ import {
   type Packet,
   SIGN_OF_LIFE,
 } from "./packets.ts";
+import { ReturnSchedule } from "./return-schedule.ts";
 
-export interface MemberLinkOptions {
-  /** Addresses of members, `host:port`. One that works is enough: the others are learned. */
-  readonly members: readonly string[];
-  /** Finds more addresses to try, at the start and whenever all have failed. */
-  readonly lookUp?: () => Promise<readonly string[]>;
-  /** The version of the machine that the client's code has, if it has one. */
-  readonly machineVersion?: number | undefined;
-  readonly dialer: Dialer;
-  readonly clock: Clock;
-  /** Returns a number from 0 to 1, exclusive. */
-  readonly random: () => number;
-  readonly observe?: (event: LinkEvent) => void;
-}
-
-/** After this time without an answer, the next member is tried as well. */
-export const NEXT_MS = 300;
 const ATTEMPT_MS_MAX = 3000;
 /** Before a second try. */
 const PAUSE_MS = 25;
@@ -58,19 +44,14 @@ const SILENT = "it doesn't answer any more";
 export class MemberLink {
   readonly #options: MemberLinkOptions;
   readonly #events: LinkEvents;
-  /** The addresses in the options, or those of the last `redirect`. */
-  #given: readonly string[];
-  #members: readonly string[];
-  /** The last answer of `lookUp`. */
-  #found: readonly string[] = [];
+  readonly #addresses: AddressBook;
   /** The next members to try. */
   #next: string[] = [];
   readonly #attempts = new Set<Attempt>();
   #current: Attempt | undefined;
-  /** To a member that may be better, while the current connection is to a follower. */
+  /** To a better member, from its welcome until the client moves or stays. */
   #offer: Attempt | undefined;
-  /** Whether `#offer` was dialed because the current member doesn't get calls done. */
-  #isUrgent = false;
+  readonly #returns: ReturnSchedule;
   readonly #moves: MoveSchedule;
   readonly #escapes: EscapeSchedule;
   /** Why each member can't be used: for people, and as a reason if there is one. */
@@ -94,8 +75,8 @@ export class MemberLink {
   constructor(options: MemberLinkOptions, events: LinkEvents) {
     this.#options = options;
     this.#events = events;
-    this.#given = options.members;
-    this.#members = options.members;
+    this.#addresses = new AddressBook(options.members, options.random);
+    this.#returns = new ReturnSchedule(options.clock);
     this.#moves = new MoveSchedule(options.clock, options.random);
     this.#outages = new Outages(options.clock);
     this.#escapes = new EscapeSchedule(options.clock);
@@ -114,12 +95,12 @@ export class MemberLink {
 
   /** All members that are known. */
   get members(): readonly string[] {
-    return this.#members;
+    return this.#addresses.members;
   }
 
-  /** All except the one that serves this client, in random order. */
-  get others(): readonly string[] {
-    return this.#shuffled().filter((address) => address !== this.member);
+  /** The addresses to dial, in order, to reach another member. */
+  get alternatives(): readonly string[] {
+    return this.#addresses.alternativesTo(this.member);
   }
 
   /** For how long the member that serves this client has said that it is behind. */
@@ -151,8 +132,9 @@ export class MemberLink {
   /** A call is made. After several at a follower, the leader is dialed. */
   noteCall(): void {
     const leader = this.#current?.leader;
+    if (leader === true) this.#returns.noteCallAtLeader();
     if (this.#current?.behindSince !== undefined) this.#escapeIfBehind();
-    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), false);
+    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), "shortcut");
   }
 
   /**
@@ -161,11 +143,7 @@ export class MemberLink {
    */
   noteTimeouts(): void {
     const leader = this.#current?.leader;
-    if (this.#maySeek && typeof leader === "string")
-      this.#seek(
-        this.#escapes.next(() => [leader]),
-        true,
-      );
+    if (typeof leader === "string") this.#escape("timeouts", () => [leader]);
   }
 
   /** Between `offered` and `move`. */
@@ -173,7 +151,7 @@ export class MemberLink {
     this.#offer?.line?.send(packet);
   }
 
-  /** Takes the offered connection, and closes the other. */
+  /** Takes the offered connection, and retires the other. */
   move(): void {
     if (this.#offer !== undefined) this.#adopt(this.#offer);
   }
@@ -199,15 +177,17 @@ export class MemberLink {
 
   /** Replaces the given addresses, and accepts only this cluster there. Dials without a backoff. */
   redirect(given: readonly string[], clusterId: number): void {
-    const learned = this.#members.filter((one) => !this.#given.includes(one));
-    this.#members = [...new Set([...given, ...learned])];
-    this.#given = given;
+    const addresses = this.#addresses;
+    addresses.listed = addresses.listed.filter(
+      (one) => given.includes(one) || !addresses.given.includes(one),
+    );
+    addresses.given = given;
     this.#clusterId ||= clusterId;
     this.#failures = 0;
     if (this.#isClosed || this.isConnected) return;
     this.#problems.clear();
     this.#outages.reached();
-    this.#next = [...this.#members];
+    this.#next = [...new Set([...given, ...addresses.listed])];
     this.#dialIn(0);
   }
 
@@ -218,33 +198,54 @@ export class MemberLink {
 
   close(): void {
     this.#isClosed = true;
+    this.#escapes.endRound();
     this.#dialing?.cancel();
     this.#checking?.cancel();
     for (const attempt of this.#attempts) this.#drop(attempt);
     this.#current = undefined;
   }
 
+  /** A move that isn't urgent waits until the current connection is the only one. */
   get #maySeek(): boolean {
-    return this.#offer === undefined && !this.#isInDoubt;
+    return this.#attempts.size <= 1 && !this.#isInDoubt;
   }
 
   #escapeIfBehind(): void {
-    if (this.#current?.behindSince === undefined || !this.#maySeek) return;
-    const { leader, address } = this.#current;
+    if (this.#current?.behindSince === undefined) return;
+    const { leader } = this.#current;
     const first = typeof leader === "string" ? [leader] : [];
-    // The current address comes last, as it may be that of a load balancer.
-    const next = this.#escapes.next(() => [...first, ...this.others, address]);
-    this.#seek(next, true);
+    this.#escape("lag", () => [...first, ...this.#addresses.shuffled()]);
+  }
+
+  #escape(purpose: Purpose, candidates: () => readonly string[]): void {
+    if (this.#isInDoubt) return;
+    this.#escapes.beginRound(
+      () => this.#addresses.alternativesTo(this.member, candidates()),
+      (address) => {
+        if (this.#offer === undefined) this.#seek(address, purpose);
+        return this.#offer === undefined;
+      },
+    );
+  }
+
+  #returnIfDue(): void {
+    if (!this.#maySeek) return;
+    const home = this.#returns.next((address) => this.#addresses.known.has(address));
+    if (home !== undefined) this.#seek(home, "return");
   }
 
   /** The dial waits for a timer, so that it doesn't delay the call that has caused it. */
-  #seek(address: string | undefined, isUrgent: boolean): void {
-    if (address === undefined) return;
-    const offer = attemptAt(address);
-    this.#offer = offer;
-    this.#isUrgent = isUrgent;
-    this.#attempts.add(offer);
-    offer.patience = this.#options.clock.setTimer(0, () => this.#dial(offer));
+  #seek(address: string, purpose: Purpose): void {
+    const attempt = attemptAt(address, purpose);
+    this.#attempts.add(attempt);
+    attempt.patience = this.#options.clock.setTimer(0, () => this.#dial(attempt));
+  }
+
+  /** Any member will do from now on, so the search for a better one ends. */
+  #stopSeeking(): void {
+    this.#escapes.endRound();
+    for (const one of this.#attempts) if (one.purpose && one !== this.#current) this.#drop(one);
+    this.#events.withdrawn();
   }
 
   #dialNext(): void {
@@ -257,6 +258,7 @@ export class MemberLink {
       return;
     }
     if (this.#attempts.size > (this.#isInDoubt ? 1 : 0)) return;
+    this.#retire();
     this.leave(SILENT);
     this.#noteTrouble();
     this.#beginRound();
@@ -266,18 +268,14 @@ export class MemberLink {
 
   /** A dial of a name reaches only its first address, which may be a replica that hasn't joined. */
   #beginRound(): void {
-    this.#next = this.#shuffled();
+    this.#next = this.#addresses.shuffled();
     const add = (found: readonly string[]): void => {
-      const known = this.#known;
-      this.#found = found;
+      const { known } = this.#addresses;
+      this.#addresses.found = found;
       this.#next.push(...found.filter((address) => !known.has(address)));
     };
     // The dial of the name says why DNS fails.
     this.#options.lookUp?.().then(add, () => {});
-  }
-
-  get #known(): ReadonlySet<string> {
-    return new Set([...this.#members, ...this.#found]);
   }
 
   #pauseMs(): number {
@@ -301,9 +299,11 @@ export class MemberLink {
       },
       arriving: () => {
         if (attempt === this.#current) this.#heard();
+        else attempt.listener?.arriving();
       },
-      received: (bytes) => this.#onBytes(attempt, bytes),
-      closed: (why) => this.#end(attempt, why),
+      received: (bytes) =>
+        attempt.listener ? attempt.listener.received(bytes) : this.#onBytes(attempt, bytes),
+      closed: (why) => (attempt.listener ? attempt.listener.closed(why) : this.#end(attempt, why)),
     });
   }
 
@@ -354,12 +354,16 @@ export class MemberLink {
     }
     this.#clusterId = Number(clusterId);
     this.#learn(attempt, view);
-    if (this.#isInDoubt) this.leave(SILENT);
+    if (this.#isInDoubt) {
+      this.#retire();
+      this.leave(SILENT);
+    }
     if (this.#current === undefined) {
       this.#adopt(attempt);
       this.#events.connected();
-    } else if (attempt === this.#offer && isBetter(attempt, this.#current)) {
-      this.#events.offered(this.#isUrgent);
+    } else if (this.#offer === undefined && isBetter(attempt, this.#current)) {
+      this.#offer = attempt;
+      this.#events.offered(isUrgent(attempt));
     } else {
       // A load balancer may have chosen another member, or the news was old.
       this.#end(attempt, "it doesn't lead");
@@ -367,6 +371,8 @@ export class MemberLink {
   }
 
   #adopt(attempt: Attempt): void {
+    this.#returns.noteMember(attempt, this.member);
+    this.#retire();
     this.#current = attempt;
     this.#offer = undefined;
     this.#escapes.endRound();
@@ -375,6 +381,11 @@ export class MemberLink {
     this.#heard();
     this.#check();
     this.#options.observe?.({ kind: "connected", member: attempt.address });
+  }
+
+  /** The member is about to be left, but it may only be slow, and still answer the open calls. */
+  #retire(): void {
+    if (this.#current?.line) this.#current.listener = this.#events.retired(this.#current.line);
   }
 
   #stopDialing(): void {
@@ -386,10 +397,9 @@ export class MemberLink {
 
   /** The connection stays, as its calls would only be sent again and make the cluster slower. */
   #doubt({ address }: Attempt): void {
-    this.stay();
-    this.#events.withdrawn();
+    this.#stopSeeking();
     this.#isInDoubt = true;
-    this.#next = [...this.others, address];
+    this.#next = [...this.alternatives, address];
     this.#dialNext();
   }
 
@@ -401,9 +411,8 @@ export class MemberLink {
   /** Members have moved, joined or left. The addresses in the options stay a last resort. */
   #learn(attempt: Attempt, [members, leader, isBehind]: readonly unknown[]): void {
     if (!Array.isArray(members)) return;
-    const addresses = members.filter((one) => typeof one === "string" && one !== "");
-    this.#members = [...new Set<string>([...addresses, ...this.#given])];
-    attempt.leader = leader === true || this.#members.find((address) => address === leader);
+    this.#addresses.listed = members.filter((one) => typeof one === "string" && one !== "");
+    attempt.leader = leader === true || this.members.find((address) => address === leader);
     attempt.behindSince =
       isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;
     if (attempt !== this.#current) return;
@@ -415,31 +424,28 @@ export class MemberLink {
     if (!this.#attempts.has(attempt)) return;
     const isOffer = attempt === this.#offer;
     this.#drop(attempt);
-    if (isOffer) {
-      this.#events.withdrawn();
-      return;
-    }
+    if (isOffer) this.#events.withdrawn();
+    if (attempt.purpose !== undefined && attempt !== this.#current) return;
     this.#problems.set(attempt.address, [why, reason]);
     if (attempt !== this.#current) {
       this.#dialNext();
       return;
     }
-    this.#next = [...this.others, attempt.address];
+    this.#next = [...this.alternatives, attempt.address];
     this.#current = undefined;
     this.#isInDoubt = false;
     this.#options.observe?.({ kind: "disconnected", member: attempt.address, why });
     this.#checking?.cancel();
     this.#dialIn(this.#failures === 0 ? 0 : this.#pauseMs());
     this.#failures++;
-    this.stay();
-    this.#events.withdrawn();
+    this.#stopSeeking();
   }
 
   #drop(attempt: Attempt): void {
     this.#attempts.delete(attempt);
     if (attempt === this.#offer) this.#offer = undefined;
     attempt.patience?.cancel();
-    attempt.line?.close();
+    if (attempt.listener === undefined) attempt.line?.close();
   }
 
   #heard(): void {
@@ -464,17 +470,11 @@ export class MemberLink {
       const isLost = (this.#unansweredChecks ?? 0) > LOST_CHECKS;
       if (isLost && !this.#isInDoubt && this.#current !== undefined) this.#doubt(this.#current);
       if (isDue) this.probe();
-      if (this.#events.isInUse()) this.#escapeIfBehind();
+      if (this.#events.isInUse()) {
+        this.#escapeIfBehind();
+        this.#returnIfDue();
+      }
       this.#check();
     });
-  }
-
-  #shuffled(): string[] {
-    const left = [...this.#known];
-    const shuffled: string[] = [];
-    while (left.length > 0) {
-      shuffled.push(...left.splice(Math.floor(this.#options.random() * left.length), 1));
-    }
-    return shuffled;
   }
 }

@@ -8,7 +8,7 @@ import type { Leader } from "./packets.ts";
  * The first try comes after one to two times this many calls. A handshake costs more than a few
  * forwarded calls, and thousands of quiet clients must not all dial a leader that was just elected.
  */
-const CALLS_MIN = 8;
+export const CALLS_MIN = 8;
 /** Minimum pause between two tries. It doubles while moves to the same leader fail. */
 const PAUSE_MS = 1000;
 const PAUSE_MS_MAX = 300_000;

@@ -3,8 +3,9 @@
 import { NotDone } from "../errors.ts";
 import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
-import { CALLS_MAX, type Call, type Calls, tooManyCalls } from "./calls.ts";
-import type { MemberLinkOptions } from "./member-link.ts";
+import { CALLS_MAX, type Calls, tooManyCalls } from "./calls.ts";
+import type { MemberLinkOptions } from "./link-events.ts";
+import type { Call } from "./waiting-call.ts";
 
 type Send = (deadline: Deadline, slot?: WindowSlot) => Promise<unknown>;
 

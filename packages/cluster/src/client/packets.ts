@@ -25,6 +25,8 @@ export const SIGN_OF_LIFE: Uint8Array = new Uint8Array();
 
 /** The reason if the store or the machine has refused, and not the member. */
 export const REFUSED = "refused";
+/** The command was carried out, or may have been, and the cluster has no answer to it any more. */
+export const LOST = "lost";
 
 const PACKET: Purpose = {
   root: "answer",

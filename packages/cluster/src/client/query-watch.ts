@@ -7,7 +7,8 @@
 import type { Signal } from "@holdfast/replica";
 import { areEqual } from "../values/value-bytes.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
-import type { Call, Calls } from "./calls.ts";
+import type { Calls } from "./calls.ts";
+import type { Call } from "./waiting-call.ts";
 
 /** Yields the answers to `call` until the signal fires. */
 export async function* watchQuery(

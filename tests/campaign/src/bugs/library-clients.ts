@@ -89,7 +89,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/member-link.js",
-        find: "this.#events.offered(this.#isUrgent);",
+        find: "this.#events.offered(isUrgent(attempt));",
         put: "this.stay();",
       },
     ],
