@@ -21,6 +21,12 @@ export interface Exemption {
 }
 
 export const EXEMPTIONS = {
+  "result-not-kept": {
+    check: "minority: large results arrive",
+    condition: "the call ends as `Unknown`, and its member stays ill or has installed a snapshot",
+    page: "reference/client-protocol.md",
+    sentence: "Such a result is lost if that member doesn't recover, or catches up by a snapshot.",
+  },
   "unread-value": {
     check: "packs: a damaged one is listed again",
     condition: "values leave memory, and the damage is in a value that nothing has read",

@@ -84,6 +84,25 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     "its clients are served",
   ),
   bug(
+    "former-member-unheard",
+    "A client that leaves a slow member closes the connection on which its results would come",
+    ["cluster/client/calls", "open.length === 0", "true"],
+    "large results arrive",
+  ),
+  bug(
+    "watcher-never-returns",
+    "A client that has left a member because of one lag stays away",
+    ["cluster/client/member-link", "this.#returnIfDue();", ""],
+    "watchers return",
+  ),
+  bug(
+    "balancer-is-one-member",
+    "A client doesn't dial its load balancer again to reach another member",
+    ["cluster/client/address-book", "this.listed.includes(current)", "true"],
+    "locks stay",
+    "its clients are served",
+  ),
+  bug(
     "silent-leader-is-current",
     "A learner that hears nothing keeps its clients",
     ["replica/replica", "isSilent ||", ""],

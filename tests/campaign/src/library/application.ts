@@ -78,11 +78,21 @@ export type Commands = {
   readonly clear: (state: State) => number;
   /** Returns `at.index`. Only in plans with disasters, so that the others keep their logs. */
   readonly stamp: Command<null>;
+  /** Like `write`, but returns `reportOf` the line. Only in the recipe `minority`. */
+  readonly report: (state: State, line: Line) => string;
 };
 export type Queries = { readonly count: (state: State) => number };
 export type Application = Machine<State, Commands, Queries>;
 
 const stamp: Commands["stamp"] = (_state, _input, at) => at.index;
+
+/** A result that is too large for a session to keep. */
+export const reportOf = ({ id }: Line): string => `${id}`.padEnd(70_000);
+
+const report: Commands["report"] = (of, line) => {
+  write(of, line);
+  return reportOf(line);
+};
 
 const armFor =
   (command: string): Commands["arm"] =>
@@ -97,7 +107,7 @@ const armFor =
     return write(of, input);
   };
 
-const COMMANDS: Omit<Commands, "note" | "stamp"> = {
+const COMMANDS: Omit<Commands, "note" | "stamp" | "report"> = {
   write,
   checked: (of, id) => write(of, { id: Number(id) }),
   refuse(_state, { id }) {
@@ -161,7 +171,12 @@ export function applicationOf(
     of.stray += quirks.zone();
     return write(of, line);
   };
-  const commands = { ...COMMANDS, write: writeHere, ...(hasDisasters(plan) && { stamp }) };
+  const commands = {
+    ...COMMANDS,
+    write: writeHere,
+    ...(hasDisasters(plan) && { stamp }),
+    ...(plan.script === "minority" && { report }),
+  };
   const count = ({ lines }: State): number => {
     quirks.asked();
     return lines.length;

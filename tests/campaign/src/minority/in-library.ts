@@ -1,20 +1,20 @@
 /** The recipe `minority` for members that have a list of their peers, and a client. */
 
-import { ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
+import { ClientPort, ClusterHandle, type Dialer } from "@holdfast/cluster/internal";
 import type { Link, SimDisk } from "@holdfast/virtual";
 import { type LargePacketFate, MTU_BYTES } from "../deployments/pod-network.ts";
 import { applicationOf } from "../library/application.ts";
 import type { Setting } from "../library/checks/checker.ts";
 import { addressesOf } from "../library/world/member.ts";
-import type { Handle } from "../library/world/program.ts";
 import { ScriptedCluster } from "../library/world/scripted-cluster.ts";
 import type { Host, World } from "../library/world/world.ts";
 import { caseOf } from "./plan.ts";
 import { MinorityRun } from "./run.ts";
-import { backupsFor, budgetOn, type Machine } from "./testbed.ts";
+import { backupsFor, budgetOn, type Client, type Machine } from "./testbed.ts";
 
 /** A real connection breaks after this time without an acknowledgment. */
 const PEER_TIMEOUT_MS = 2000;
+const BALANCER = "balancer:7101";
 
 export async function playMinority(setting: Setting): Promise<void> {
   const cluster: ScriptedCluster = new ScriptedCluster(setting, {
@@ -69,7 +69,15 @@ function machineOf(cluster: ScriptedCluster, host: Host): Machine {
         { from: to, to: from },
       ]).lift;
     },
-    connect: (name) => clientAt(world, host, name),
+    connect: (name, route) => clientAt(world, host, name, route),
+    starve() {
+      const { network } = world;
+      const { filter } = network;
+      network.filter = (_from, to, _lane, { length }) => to !== host.node || length <= MTU_BYTES;
+      return () => {
+        network.filter = filter;
+      };
+    },
   };
 }
 
@@ -96,16 +104,29 @@ function loseLargePackets(
 }
 
 /** The client learns the other addresses from its first member. */
-function clientAt(world: World, { node, version }: Host, name: string): Handle {
+function clientAt(world: World, { node, version }: Host, name: string, route?: "balancer"): Client {
   const { program, dialer } = world.newCaller("root", name);
   const { clock, dice, platform } = program;
-  const members = addressesOf(world.plan.members).slice(node - 1, node);
+  const addresses = addressesOf(world.plan.members);
+  const members = route === "balancer" ? [BALANCER] : addresses.slice(node - 1, node);
   const port = new ClientPort({
     members,
     clock,
-    dialer,
+    dialer: route === "balancer" ? throughBalancer(dialer, addresses, node - 1) : dialer,
     random: () => dice.between(0, 999_999) / 1e6,
   });
   const machine = applicationOf(version, world.plan);
-  return new ClusterHandle({ port, platform, machine, close: () => port.close() });
+  const handle = new ClusterHandle({ port, platform, machine, close: () => port.close() });
+  return Object.assign(handle, { isHome: () => port.member === members[0] });
+}
+
+/** A round-robin balancer without health checks. A firewall drops all other connections. */
+function throughBalancer(dialer: Dialer, addresses: readonly string[], first: number): Dialer {
+  let turn = first;
+  return {
+    dial: (address, events) =>
+      address === BALANCER
+        ? dialer.dial(String(addresses[turn++ % addresses.length]), events)
+        : { send() {}, async drained() {}, close() {} },
+  };
 }

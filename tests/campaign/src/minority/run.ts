@@ -10,6 +10,7 @@ import { type Checker, PATIENT } from "../library/checks/checker.ts";
 import { electedAfter } from "./elections.ts";
 import { connectClients } from "./ill-members-clients.ts";
 import { ILLNESSES } from "./illnesses.ts";
+import { checkPassingLag } from "./passing-lag.ts";
 import type { Case } from "./plan.ts";
 import { BACKUP_MS, type Caller, type Machine, type Testbed, VOLUME_BYTES } from "./testbed.ts";
 
@@ -54,11 +55,13 @@ export class MinorityRun {
     const [first, second] = this.#well.filter((one) => isAmong("voters", one));
     assert(first !== undefined && second !== undefined, "minority: too few voters");
     await this.#timeWithoutIll(first);
+    if (this.#case.role !== "leader")
+      await checkPassingLag(ill, this.#testbed, this.#expect.bind(this));
     await this.#lead(this.#case.role === "leader" ? ill : first);
     await this.#beginLastingCalls();
     const heal = await this.#cutFollowers(first, second);
     const checkClients =
-      ill.connect && (await connectClients(ill.connect, clock, this.#expect.bind(this)));
+      ill.connect && (await connectClients(ill.connect, this.#checker, this.#expect.bind(this)));
 
     judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();

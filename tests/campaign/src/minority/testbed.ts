@@ -17,6 +17,11 @@ export interface Caller {
   readonly member: Member | undefined;
 }
 
+/** A client. `isHome` says whether it uses the address that it was given. */
+export type Client = Handle & { isHome(): boolean };
+/** With `balancer`, the client can reach the members only through a load balancer. */
+export type Connect = (name: string, route?: "balancer") => Client;
+
 /** A machine that runs one process after the other. */
 export interface Machine {
   /** Undefined while the machine is down. */
@@ -37,7 +42,9 @@ export interface Machine {
   /** Cuts both links between two running members, and returns the function that heals them. */
   cutFrom(other: Machine): () => void;
   /** Starts a client that first connects to this machine, in a world that has clients. */
-  readonly connect?: (name: string) => Handle;
+  readonly connect?: Connect;
+  /** In such a world, keeps large packets from reaching its member until the result is called. */
+  readonly starve?: () => () => void;
 }
 
 export interface Testbed {

@@ -53,6 +53,8 @@ export class Program {
   graceMs: number | undefined;
   /** What its tasks and `close` have logged. */
   readonly warnings: string[] = [];
+  /** How often its member has skipped entries by installing a snapshot from the leader. */
+  snapshotsInstalled = 0;
   /** A client keeps the name of a task that has outlasted `close`. */
   hasStandIn = false;
   /** The handle has ended its work, and closes the port. */

@@ -323,6 +323,7 @@ export class World {
       observe: (event) => {
         watch.observe(event);
         tap?.observe(event);
+        if (event.kind === "snapshot-installed") program.snapshotsInstalled++;
         if (event.kind === "became-leader") events.elected?.(program, event.term);
       },
       onFailure: (error) => events.stopped(program, error),
