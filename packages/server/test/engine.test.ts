@@ -17,6 +17,9 @@ const pattern = (length: number) => Buffer.alloc(length, "0123456789abc");
 
 type Story = (wire: Wire) => Promise<void>;
 
+const afterRejected = (fields: Buffer) =>
+  join(open(1, fields, literal("a", "0", 0x40)), open(3, [0x40 | 62], w.plain("1")), last(3, "xy"));
+
 /** Each gives one request with the field `a: 1` and the body `xy`. */
 const FORMS: Record<string, Buffer> = {
   "unknown frames, flags and settings": join(
@@ -62,11 +65,14 @@ const FORMS: Record<string, Buffer> = {
     frame(w.HEADERS, END_HEADERS, 1, [0x20], w.integer(0x20, 5, 4096), HEAD, literal("a", "1")),
     last(1, "xy"),
   ),
-  "a name from the table of a rejected request": join(
-    open(1, literal("Wrong", ""), literal("a", "0", 0x40)),
-    open(3, [0x40 | 62], w.plain("1")),
-    last(3, "xy"),
+  "a name from the table of a request with too many fields": afterRejected(
+    w.times(300, () => literal("b", "")),
   ),
+};
+
+/** Some builds of `node:http2` end the connection at a malformed request. */
+const FORMS_OF_OWN: Record<string, Buffer> = {
+  "a name from the table of a malformed request": afterRejected(literal("Wrong", "")),
 };
 
 const STORIES: Record<string, Story> = {
@@ -154,6 +160,21 @@ const STORIES: Record<string, Story> = {
     assert.ok(Math.min(wire.body(3).length, wire.body(5).length) > 40_000);
     await wire.send(w.grant(0, 300_000));
     await until("both end", () => wire.hasEnded(3) && wire.hasEnded(5));
+  },
+
+  async "lets a short response pass a long one on a slow link"(wire) {
+    await wire.begin([w.INITIAL_WINDOW, 2 ** 30]);
+    await wire.send(open(1), last(1), open(3), last(3));
+    wire.at(0).exchange.end(0, "", pattern(1 << 20));
+    await until("the window is used up", () => wire.body(1).length === 65_535);
+    wire.at(1).exchange.end(0, "", join("renewed"));
+    while (!wire.hasEnded(3)) {
+      assert.ok(wire.body(1).length < 200_000, "it waits for the long response");
+      await wire.send(w.grant(0, 32_768));
+    }
+    await wire.send(w.grant(0, 1 << 20));
+    await until("the long one ends", () => wire.hasEnded(1));
+    assert.ok(wire.body(1).equals(pattern(1 << 20)));
   },
 
   async "grants a paused stream no window"(wire) {
@@ -285,8 +306,9 @@ const ENDINGS: Record<string, (wire: Wire) => unknown> = {
 for (const [name, make] of Object.entries(ENGINES)) {
   describe(`the engine "${name}"`, () => {
     const engine = make();
+    const forms = name === "own" ? { ...FORMS, ...FORMS_OF_OWN } : FORMS;
 
-    for (const [what, script] of Object.entries(FORMS)) {
+    for (const [what, script] of Object.entries(forms)) {
       test(`takes a request with ${what}`, () =>
         withWire(engine, async (wire) => {
           await wire.begin();

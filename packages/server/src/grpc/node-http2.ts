@@ -22,6 +22,7 @@ import {
   statusText,
   USUAL_HEAD_BYTES,
 } from "./engine.ts";
+import { SlicedWriter } from "./sliced-writer.ts";
 
 const OPTIONS = {
   settings: {
@@ -81,6 +82,7 @@ class NodeExchange implements Exchange {
   readonly path: string;
   readonly isGrpc: boolean;
   readonly #stream: ServerHttp2Stream;
+  readonly #writer: SlicedWriter;
   /** Names and values in turn. */
   readonly #fields: readonly string[];
   readonly #headBytes: number;
@@ -91,6 +93,7 @@ class NodeExchange implements Exchange {
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, fields: readonly string[]) {
     this.path = headers[":path"] ?? "";
     this.#stream = stream;
+    this.#writer = new SlicedWriter(stream, () => this.#events?.onDrain());
     this.#fields = fields;
     const isPost = headers[":method"] === "POST";
     this.isGrpc = isPost && isGrpcType(headers["content-type"] ?? "");
@@ -103,7 +106,7 @@ class NodeExchange implements Exchange {
   get heldBytes(): number {
     const stream = this.#stream;
     if (stream.destroyed) return 0;
-    return this.#headBytes + stream.writableLength + (stream.isPaused() ? PAUSED_BYTES : 0);
+    return this.#headBytes + this.#writer.heldBytes + (stream.isPaused() ? PAUSED_BYTES : 0);
   }
 
   get fields(): Exchange["fields"] {
@@ -132,10 +135,7 @@ class NodeExchange implements Exchange {
   write(bytes: Uint8Array): boolean {
     if (this.#isOver) return true;
     this.#begin();
-    const stream = this.#stream;
-    return stream.write(bytes, () => {
-      if (stream.writableLength === 0 && !stream.destroyed) this.#events?.onDrain();
-    });
+    return this.#writer.write(bytes);
   }
 
   end(code: number, text: string, last?: Uint8Array): void {
@@ -152,7 +152,8 @@ class NodeExchange implements Exchange {
       stream.sendTrailers(statusOf(code, text));
       this.#dropRequest();
     });
-    stream.resume().end(last);
+    stream.resume();
+    this.#writer.end(last, ignore);
   }
 
   respond(status: number, headers: readonly string[]): void {
@@ -168,7 +169,7 @@ class NodeExchange implements Exchange {
     const stream = this.#stream.resume();
     // Node has ended the response itself if it can't have a body.
     if (stream.writableEnded) this.#dropRequest();
-    else stream.end(last, () => this.#dropRequest());
+    else this.#writer.end(last, () => this.#dropRequest());
   }
 
   reset(): void {
