@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { ENGINES, until, withWire } from "./engine-scene.ts";
+import type { Engine } from "../src/grpc/engine.ts";
+import { ENGINES, until, type Wire, withWire } from "./engine-scene.ts";
 import * as w from "./http2-wire.ts";
 
 const { frame, open, join, literal, HEAD, END_HEADERS, END_STREAM, PROTOCOL, FRAME_SIZE } = w;
@@ -89,7 +90,7 @@ const OF_CONNECTION: Cases = {
   "a push": [join(open(1), frame(w.PUSH, END_HEADERS, 1, w.word(2), HEAD)), PROTOCOL],
 };
 
-/** The connection lives on. */
+/** With our own engine, the connection lives on. */
 const OF_REQUEST: Cases = {
   "an upper-case name": [open(1, literal("Name", "1")), PROTOCOL],
   "a field of HTTP/1": [open(1, literal("connection", "close")), PROTOCOL],
@@ -140,51 +141,116 @@ const OF_STREAM: Cases = {
   ],
 };
 
-for (const [name, make] of Object.entries(ENGINES)) {
-  describe(`the engine "${name}" rejects`, () => {
-    const engine = make();
+describe('the engine "own" rejects', () => {
+  const engine = ENGINES.own();
 
-    for (const [what, [script, ...codes]] of Object.entries(OF_CONNECTION)) {
-      test(`${what}, with the connection`, () =>
-        withWire(engine, async (wire) => {
-          await wire.begin();
-          wire.near.write(script);
-          await until("GOAWAY", () => wire.failure);
-          // `node:http2` names no cause where it notices the error by itself.
-          const allowed = name === "node" ? [...codes, w.INTERNAL] : codes;
-          assert.ok(allowed.includes(wire.failure ?? 0), `code ${wire.failure}`);
-        }));
-    }
+  for (const [what, [script, ...codes]] of Object.entries(OF_CONNECTION)) {
+    test(`${what}, with the connection`, () =>
+      withWire(engine, async (wire) => {
+        await wire.begin();
+        wire.near.write(script);
+        await until("GOAWAY", () => wire.failure);
+        assert.ok(codes.includes(wire.failure ?? 0), `code ${wire.failure}`);
+      }));
+  }
 
-    for (const [what, [script, code]] of Object.entries(OF_REQUEST)) {
-      test(`${what}, and serves the next request`, () =>
-        withWire(engine, async (wire) => {
-          await wire.begin();
-          await wire.send(script, open(3));
-          assert.equal(wire.of(w.RESET, 1).map(w.codeOf)[0], code);
-          assert.deepEqual([wire.failure, wire.served.length], [undefined, 1]);
-        }));
-    }
+  for (const [what, [script, code]] of Object.entries(OF_REQUEST)) {
+    test(`${what}, and serves the next request`, () =>
+      withWire(engine, async (wire) => {
+        await wire.begin();
+        await wire.send(script, open(3));
+        assert.equal(wire.of(w.RESET, 1).map(w.codeOf)[0], code);
+        assert.deepEqual([wire.failure, wire.served.length], [undefined, 1]);
+      }));
+  }
 
-    for (const [what, [script, code]] of Object.entries(OF_STREAM)) {
-      test(what, () =>
-        withWire(engine, async (wire) => {
-          await wire.begin();
-          await wire.send(script);
-          const found = wire.of(w.RESET, 1).map(w.codeOf)[0] ?? wire.failure;
-          assert.ok(found === code || (name === "node" && found === w.INTERNAL), `code ${found}`);
-        }),
-      );
-    }
+  for (const [what, [script, code]] of Object.entries(OF_STREAM)) {
+    test(what, () =>
+      withWire(engine, async (wire) => {
+        await wire.begin();
+        await wire.send(script);
+        assert.equal(wire.of(w.RESET, 1).map(w.codeOf)[0] ?? wire.failure, code);
+      }),
+    );
+  }
 
-    test("a wrong preface, and a first frame other than settings", async () => {
-      for (const start of [join("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n", w.settings()), w.PREFACE]) {
-        await withWire(engine, async (wire) => {
-          wire.listen().near.write(join(start, open(1)));
-          await until("it fails", () => wire.isClosed || wire.failure);
-          assert.equal(wire.served.length, 0);
-        });
-      }
+  test("a wrong preface, and a first frame other than settings", () => rejectsWrongStarts(engine));
+});
+
+/**
+ * Each build of `node:http2` has its own choice of code, and of ending the stream or the whole
+ * connection. Users depend on less: the client learns of its error, the bad request isn't carried
+ * out, and other clients are served.
+ */
+describe('the engine "node" rejects', () => {
+  const engine = ENGINES.node();
+  const hasFailed = (wire: Wire) => wire.failure !== undefined || wire.isClosed;
+
+  /** `check` gets the connection of the bad client, while that of another one is open. */
+  const besideAnother = (script: Buffer, check: (wire: Wire) => Promise<void>) =>
+    withWire(engine, async (other) => {
+      await other.begin();
+      await withWire(engine, async (wire) => {
+        await wire.begin();
+        await wire.send(script);
+        await check(wire);
+      });
+      await answersRequest(other, 1);
     });
-  });
+
+  async function endsStreamOrConnection(wire: Wire): Promise<void> {
+    await until("the client is told", () => hasFailed(wire) || wire.of(w.RESET, 1).length > 0);
+    if (!hasFailed(wire)) await answersRequest(wire, 3);
+  }
+
+  for (const [what, [script]] of Object.entries(OF_CONNECTION)) {
+    test(`${what}, with the connection`, () =>
+      besideAnother(script, async (wire) => {
+        // RFC 9113 has deprecated priorities, and newer builds skip these frames unread.
+        const isSkipped = w.parse(script).frames[0]?.type === w.PRIORITY && !hasFailed(wire);
+        if (isSkipped) return await answersRequest(wire, 1);
+        await until("the connection ends", () => hasFailed(wire));
+        assert.ok(wire.served.every(({ ends }) => ends === 0));
+      }));
+  }
+
+  for (const [what, [script, code]] of Object.entries(OF_REQUEST)) {
+    test(`${what}, and never serves that request`, () =>
+      besideAnother(script, async (wire) => {
+        assert.equal(wire.served.length, 0);
+        await endsStreamOrConnection(wire);
+        // A correct client can exceed a limit, and its other calls must go on.
+        if (code === w.CALM) assert.ok(!hasFailed(wire));
+      }));
+  }
+
+  for (const [what, [script, code]] of Object.entries(OF_STREAM)) {
+    test(what, () =>
+      besideAnother(script, async (wire) => {
+        await endsStreamOrConnection(wire);
+        // With STREAM_CLOSED, the request was complete before the error.
+        if (code !== w.STREAM_CLOSED) assert.equal(wire.at(0).ends, 0);
+      }),
+    );
+  }
+
+  test("a wrong preface, and a first frame other than settings", () => rejectsWrongStarts(engine));
+});
+
+async function answersRequest(wire: Wire, id: number): Promise<void> {
+  const before = wire.served.length;
+  await wire.send(frame(w.HEADERS, END_HEADERS | END_STREAM, id, HEAD));
+  wire.at(before).exchange.end(0, "", join("answer"));
+  await until("the answer", () => wire.hasEnded(id));
+  assert.equal(wire.body(id).toString(), "answer");
+}
+
+async function rejectsWrongStarts(engine: Engine): Promise<void> {
+  for (const start of [join("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n", w.settings()), w.PREFACE]) {
+    await withWire(engine, async (wire) => {
+      wire.listen().near.write(join(start, open(1)));
+      await until("it fails", () => wire.isClosed || wire.failure);
+      assert.equal(wire.served.length, 0);
+    });
+  }
 }
