@@ -16,16 +16,19 @@ class ReportedResource extends asyncHooks.AsyncResource {
   constructor(type: string, options?: number | AsyncResourceOptions) {
     super(type, options);
     for (const init of inits) init(this.asyncId(), type, this.triggerAsyncId(), this);
+    if (type === "Test") this.#noteRuns();
   }
 
-  /** Node's test runner calls each test and hook through this. */
-  override runInAsyncScope<This, Result>(
-    run: (this: This, ...args: unknown[]) => Result,
-    thisArg?: This,
-    ...args: unknown[]
-  ): Result {
-    if ("name" in this) note(String(this.name));
-    return super.runInAsyncScope(run, thisArg, ...args);
+  /**
+   * Node's test runner calls each test and hook through `runInAsyncScope`. From Node 24 on, its
+   * subclass overrides that method without calling ours, so the instance gets the wrapper.
+   */
+  #noteRuns(): void {
+    const runInAsyncScope = this.runInAsyncScope.bind(this);
+    this.runInAsyncScope = (run, thisArg, ...args) => {
+      if ("name" in this) note(String(this.name));
+      return runInAsyncScope(run, thisArg, ...args);
+    };
   }
 }
 
