@@ -12,12 +12,15 @@ permissions:
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         node: ["20.19", "22", "24"]
         stage: [quick, slow, checks, site, consumers]
+        # This stage installs its pinned Node by itself, so it runs only once.
+        include:
+          - { node: "24", stage: node24 }
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7

@@ -30,6 +30,7 @@ const PROGRAMS = {
   consumers: ["tests/compatibility/dist/src/main.js", "consumers"],
   lab: ["tests/lab/dist/src/main.js"],
   bench: ["bench/dist/main.js"],
+  "test:on": ["tools/dist/src/test-on-node.js"],
 } as const;
 
 /** No core is free for parallel garbage collection, and much inlining doesn't pay off in a step. */
@@ -48,6 +49,7 @@ const RECIPE_SHARE = 1 / 250;
 const BUGS_PER_STEP = 12;
 const COURSE_SEEDS = 1000;
 const COURSE_SEEDS_PER_STEP = 100;
+const NODE_VERSIONS = [20, 22, 24, 26];
 
 export function releaseRows(seeds: Seeds): readonly Row[] {
   const consumers = Object.keys(SUITES).map((name) => stepOf("consumers", name));
@@ -59,6 +61,7 @@ export function releaseRows(seeds: Seeds): readonly Row[] {
     keptRow(),
     courseRow(seeds),
     ...WORLDS.map(bugRow),
+    ...NODE_VERSIONS.map(nodeRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
     ...[...RELEASES].flatMap(([version, commit]) =>
       commit === FIRST_RELEASE ? [] : upgradeRow(version),
@@ -180,6 +183,19 @@ function bugRow(world: World): Row {
     return { ...step, count: counter(/^(\d+) of (\d+) bugs found/m) };
   });
   return { name: `bugs/${nameOf(world)}`, unit: "bugs found", lane: "simulated", steps };
+}
+
+function nodeRow(version: number): Row {
+  const count = (output: string): Counts => {
+    const last = [...output.matchAll(/^(\d+) passed, (\d+) failed/gm)].at(-1);
+    const [, passed, failed] = last ?? assert.fail("The output lacks the counts");
+    return { passed: Number(passed), failed: Number(failed) };
+  };
+  const steps = ["npm", "conda-forge"].map((source) => ({
+    ...stepOf("test:on", `${version} ${source}`),
+    count,
+  }));
+  return { name: `nodes/${version}`, unit: "tests", lane: "real", steps };
 }
 
 function upgradeRow(version: string): Row {
