@@ -8,6 +8,7 @@ import {
   ClusterHandle,
   type ClusterHandleOptions,
   checkMachine,
+  type Dialer,
   type Observe,
   type QueriesOf,
   type StandIn,
@@ -20,7 +21,7 @@ import { inNodeTerms, NodeConfigError } from "./errors.ts";
 import { addressFlaw } from "./network/address.ts";
 import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
-import { PLAIN_TCP } from "./network/transport.ts";
+import { PLAIN_TCP, type Transport } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import {
   type AnyLogger,
@@ -135,7 +136,7 @@ export async function openClientParts<S extends object, C extends object, Q exte
   settings: ClientSettings<S, C, Q>,
   link: Omit<CallsOptions, "clock" | "dialer" | "random">,
 ): Promise<ClientParts<S, C, Q>> {
-  const { machine, tls, log, clientLog } = settings;
+  const { machine, tls, log, clientLog, dialerOn = (way) => new ClientDialer(way) } = settings;
   requireRealTimers();
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
   const transport = tls && (await openTls(tls, undefined));
@@ -156,7 +157,7 @@ export async function openClientParts<S extends object, C extends object, Q exte
     ...link,
     machineVersion: machine && (machine.version ?? 1),
     clock: platform.clock,
-    dialer: new ClientDialer(transport ?? PLAIN_TCP),
+    dialer: dialerOn(transport ?? PLAIN_TCP),
     random: () => randomInt(2 ** 47) / 2 ** 47,
   });
   const close = async (waitMs?: number): Promise<void> => {
@@ -216,6 +217,8 @@ interface ClientSettings<S, C, Q> extends Pick<ConnectOptions<S, C, Q>, "machine
   readonly log: AnyLogger;
   readonly clientLog: ClientLog;
   readonly openStandIn: () => Promise<StandIn | undefined>;
+  /** Default: every address is dialed at its port. */
+  readonly dialerOn?: (transport: Transport) => Dialer;
 }
 
 export interface ClientParts<S, C extends object, Q extends object>

@@ -120,7 +120,7 @@ export {
 } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { announce } from "./sharing/announce.ts";
-export { findMember, followMember } from "./sharing/find-member.ts";
+export { findMember, followMember, reachThrough } from "./sharing/find-member.ts";
 export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
 export { performance } from "./system/performance.ts";

@@ -21,6 +21,7 @@ import { checkAhead, type OpenOptions } from "./open.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import { tlsFor } from "./settings/discover.ts";
 import { readOptions } from "./settings/written-options.ts";
+import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
@@ -83,13 +84,15 @@ async function openWorker<S extends object, C extends object, Q extends object>(
   const { machine, log = standardErrorLog() } = options;
   const tls = clientTlsOf(settings);
   const clientLog = new ClientLog(log);
+  const dialer = new DirectoryDialer(settings.dir);
   const parts = await openClientParts(
     {
       machine,
       tls,
       log,
       clientLog,
-      openStandIn: () => worker.route.openStandIn(settings.dir, tls),
+      openStandIn: () => worker.route.openStandIn(tls),
+      dialerOn: (transport) => dialer.on(transport),
     },
     {
       members: [],
@@ -98,7 +101,7 @@ async function openWorker<S extends object, C extends object, Q extends object>(
       awaitsNames: () => worker.hasCurrentMachine,
     },
   );
-  const worker: Worker = new Worker(settings, parts.port, clientLog);
+  const worker: Worker = new Worker(settings, parts.port, dialer, clientLog);
   const client = new WorkerClient(parts, worker);
   await worker.started().catch(async (error: unknown) => {
     await client.close().catch(() => {});

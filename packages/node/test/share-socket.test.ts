@@ -54,7 +54,7 @@ test("on a file system without sockets, callers need the secret in the directory
 test("a member that can't publish its address warns, and serves its own process", async (t) => {
   const { listen } = Server.prototype;
   t.mock.method(Server.prototype, "listen", function (this: Server, ...args: unknown[]) {
-    if (Object(args[0]).path?.includes(".host-")) throw new Error("no space left on device");
+    if (Object(args[0]).path?.includes(".door-")) throw new Error("no space left on device");
     return Reflect.apply(listen, this, args);
   });
   const warnings: string[] = [];

@@ -71,9 +71,9 @@ export class ClientPort implements ClusterPort {
   }
 
   /** See `MemberLink.redirect`. */
-  redirect(members: readonly string[], clusterId: number): void {
+  redirect(members: readonly string[], clusterId: number, lookUp?: CallsOptions["lookUp"]): void {
     this.#pacing.noteRestart();
-    this.#calls.link.redirect(members, clusterId);
+    this.#calls.link.redirect(members, clusterId, lookUp);
   }
 
   beginClosing(): void {

@@ -45,6 +45,7 @@ export class MemberLink {
   readonly #options: MemberLinkOptions;
   readonly #events: LinkEvents;
   readonly #addresses: AddressBook;
+  #lookUp: MemberLinkOptions["lookUp"];
   /** The next members to try. */
   #next: string[] = [];
   readonly #attempts = new Set<Attempt>();
@@ -75,6 +76,7 @@ export class MemberLink {
   constructor(options: MemberLinkOptions, events: LinkEvents) {
     this.#options = options;
     this.#events = events;
+    this.#lookUp = options.lookUp;
     this.#addresses = new AddressBook(options.members, options.random);
     this.#returns = new ReturnSchedule(options.clock);
     this.#moves = new MoveSchedule(options.clock, options.random);
@@ -176,7 +178,12 @@ export class MemberLink {
   }
 
   /** Replaces the given addresses, and accepts only this cluster there. Dials without a backoff. */
-  redirect(given: readonly string[], clusterId: number): void {
+  redirect(
+    given: readonly string[],
+    clusterId: number,
+    lookUp?: MemberLinkOptions["lookUp"],
+  ): void {
+    this.#lookUp ??= lookUp;
     const addresses = this.#addresses;
     addresses.listed = addresses.listed.filter(
       (one) => given.includes(one) || !addresses.given.includes(one),
@@ -188,6 +195,7 @@ export class MemberLink {
     this.#problems.clear();
     this.#outages.reached();
     this.#next = [...new Set([...given, ...addresses.listed])];
+    this.#findMore();
     this.#dialIn(0);
   }
 
@@ -266,16 +274,20 @@ export class MemberLink {
     this.#dialIn(this.#pauseMs());
   }
 
-  /** A dial of a name reaches only its first address, which may be a replica that hasn't joined. */
   #beginRound(): void {
     this.#next = this.#addresses.shuffled();
+    this.#findMore();
+  }
+
+  /** A dial of a name reaches only its first address, which may be a replica that hasn't joined. */
+  #findMore(): void {
     const add = (found: readonly string[]): void => {
       const { known } = this.#addresses;
       this.#addresses.found = found;
       this.#next.push(...found.filter((address) => !known.has(address)));
     };
     // The dial of the name says why DNS fails.
-    this.#options.lookUp?.().then(add, () => {});
+    this.#lookUp?.().then(add, () => {});
   }
 
   #pauseMs(): number {

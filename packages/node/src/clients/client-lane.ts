@@ -18,10 +18,11 @@ import { parseAddress } from "../network/address.ts";
 import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
-import type { MemberCheck, Transport } from "../network/transport.ts";
+import { type MemberCheck, overSocket, type Transport } from "../network/transport.ts";
 import { performance } from "../system/performance.ts";
 import { setImmediate } from "../system/timers.ts";
 import { commonNameOf } from "../tls/certificate.ts";
+import { DETOURS, type Detour, dialAfter } from "./detour.ts";
 
 /** Largest packet, in either direction. */
 const PACKET_BYTES_MAX = 17 << 20;
@@ -81,20 +82,37 @@ export function serveClient(
   if (rest.length > 0) receive(rest);
 }
 
+interface DialerOptions {
+  /** The connections don't keep the process alive. */
+  readonly isBackground?: boolean;
+  /** Returns undefined for an address that is simply dialed. Default: looks in `DETOURS`. */
+  readonly detourTo?: (address: string) => Detour | undefined;
+}
+
 /** Connects clients to members. */
 export class ClientDialer implements Dialer {
   readonly #transport: Transport;
   readonly #isBackground: boolean;
+  readonly #detourTo: NonNullable<DialerOptions["detourTo"]>;
 
-  /** With `isBackground`, the connections don't keep the process alive. */
-  constructor(transport: Transport, options: { readonly isBackground?: boolean } = {}) {
+  constructor(transport: Transport, options: DialerOptions = {}) {
+    this.#detourTo = options.detourTo ?? ((address) => DETOURS.get(address));
     this.#transport = transport;
     this.#isBackground = options.isBackground === true;
     useNativeCrc32(crc32);
   }
 
   dial(address: string, events: LineEvents): Line {
-    const dial = new Dial(this.#transport, parseAddress(address), () => socket.write(HANDSHAKE));
+    const detour = this.#detourTo(address);
+    const transport = this.#transport;
+    if (detour === undefined) return this.#dialBy(transport, address, events);
+    return dialAfter(detour, events, (socket) =>
+      this.#dialBy(socket ? overSocket(transport, socket) : transport, address, events),
+    );
+  }
+
+  #dialBy(transport: Transport, address: string, events: LineEvents): Line {
+    const dial = new Dial(transport, parseAddress(address), () => socket.write(HANDSHAKE));
     const socket: Socket = dial.socket;
     socket.setNoDelay(true);
     if (this.#isBackground) socket.unref();
@@ -138,7 +156,10 @@ export class ClientDialer implements Dialer {
   }
 }
 
-/** Linux dials every loopback address from 127.0.0.1, also 127.0.1.1, the host's name on Debian. */
+/**
+ * Linux dials every loopback address from 127.0.0.1, also 127.0.1.1, the host's name on Debian. The
+ * socket in a data directory has no address at either end.
+ */
 function isFromThisMachine({ remoteAddress, localAddress }: Socket): boolean {
   if (remoteAddress === localAddress) return true;
   return remoteAddress === localAddress?.replace(LOOPBACK, "127.0.0.1");

@@ -1,8 +1,8 @@
 /** The client that keeps the names of tasks which are still working after `close`. */
 
 import { randomInt } from "node:crypto";
-import { ClientPort, type StandIn } from "@holdfast/cluster/internal";
-import { PLAIN_TCP } from "../network/transport.ts";
+import { ClientPort, type Dialer, type StandIn } from "@holdfast/cluster/internal";
+import { PLAIN_TCP, type Transport } from "../network/transport.ts";
 import { backgroundClock } from "../system/clock.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -20,13 +20,14 @@ export async function openStandIn(
 export async function openBackgroundPort(
   members: readonly string[],
   tls: TlsOptions | undefined,
+  dialerOn = (transport: Transport): Dialer => new ClientDialer(transport, { isBackground: true }),
 ): Promise<StandIn & { readonly port: ClientPort }> {
   const transport = tls && (await openTls(tls, undefined));
   const clock = backgroundClock();
   const port = new ClientPort({
     members,
     clock,
-    dialer: new ClientDialer(transport ?? PLAIN_TCP, { isBackground: true }),
+    dialer: dialerOn(transport ?? PLAIN_TCP),
     random: () => randomInt(2 ** 47) / 2 ** 47,
   });
   return {

@@ -148,15 +148,12 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), tls, peers } = options;
+  const waysIn = { fronts: new Fronts(), announcer, network: parts.network };
   const { disk } = parts;
-  const keepNames = async (): ReturnType<typeof openStandIn> => {
-    const others = otherAddressesOf(node);
-    if (others.length > 0) forgetOwners(disk);
-    return openStandIn(others, tls);
-  };
+  const keepNames = (): ReturnType<typeof openStandIn> => standInFor(node, disk, tls);
   const debug = debugLog(log, { node: options.id });
   running = new RunningMember(
-    { node, port: member, inspector, fronts: new Fronts(), announcer, peers, log, tls },
+    { node, port: member, inspector, ...waysIn, peers, log, tls },
     { platform: { ...platform, observe, debug, openStandIn: keepNames }, machine: declared },
   );
   if (earlyFailure !== undefined) {
@@ -174,6 +171,16 @@ function warnOfSocket(
 ): void {
   const text = "can't be found through its directory by workers or the holdfast command";
   writeLog(log, "warn", { node: id, event: "not-announced" }, `${text}: ${messageOf(error)}`);
+}
+
+async function standInFor(
+  node: HoldfastNode<unknown>,
+  disk: Parameters<typeof forgetOwners>[0],
+  tls: NodeOptions<unknown>["tls"],
+): ReturnType<typeof openStandIn> {
+  const others = otherAddressesOf(node);
+  if (others.length > 0) forgetOwners(disk);
+  return await openStandIn(others, tls);
 }
 
 function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {

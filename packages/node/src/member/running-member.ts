@@ -10,6 +10,7 @@ import {
 } from "@holdfast/cluster/internal";
 import type { Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
+import type { TcpNetwork } from "../network/network.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
@@ -61,6 +62,7 @@ export interface MemberParts {
   readonly inspector: Inspector;
   readonly fronts: Fronts;
   readonly announcer: Announcer;
+  readonly network: TcpNetwork;
   /** The addresses of the members in the options. */
   readonly peers: Readonly<Record<number, string>>;
   readonly log: Logger;

@@ -41,7 +41,7 @@ export interface IncomingOptions {
 export class Incoming {
   /** Set once the peer has been welcomed. */
   caller: Caller | undefined;
-  /** IP address of the dialer. */
+  /** IP address of the dialer. Empty if it has come through the data directory. */
   readonly address: string;
   /** See `sourceOf`. */
   readonly ip: string | undefined;
@@ -191,7 +191,7 @@ export class Incoming {
 
   /** Closes a connection that is not from a valid peer, and reports it. */
   reject(why: RejectReason, detail?: string): void {
-    const remote = formatRemote(this.socket);
+    const remote = this.address === "" ? "a local process" : formatRemote(this.socket);
     this.options.reporter.report({ kind: "rejected", remote, why, ...(detail && { detail }) });
     this.close();
   }

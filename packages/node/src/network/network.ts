@@ -5,7 +5,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { Line, LineEvents, OperatorRequest } from "@holdfast/cluster/internal";
 import type { PeerPort } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
@@ -23,6 +23,7 @@ import { endSocket } from "./end.ts";
 import { Incoming } from "./incoming.ts";
 import { callGapMs, DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
 import { addressOf, listen } from "./listen.ts";
+import { MemoryLine } from "./memory-line.ts";
 import { OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
 import { type NetworkReport, Reporter } from "./report.ts";
@@ -57,6 +58,10 @@ export interface TcpNetwork extends Network {
   setPeer(id: NodeId, addresses: readonly string[]): void;
   /** Serves clients and operators. Until then, their connections are closed. */
   serveClients(port: PeerPort): void;
+  /** @internal Treats a connection from the data directory like one to the port. */
+  accept(socket: Socket): void;
+  /** @internal Connects a client in this process. Undefined while clients aren't served. */
+  dialInMemory(events: LineEvents): Line | undefined;
   /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
   call(address: string, request: OperatorRequest): Promise<unknown>;
   /**
@@ -111,6 +116,7 @@ class RealNetwork implements TcpNetwork {
   /** Undefined until the node can answer. */
   private port: PeerPort | undefined;
   private readonly clients = new Set<Socket>();
+  private readonly memoryLines = new Set<Line>();
 
   constructor(
     options: TcpNetworkOptions,
@@ -126,7 +132,7 @@ class RealNetwork implements TcpNetwork {
     this.calledWithinMs = calledWithinMs(options);
     this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
     for (const [id, address] of peers) this.peers.set(id, new Peer(id, [address]));
-    server.on("connection", (socket) => this.onConnection(socket));
+    server.on("connection", (socket) => this.accept(socket));
     // Accepting may still fail (EMFILE). Peers will connect again.
     server.on("error", () => {});
   }
@@ -203,6 +209,17 @@ class RealNetwork implements TcpNetwork {
     this.port = port;
   }
 
+  dialInMemory(events: LineEvents): Line | undefined {
+    if (this.port === undefined || this.closing !== undefined) return undefined;
+    const closed = (why: string): void => {
+      this.memoryLines.delete(line);
+      events.closed(why);
+    };
+    const line = new MemoryLine(this.port, { ...events, closed });
+    this.memoryLines.add(line);
+    return line;
+  }
+
   async call(address: string, request: OperatorRequest): Promise<unknown> {
     const transport = this.tls ?? PLAIN_TCP;
     const isThere = (peer: Peer): boolean =>
@@ -223,6 +240,7 @@ class RealNetwork implements TcpNetwork {
     for (const peer of this.peers.values()) peer.closeLanes();
     for (const connection of this.connections) connection.close(this.isLeaving);
     for (const socket of this.clients) endSocket(socket);
+    for (const line of this.memoryLines) line.close();
     const closed = new Promise<void>((resolve) => {
       this.server.close(() => resolve());
     });
@@ -278,7 +296,7 @@ class RealNetwork implements TcpNetwork {
     socket.once("close", () => this.sockets.delete(socket));
   }
 
-  private onConnection(socket: Socket): void {
+  accept(socket: Socket): void {
     this.track(socket);
     const { receiver } = this;
     if (receiver === undefined || this.isCutOff || this.closing !== undefined) {

@@ -9,6 +9,8 @@ import type { RejectReason } from "./report.ts";
 /** An address, and how to look up its host. */
 export interface Target extends Address {
   readonly lookup: LookupFunction;
+  /** A connection that leads there already. It is used in place of a new one. */
+  readonly socket?: Socket;
 }
 
 export interface Transport {
@@ -32,7 +34,11 @@ export interface Acceptance {
 }
 
 export const PLAIN_TCP: Transport = {
-  connect: (target, onReady) => connect(target, onReady),
+  connect(target, onReady) {
+    if (target.socket === undefined) return connect(target, onReady);
+    nextTick(onReady);
+    return target.socket;
+  },
   accept: (socket, { ready }) => ready(socket),
 };
 
@@ -45,6 +51,14 @@ export function viaIp(transport: Transport, ip: string): Transport {
   return {
     connect: (target, onReady) => transport.connect({ ...target, lookup }, onReady),
     accept: (socket, caller) => transport.accept(socket, caller),
+  };
+}
+
+/** Uses a connection that exists already. TLS still checks the host name of the target. */
+export function overSocket(transport: Transport, socket: Socket): Transport {
+  return {
+    connect: (target, onReady) => transport.connect({ ...target, socket }, onReady),
+    accept: (incoming, caller) => transport.accept(incoming, caller),
   };
 }
 

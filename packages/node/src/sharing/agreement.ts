@@ -2,6 +2,7 @@
 
 import { DRAWN_MIN } from "@holdfast/member/internal";
 import { NodeConfigError } from "../errors.ts";
+import { lookUpReplicas } from "../network/look-up.ts";
 import type { OpenOptions } from "../open.ts";
 import { identityIn } from "../settings/directory-identity.ts";
 import { shown } from "../settings/written.ts";
@@ -12,6 +13,13 @@ type Settings = Pick<
   "dir" | "id" | "members" | "discover" | "listen" | "tls"
 >;
 type Difference = readonly [field: string, here: string, there: string];
+
+export interface OtherMembers {
+  readonly clusterId: number;
+  readonly addresses: readonly string[];
+  /** With discovery, finds the address of each replica. */
+  readonly lookUp: (() => Promise<readonly string[]>) | undefined;
+}
 
 /** The error if these options describe another member than the one in the process `pid`. */
 export function disagreement(own: Settings, member: MemberNotice, pid: number): Error | undefined {
@@ -31,6 +39,24 @@ export function disagreement(own: Settings, member: MemberNotice, pid: number): 
  */
 export function idToOpenWith(own: Settings): number | undefined {
   return isDrawn(own) && identityIn(own.dir) !== undefined ? undefined : own.id;
+}
+
+/**
+ * The cluster that the directory belongs to, and where the options say that its other members are.
+ * Undefined if there are no others, or if nothing proves which cluster they must be of.
+ */
+export function othersOf(own: Settings): OtherMembers | undefined {
+  const { id = 1, members = {}, discover } = own;
+  const listed = Object.entries(members).flatMap(([one, at]) => (Number(one) === id ? [] : at));
+  const lookUp = discover === undefined ? undefined : () => lookUpReplicas(discover);
+  const addresses = discover === undefined ? listed : [discover];
+  try {
+    const clusterId = identityIn(own.dir)?.founding?.clusterId;
+    return clusterId && addresses.length > 0 ? { addresses, clusterId, lookUp } : undefined;
+  } catch {
+    // Whoever opens the directory next reports what is wrong with its identity.
+    return undefined;
+  }
 }
 
 function isDrawn({ discover, id = DRAWN_MIN }: Settings): boolean {

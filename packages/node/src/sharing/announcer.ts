@@ -22,6 +22,8 @@ export interface Announced {
   readonly notice: () => MemberNotice;
   readonly metrics: () => string;
   readonly count?: (failures: FailureReport) => void;
+  /** Takes over a connection, as if that had come to the member's port. */
+  readonly accept?: (socket: Socket) => void;
 }
 
 interface Listener {
@@ -95,18 +97,29 @@ export class Announcer {
   #add(socket: Socket): void {
     const listener: Listener = {};
     const onHello = (hello: Hello): void => {
+      if (hello.dial !== undefined && this.#passOn(socket, hello.dial, stopReading)) return;
       listener.hello = hello;
       // Workers report failures in reply to a notice, so a notice in return could start a loop.
       if (hello.failures === undefined) this.#sendIn(0);
       else this.count(hello.failures);
     };
     this.#listeners.set(socket, listener);
-    readMessages(socket, onHello, HELLO_LENGTH_MAX);
+    const stopReading = readMessages(socket, onHello, HELLO_LENGTH_MAX);
     socket.once("close", () => {
-      this.#listeners.delete(socket);
-      this.#sendIn(0);
+      if (this.#listeners.delete(socket)) this.#sendIn(0);
     });
     if (this.#isClosed) socket.destroy();
+  }
+
+  /** Returns false if the member has another address, or hasn't started yet. */
+  #passOn(socket: Socket, address: string, stopReading: () => void): boolean {
+    const member = this.#member;
+    if (member?.accept === undefined || member.notice().address !== address) return false;
+    stopReading();
+    this.#listeners.delete(socket);
+    writeMessage(socket, { pid: process.pid, rank: 0, isPassedOn: true });
+    member.accept(socket);
+    return true;
   }
 
   #sendIn(delayMs: number): void {

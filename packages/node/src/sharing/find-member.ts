@@ -1,6 +1,8 @@
 /** Asks a data directory where its member listens, for the command line. */
 
+import { DETOURS } from "../clients/detour.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
+import { throughDirectory } from "./directory-dialer.ts";
 import { dialHost } from "./host-socket.ts";
 import { HostWatch } from "./host-watch.ts";
 import { type MemberNotice, type Notice, readMessages, writeMessage } from "./notices.ts";
@@ -27,6 +29,11 @@ export async function findMember(
   return found;
 }
 
+/** From now on, the calls of this process to `address` go through `dir`, if its member is there. */
+export function reachThrough(dir: string, address: string): void {
+  DETOURS.set(address, throughDirectory(dir, address));
+}
+
 /**
  * Calls `onMove` whenever a later host runs this cluster's member at another address. That goes on
  * until `close`, and doesn't keep the process alive.
@@ -39,7 +46,9 @@ export function followMember(
   let address = first;
   const onNotice = (notice: Notice | undefined): void => {
     if (notice?.member?.clusterId !== clusterId || notice.member.address === address) return;
+    DETOURS.delete(address);
     ({ address } = notice.member);
+    reachThrough(dir, address);
     onMove(address);
   };
   return new HostWatch(dir, { hello: () => ({}), onNotice });

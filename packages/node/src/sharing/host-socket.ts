@@ -6,15 +6,29 @@
  * has the prefix of the directory's lock, so no release mistakes it for data, and the next owner
  * of the lock removes it after a crash.
  *
- * Where the file system has no sockets, the socket gets a name of the operating system. Any user
- * can connect to such a name, so the directory then has a file with a secret that callers send.
+ * Only those who can read the data may connect. Usually the mode of the socket ensures that. In two
+ * cases it can't, and a file with a secret that callers must send takes the socket's name:
+ *
+ * - The file system has no sockets. The socket then gets a name of the operating system.
+ * - The mode of a socket can't be set, as in a folder that a Mac shares with containers. The socket
+ *   then stays in the directory under another name, where other containers can reach it. Release
+ *   0.8 knows only the first case, so the host also listens at a name of the operating system.
  */
 
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
+import {
+  chmodSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
+import { createForOwner, giveToOwner } from "../disk/data-owner.ts";
 import { LOCK_PREFIX, listening, removeClaim, shortPathTo } from "../disk/directory-claims.ts";
 import { NAME_PREFIX } from "../disk/directory-lock.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
@@ -24,6 +38,8 @@ import { codeOf } from "../system/error-code.ts";
 export type LockedDirectory = Pick<DirectoryDisk, "dir" | "lockSpansContainers">;
 
 const PREFIX = `${LOCK_PREFIX}.host-`;
+/** The name of the socket until it has its mode and owner, and forever if it gets no mode. */
+const DOOR_PREFIX = `${LOCK_PREFIX}.door-`;
 const SECRET_MS_MAX = 5000;
 
 /** Resolves with a function that removes the socket. The caller closes the connections. */
@@ -32,25 +48,32 @@ export async function listenAsHost(
   onCaller: (socket: Socket) => void,
 ): Promise<() => void> {
   const name = PREFIX + randomBytes(8).toString("hex");
-  const secret = hasSockets ? undefined : randomBytes(16).toString("hex");
-  const server = createServer((socket) => {
-    socket.on("error", () => {}).unref();
-    if (secret === undefined) onCaller(socket);
-    else awaitSecret(socket, secret, onCaller);
-  });
-  // Accepting fails if the process is out of descriptors. The caller then connects again.
-  server.on("error", () => {});
+  const door = doorOf(name);
+  let secret: string | undefined = randomBytes(16).toString("hex");
+  const servers: Server[] = [];
+  const listen = (path: string): Promise<void> => {
+    const server = createServer((socket) => {
+      socket.on("error", () => {}).unref();
+      if (secret === undefined) onCaller(socket);
+      else awaitSecret(socket, secret, onCaller);
+    });
+    // Accepting fails if the process is out of descriptors. The caller then connects again.
+    servers.push(server.on("error", () => {}));
+    return listening(server, path);
+  };
   const remove = (): void => {
-    removeClaim(dir, name);
-    server.close();
+    for (const one of [name, door]) removeClaim(dir, one);
+    for (const server of servers) server.close();
   };
   try {
-    for (const stale of namesIn(dir)) removeClaim(dir, stale);
-    if (secret === undefined) {
-      await atShortPath(dir, name, (path) => listening(server, path));
-      chmodSync(join(dir, name), FILE_MODE);
+    for (const stale of [...namesIn(dir), ...namesIn(dir, DOOR_PREFIX)]) removeClaim(dir, stale);
+    if (hasSockets) await atShortPath(dir, door, listen);
+    if (hasSockets && restrict(join(dir, door))) {
+      secret = undefined;
+      renameSync(join(dir, door), join(dir, name));
     } else {
-      await listening(server, NAME_PREFIX + name);
+      if (NAME_PREFIX !== undefined) await listen(NAME_PREFIX + name);
+      createForOwner(join(dir, name));
       writeFileSync(join(dir, name), secret, { mode: FILE_MODE });
     }
     return remove;
@@ -70,7 +93,9 @@ export async function dialHost(dir: string): Promise<Socket | undefined> {
     if (name === undefined) return undefined;
     if (!statSync(join(dir, name)).isFile()) return await atShortPath(dir, name, connected);
     const secret = readFileSync(join(dir, name));
-    const socket = await connected(NAME_PREFIX + name);
+    const socket = existsSync(join(dir, doorOf(name)))
+      ? await atShortPath(dir, doorOf(name), connected)
+      : await connected(NAME_PREFIX + name);
     socket.write(secret);
     return socket;
   } catch (error) {
@@ -79,8 +104,24 @@ export async function dialHost(dir: string): Promise<Socket | undefined> {
   }
 }
 
-function namesIn(dir: string): readonly string[] {
-  return readdirSync(dir).filter((name) => name.startsWith(PREFIX));
+/** Leaves the socket to the owner of the data. Returns false if others can't be kept out. */
+function restrict(path: string): boolean {
+  try {
+    chmodSync(path, FILE_MODE);
+    return true;
+  } catch {
+    return false;
+  } finally {
+    giveToOwner(path);
+  }
+}
+
+function doorOf(name: string): string {
+  return DOOR_PREFIX + name.slice(PREFIX.length);
+}
+
+function namesIn(dir: string, prefix: string = PREFIX): readonly string[] {
+  return readdirSync(dir).filter((name) => name.startsWith(prefix));
 }
 
 async function connected(path: string): Promise<Socket> {

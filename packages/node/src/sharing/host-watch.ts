@@ -19,6 +19,8 @@ export interface HostEvents {
   readonly onNotice: (notice: Notice | undefined) => void;
   /** No process has had the directory for this time. Resolves with true if this one has tried. */
   readonly onFree?: (forMs: number) => Promise<boolean>;
+  /** `isSilent` has become true. */
+  readonly onSilent?: () => void;
   /** This user may not read the directory. */
   readonly onDenied?: (error: Error) => void;
 }
@@ -76,6 +78,7 @@ export class HostWatch {
     this.#silence = this.#clock.setTimer(SILENT_MS, () => {
       this.#silence = this.#clock.setTimer(POLL_MS_MAX, () => {
         this.#isOverdue = true;
+        if (this.isSilent) this.#events.onSilent?.();
       });
     });
   }

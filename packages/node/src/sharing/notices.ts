@@ -5,6 +5,7 @@
  */
 
 import type { Socket } from "node:net";
+import { StringDecoder } from "node:string_decoder";
 import type { Condition } from "@holdfast/member/internal";
 import type { NodeStatus } from "../observing/node-status.ts";
 import type { FailureReport } from "./failures.ts";
@@ -14,6 +15,11 @@ export interface Hello {
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
   readonly failures?: FailureReport;
+  /**
+   * Asks the host to pass this connection on to the member with this address. The sender waits for
+   * one notice, which says whether that was done.
+   */
+  readonly dial?: string;
 }
 
 export interface Candidate {
@@ -35,6 +41,8 @@ export interface Notice {
   readonly member?: MemberNotice | undefined;
   /** Absent if the receiver has the latest ones, or is not a candidate. */
   readonly metrics?: string | undefined;
+  /** From here on, the connection is like one to the member's port. Release 0.8 never says this. */
+  readonly isPassedOn?: true;
 }
 
 export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterId"> {
@@ -57,23 +65,33 @@ export function writeMessage(socket: Socket, message: Hello | Notice): void {
   socket.write(`${JSON.stringify(message)}\n`);
 }
 
-/** Closes the connection at a line that is longer than `lengthMax`, or is not a JSON object. */
+/**
+ * Closes the connection at a line that is longer than `lengthMax`, or is not a JSON object. Returns
+ * a function that stops reading, and leaves the socket to another protocol.
+ */
 export function readMessages<T extends Hello | Notice>(
   socket: Socket,
   onMessage: (message: T) => void,
   lengthMax: number = Number.POSITIVE_INFINITY,
-): void {
+): () => void {
+  const decoder = new StringDecoder();
   let rest = "";
-  socket.setEncoding("utf8").on("data", (text: string) => {
-    const lines = text.split("\n");
+  let isStopped = false;
+  const onData = (bytes: Buffer): void => {
+    const lines = decoder.write(bytes).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
     if (rest.length > lengthMax) socket.destroy();
     for (const message of lines.map(objectIn)) {
       if (message === undefined) socket.destroy();
-      if (!socket.destroyed) onMessage(message as T);
+      if (!socket.destroyed && !isStopped) onMessage(message as T);
     }
-  });
+  };
+  socket.on("data", onData);
+  return () => {
+    isStopped = true;
+    socket.off("data", onData);
+  };
 }
 
 function objectIn(line: string): object | undefined {

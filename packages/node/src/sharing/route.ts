@@ -3,39 +3,67 @@
 import type { ClientPort, StandIn } from "@holdfast/cluster/internal";
 import { openBackgroundPort } from "../clients/stand-in.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
+import type { OtherMembers } from "./agreement.ts";
+import { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
 import type { MemberNotice } from "./notices.ts";
 
 export class Route {
   /** Undefined while the directory has no member that serves clients. */
   address: string | undefined;
-  /** 0 until a member has said it. Then it never changes. */
+  /** 0 until a member or the directory has said it. Then it never changes. */
   clusterId: number;
+  /** Set if the client had to begin without its own member. */
+  #others: OtherMembers | undefined;
   readonly #port: ClientPort;
+  readonly #dialer: DirectoryDialer;
 
-  constructor(port: ClientPort, clusterId = 0) {
+  /** `dialer` must be the one that `port` uses. */
+  constructor(port: ClientPort, dialer: DirectoryDialer, clusterId = 0) {
     this.#port = port;
+    this.#dialer = dialer;
     this.clusterId = clusterId;
   }
 
-  /** It dials a member only once that has a cluster id, by which the client can recognize it. */
-  leadTo(member: MemberNotice | undefined): void {
+  /**
+   * It dials a member only once that has a cluster id, by which the client can recognize it. `own`
+   * is the member's network, if it runs in this process.
+   */
+  leadTo(member: MemberNotice | undefined, own?: DirectoryDialer["own"]): void {
+    this.#dialer.member = member;
+    this.#dialer.own = own;
     this.clusterId ||= member?.clusterId ?? 0;
     const address = member?.clusterId ? member.address : undefined;
     if (address === this.address) return;
     this.address = address;
-    this.#port.redirect(address === undefined ? [] : [address], this.clusterId);
+    this.#redirect();
+  }
+
+  /** A client learns the other members from its first one. If that is frozen, it needs these. */
+  addOthers(others: OtherMembers): void {
+    this.clusterId ||= others.clusterId;
+    this.#others = others;
+    this.#redirect();
   }
 
   /** The client for tasks that outlast `close`. It has to find the next host, too. */
-  async openStandIn(dir: string, tls: TlsOptions | undefined): Promise<StandIn> {
-    const { port, close, ...standIn } = await openBackgroundPort([], tls);
+  async openStandIn(tls: TlsOptions | undefined): Promise<StandIn> {
+    const dialer = new DirectoryDialer(this.#dialer.dir);
+    const { port, close, ...standIn } = await openBackgroundPort([], tls, (transport) =>
+      dialer.on(transport, true),
+    );
     port.redirect(this.#port.members, this.clusterId);
-    const route = new Route(port, this.clusterId);
-    const watch = new HostWatch(dir, {
+    const route = new Route(port, dialer, this.clusterId);
+    const watch = new HostWatch(dialer.dir, {
       hello: () => ({}),
       onNotice: (notice) => route.leadTo(notice?.member),
     });
     return { ...standIn, close: () => close().finally(() => watch.close()) };
+  }
+
+  #redirect(): void {
+    const own = this.address === undefined ? [] : [this.address];
+    const { addresses = [], lookUp } = this.#others ?? {};
+    this.#port.redirect([...own, ...addresses], this.clusterId, lookUp);
   }
 }

@@ -14,7 +14,8 @@ import { shown } from "../settings/written.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
-import { disagreement, idToOpenWith } from "./agreement.ts";
+import { disagreement, idToOpenWith, othersOf } from "./agreement.ts";
+import type { DirectoryDialer } from "./directory-dialer.ts";
 import { WorkerFailures } from "./failures.ts";
 import { HostWatch } from "./host-watch.ts";
 import type { Hello, MemberNotice, Notice } from "./notices.ts";
@@ -54,15 +55,16 @@ export class Worker {
   #failure: Error | undefined;
   #warning: Timer | undefined;
   #closing: { readonly options: CloseOptions | undefined } | undefined;
+  #hasConnected = false;
   #isClosed = false;
 
-  constructor(settings: WorkerSettings, port: ClientPort, log: ClientLog) {
+  constructor(settings: WorkerSettings, port: ClientPort, dialer: DirectoryDialer, log: ClientLog) {
     this.#settings = settings;
     this.#port = port;
     port.failedCalls = this.failures.calls;
     this.#log = log;
     this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
-    this.route = new Route(port);
+    this.route = new Route(port, dialer);
     this.#takeover = new Takeover({
       open: (onFailure) => open({ ...settings, id: idToOpenWith(settings), onFailure }),
       onNotice: (notice) => this.#onNotice(notice),
@@ -72,6 +74,7 @@ export class Worker {
       hello: () => this.#hello(),
       onNotice: (notice) => this.#onNotice(notice),
       onFree: (forMs) => this.#takeover.onFree(forMs),
+      onSilent: () => this.#useOthers(),
       onDenied: (error) => this.#fail(error),
     });
   }
@@ -126,6 +129,7 @@ export class Worker {
   onLink(event: LinkEvent): void {
     if (event.kind !== "trouble") {
       if (event.kind === "connected") {
+        this.#hasConnected = true;
         this.#warning?.cancel();
         this.#start?.open();
       }
@@ -169,7 +173,8 @@ export class Worker {
     this.#metrics = notice?.metrics ?? this.#metrics;
     if (notice !== undefined) this.#takeover.noteHost(notice);
     const misfit = notice?.member && this.#misfit(notice.member, notice.pid);
-    this.route.leadTo(misfit ? undefined : notice?.member);
+    const own = RunningMember.partsOf(this.#takeover.member);
+    this.route.leadTo(misfit ? undefined : notice?.member, own?.network);
     if (misfit !== undefined) this.#fail(misfit);
     if (misfit !== undefined || notice?.member === undefined) return;
     this.#runningVersion = notice.member.version;
@@ -181,6 +186,12 @@ export class Worker {
     if (this.route.address !== undefined) this.#warning?.cancel();
     this.#failure = undefined;
     this.#log.worker("host", `uses the member in process ${notice.pid}`);
+  }
+
+  /** A worker that has been connected knows the other members already. */
+  #useOthers(): void {
+    const others = this.#hasConnected ? undefined : othersOf(this.#settings);
+    if (others !== undefined && this.#failure === undefined) this.route.addOthers(others);
   }
 
   #reportFailures(): void {

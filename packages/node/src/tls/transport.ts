@@ -1,7 +1,7 @@
 /** Mutual TLS between nodes. New certificates are used without a restart. */
 
 import type { Socket } from "node:net";
-import { connect, type TLSSocket } from "node:tls";
+import { connect, type Server, type TLSSocket } from "node:tls";
 import { formatRemote } from "../network/address.ts";
 import type { Reporter } from "../network/report.ts";
 import type { Acceptance, MemberCheck, Target, Transport } from "../network/transport.ts";
@@ -38,7 +38,7 @@ export class TlsTransport implements Transport {
     );
   }
 
-  connect({ host, port, lookup }: Target, onReady: () => void): Socket {
+  connect({ host, port, lookup, socket: open }: Target, onReady: () => void): Socket {
     const { context: secureContext } = this.#tls.current;
     const names = [...new Set([...this.#sharedNames, host])];
     const checkServerIdentity = (_: string, { raw }: { readonly raw: Buffer }) => {
@@ -48,7 +48,8 @@ export class TlsTransport implements Transport {
     // Without `rejectUnauthorized`, the variable NODE_TLS_REJECT_UNAUTHORIZED would decide.
     const checks = { secureContext, checkServerIdentity, rejectUnauthorized: true };
     const servername = serverNameOf(host);
-    const socket: TLSSocket = connect({ host, port, lookup, servername, ...checks }, onReady);
+    const way = open === undefined ? { port, lookup } : { socket: open };
+    const socket: TLSSocket = connect({ host, servername, ...way, ...checks }, onReady);
     return socket;
   }
 
@@ -61,16 +62,8 @@ export class TlsTransport implements Transport {
         caller.refuse("no-tls");
         return;
       }
-      const remote = formatRemote(socket);
-      this.#callers.set(remote, caller);
-      socket.once("close", () => this.#callers.delete(remote));
       socket.unshift(first);
-      const credentials = this.#tls.current;
-      const { server } = credentials;
-      if (server.listenerCount("secureConnection") === 0) {
-        server.on("secureConnection", (secured) => this.#onSecured(secured, credentials));
-      }
-      server.emit("connection", socket);
+      this.#serverFor(socket, caller).emit("connection", socket);
     });
   }
 
@@ -88,10 +81,29 @@ export class TlsTransport implements Transport {
     this.#tls.close();
   }
 
-  #onSecured(socket: TLSSocket, credentials: Credentials): void {
+  /**
+   * A server doesn't say which connection it has secured, so the remote address has to. A caller
+   * from the data directory has no address, and gets a server of its own.
+   */
+  #serverFor(socket: Socket, caller: Acceptance): Server {
+    const credentials = this.#tls.current;
+    if (socket.remoteAddress === undefined) {
+      const own = credentials.createServer();
+      return own.on("secureConnection", (secured) => this.#onSecured(secured, credentials, caller));
+    }
+    const remote = formatRemote(socket);
+    this.#callers.set(remote, caller);
+    socket.once("close", () => this.#callers.delete(remote));
+    const { server } = credentials;
+    if (server.listenerCount("secureConnection") > 0) return server;
+    return server.on("secureConnection", (secured) =>
+      this.#onSecured(secured, credentials, this.#callers.get(formatRemote(secured))),
+    );
+  }
+
+  #onSecured(socket: TLSSocket, credentials: Credentials, caller: Acceptance | undefined): void {
     // Until Node 20.20, an error without a listener ends the process. "close" always follows.
     socket.on("error", () => {});
-    const caller = this.#callers.get(formatRemote(socket));
     const presented = socket.authorized ? presentedBy(socket) : [];
     if (caller === undefined) socket.destroy();
     else if (presented.length > 0) {

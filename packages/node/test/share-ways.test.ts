@@ -1,0 +1,144 @@
+/** How workers reach the member: through its directory, in memory, or not at all while it is frozen. */
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readdirSync, statSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import {
+  CertificateAuthority,
+  eventually,
+  freeAddresses,
+  installedUrl,
+  isolated,
+  nodeEval,
+  Program,
+  tmpDir,
+  whyNoNamespaces,
+} from "@holdfast/testkit";
+import { open } from "holdfast";
+import { NO_LOG as log, PATIENT, SharedDirectory } from "./share-scene.ts";
+
+const CONTAINER = [...isolated(), "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
+const NO_CHMOD = `const { default: fs } = await import("node:fs");
+  fs.chmodSync = () => { throw Object.assign(new Error("EINVAL"), { code: "EINVAL" }); };
+  (await import("node:module")).syncBuiltinESMExports();
+  process.umask(0);`;
+
+interface Start {
+  readonly before?: readonly string[];
+  readonly first?: string;
+  readonly rest?: string;
+}
+
+/** Resolves once a worker in a process of its own has started. It has the variable `cluster`. */
+async function startWorker(t: TestContext, options: object, start: Start = {}): Promise<Program> {
+  const { before = [], first = "", rest = "" } = start;
+  const code = `${first}
+    const { share } = await import(process.argv[1]);
+    const cluster = await share(JSON.parse(process.argv[2]));
+    console.log("started");
+    ${rest}`;
+  const command = nodeEval(code, installedUrl("holdfast"), JSON.stringify(options));
+  const program = new Program([...before, ...command], { t });
+  await program.prints(/started/);
+  return program;
+}
+
+describe("the way to the member", { concurrency: 3 }, () => {
+  const skip = whyNoNamespaces();
+
+  for (const kind of ["without TLS", "with TLS", "if sockets have no mode"]) {
+    test(`workers reach another container ${kind}`, { skip }, async (t) => {
+      const scene = new SharedDirectory(t);
+      const [address = ""] = await freeAddresses(1);
+      const tls = new CertificateAuthority(tmpDir(t)).sign("member");
+      const options = kind === "with TLS" ? { tls, listen: address } : {};
+      const first = kind === "if sockets have no mode" ? NO_CHMOD : "";
+      const host = await startWorker(
+        t,
+        { dir: scene.dir, ...options },
+        { before: CONTAINER, first },
+      );
+
+      const workers = await Promise.all([..."abc"].map((name) => scene.start(name, options)));
+      await Promise.all(workers.map((worker, nth) => worker.kv.put(`key ${nth}`, "1", PATIENT)));
+      assert.deepEqual([scene.hosts, host.stderr], [[], ""]);
+
+      await host.kill();
+      for (const worker of workers)
+        assert.equal((await worker.kv.get("key 0", PATIENT))?.value, "1");
+    });
+  }
+
+  test("a socket that has no mode serves only those who can read the secret", async (t) => {
+    const dir = tmpDir(t);
+    await startWorker(t, { dir }, { first: NO_CHMOD });
+    const pathOf = (part: string): string =>
+      join(dir, readdirSync(dir).find((name) => name.includes(part)) ?? assert.fail(part));
+    assert.equal(statSync(pathOf(".host-")).mode & 0o777, 0o600);
+
+    const stranger = connect(pathOf(".door-")).on("error", () => {});
+    stranger.write(`${JSON.stringify({ padding: "as long as the secret would be" })}\n{}\n`);
+    await once(stranger.resume(), "close");
+
+    assert.equal(stranger.bytesRead, 0);
+  });
+
+  test("hot loops of the host's own calls need no socket, and cost nobody a lease", async (t) => {
+    const scene = new SharedDirectory(t);
+    const first = `const { Socket } = await import("node:net");
+      const { connect } = Socket.prototype;
+      let dials = 0;
+      Socket.prototype.connect = function (...args) {
+        if ([args[0]].flat()[0]?.port !== undefined) dials++;
+        return connect.apply(this, args);
+      };`;
+    const rest = `const lease = await cluster.lock("of the host", { ttlMs: 5000 });
+      while (!(await cluster.holder("of the other"))) {}
+      const end = Date.now() + 7000;
+      const loop = async () => { while (Date.now() < end) await cluster.kv.get("a"); };
+      await Promise.all(Array.from({ length: 50 }, loop));
+      console.log("lost:", lease.signal.aborted, "dials:", dials);`;
+    const host = await startWorker(t, { dir: scene.dir }, { first, rest });
+    const other = await scene.start("other");
+    const lease = await other.lock("of the other", { ttlMs: 5000 });
+
+    const [line] = await host.prints(/lost.*\n/);
+
+    assert.deepEqual([line, lease.signal.aborted], ["lost: false dials: 0\n", false]);
+  });
+
+  test("a worker that starts beside its frozen member uses the others, if they are of its cluster", async (t) => {
+    const scene = new SharedDirectory(t);
+    const [one = "", two = "", three = ""] = await freeAddresses(3);
+    const members = { 1: one, 2: two, 3: three };
+    const others = await Promise.all(
+      [2, 3].map((id) => open({ id, members, dir: tmpDir(t), log })),
+    );
+    t.after(() => Promise.all(others.map((member) => member.close())));
+    await using stranger = await open({ dir: tmpDir(t), log });
+    const rest = `await cluster.kv.put("color", "red", { timeoutMs: 120_000 }); console.log("put");`;
+    const host = await startWorker(t, { id: 1, members, dir: scene.dir }, { rest });
+    await host.prints(/put/);
+    host.pause();
+
+    const [late, misled] = await Promise.all([
+      scene.start("late", { id: 1, members }),
+      scene.start("misled", { id: 1, members: { 1: one, 2: stranger.status().address } }),
+    ]);
+
+    assert.equal((await late.kv.get("color", PATIENT))?.value, "red");
+    await eventually("the other cluster is refused", () =>
+      misled.kv.put("a", "b", { timeoutMs: 100 }).then(
+        () => assert.fail("It has written to another cluster"),
+        (error) => /another cluster/.test(error.message),
+      ),
+    );
+    await misled.close();
+    host.resume();
+    await eventually("it has its member", () => late.status().host?.pid === host.pid);
+    await late.kv.put("color", "blue", PATIENT);
+  });
+});
