@@ -24,6 +24,8 @@ export {
   SIGN_OF_LIFE,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
+export { Coworker } from "./coworkers/coworker.ts";
+export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
 export { callError, isRefused, readFrom } from "./errors.ts";
 export type { QueriesOf } from "./handle/cluster.ts";
 export {

@@ -124,9 +124,9 @@ test("links-2 links-4 links-5 links-8 thin links cost no election, no lock and n
   for (const seed of [1, 2, 4, 5, 6]) await passes(seed, { recipe: "links" });
 });
 
-test("schedules-7 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
+test("schedules-7 schedules-8 runs fail over, reach their time limit, are canceled and outlast releases", async () => {
   const profile = { recipe: "runs" };
-  for (const seed of [4, 5, 6, 7, 8]) await passes(seed, profile);
+  for (const seed of [4, 5, 6, 7, 8, 9]) await passes(seed, profile);
 });
 
 test("all kinds of values, bad input, bad releases and large maps pass while members crash", async () => {

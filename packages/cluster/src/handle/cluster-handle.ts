@@ -14,7 +14,6 @@ import type { Platform } from "../recipes/platform.ts";
 import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { Schedules } from "../schedules/operations.ts";
-import type { Scheduler } from "../schedules/scheduler.ts";
 import { bindTimes } from "../schedules/timetable.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
@@ -175,11 +174,12 @@ export class ClusterHandle<S, C extends object, Q extends object>
     return this.#publisher.terms(name, () => this.#recipes.lead(name, second));
   }
 
-  schedule(...args: Parameters<Scheduler["add"]>): void {
+  schedule(...args: Parameters<Cluster["schedule"]>): void {
     const [name, times, task, options] = knownArguments("schedule", args, 4);
     const published = this.#publisher.task("schedule.run", name, task);
     const bound = bindTimes(times, this.#contexts.bind);
-    this.#contexts.detach(() => this.#recipes.scheduler.add(name, bound, published, options));
+    const { scheduler } = this.#recipes;
+    this.#contexts.detach(() => scheduler.add(name, bound, published, options, task));
   }
 
   once(...args: [name: string, task: Task<unknown>, options?: OnceOptions]): Promise<boolean> {

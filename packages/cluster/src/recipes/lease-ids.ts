@@ -12,6 +12,8 @@ import { holderIn } from "./queue.ts";
 export interface LeaseOwner {
   readonly holder: string;
   readonly firstLeaseId: bigint;
+  /** If set, only leases whose TTL is at most this long count, in ms (locks-18). */
+  readonly goneMs?: number;
 }
 
 /** Later ones aren't found. Another handle's id is among them once in 2^27, for either kind. */
@@ -33,13 +35,18 @@ export class LeaseIds {
 
 /** The leases with which these owners hold names, or wait for them. */
 export function leasesOf(store: Store, owners: readonly LeaseOwner[]): readonly bigint[] {
-  const isOwned = (id: bigint, { holder, firstLeaseId }: LeaseOwner): boolean => {
+  const isOwned = (id: bigint, { holder, firstLeaseId, goneMs }: LeaseOwner): boolean => {
     const isTerm = isTermLease(id);
     const nth = id - leaseIdFor(firstLeaseId, isTerm);
     const isInRange = nth >= 0n && nth < FOUND_MAX[isTerm ? "terms" : "others"];
+    if (isInRange && goneMs !== undefined && goneMs < ttlMsOf(store, id)) return false;
     return isInRange && holderOf(store, id) === holder;
   };
   return store.leaseIds().filter((id) => owners.some((owner) => isOwned(id, owner)));
+}
+
+function ttlMsOf(store: Store, lease: bigint): number {
+  return 1000 * (store.lease(lease)?.grantedTtl ?? 0);
 }
 
 function holderOf(store: Store, lease: bigint): string | undefined {

@@ -33,6 +33,7 @@ export class LeaseKeeper {
   }
 
   add(lease: HeldLease): void {
+    this.#platform.onLeasesKept?.();
     this.#leases.add(lease);
     if (this.#leases.size > 1) return;
     this.#idle = new JoinedSignal();
@@ -50,6 +51,8 @@ export class LeaseKeeper {
     // First, as listeners of a signal may release leases.
     this.#timer = clock.setTimer(CHECK_MS, () => this.#tick());
     const [steadyMs, dateMs] = [clock.now(), date()];
+    // After the clocks were read, as a renewal counts from that moment (locks-18).
+    this.#platform.onLeasesKept?.();
     const leases = [...this.#leases];
     for (const lease of leases) lease.tick(steadyMs, dateMs);
     if (!leases.some(({ periodsWaited }) => periodsWaited >= 1)) return;

@@ -1,6 +1,7 @@
 /** What locks, jobs and maps get from their host. */
 
-import type { Clock, Timer } from "@holdfast/replica";
+import type { Clock, Signal, Timer } from "@holdfast/replica";
+import type { Coworker } from "../coworkers/coworker.ts";
 import type { FailedCalls } from "../handle/failed-calls.ts";
 import type { Observe } from "../machine/machine-events.ts";
 import type { StorePort } from "../store-port.ts";
@@ -28,6 +29,15 @@ export interface Platform {
   readonly observe?: Observe;
   /** Counts a lease that its holder has lost, for the metrics. Never throws. */
   readonly onLeaseLost?: (id: bigint, name: string) => void;
+  /** Called before each grant or renewal, and often while there are leases. Never throws. */
+  readonly onLeasesKept?: () => void;
+  /** Set for a worker of `share`. */
+  readonly coworker?: Coworker;
+  /**
+   * Notes that this handle has the schedule until `ended` fires. Returns true if another handle of
+   * this process has it with different code.
+   */
+  readonly noteSchedule?: (name: string, task: object, ended: Signal) => boolean;
   readonly failures?: FailedCalls;
   /** Logs a routine event at the level `debug`. Never throws. */
   readonly debug?: (event: string, text: string) => void;

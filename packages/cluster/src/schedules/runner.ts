@@ -82,6 +82,10 @@ export class Runner {
     this.#copy = copy;
   }
 
+  get isInTask(): boolean {
+    return this.#isInTask;
+  }
+
   /** Whether the task has returned here after another process had taken the run over. */
   hasReturned({ run }: ScheduleRecord): boolean {
     return run !== undefined && run.id === this.#returned;
@@ -226,6 +230,7 @@ export class Runner {
     const stop = timeout === undefined ? "signal" : "time-limit";
     const stoppedBy = reason === undefined ? undefined : stop;
     this.#returned = run.id;
+    this.rotation.attempted(run, false);
     await this.#end(lease, (record) => stopped(ended(record, run, now), stoppedBy));
     const record = this.#copy.record;
     const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
@@ -247,6 +252,7 @@ export class Runner {
     const jitter = platform.whenSettled === undefined ? this.#host.draw() : 0;
     const pauseMs = pauseAfter(run, policy, jitter);
     log.failed(name, run, pauseMs, error);
+    this.rotation.attempted(run, true);
     const failure = { now: platform.date(), message: errorText(error) };
     await this.#end(lease, (record) =>
       this.rotation.failed(stopped(threw(record, run, failure, pauseMs), stop), failure.now),

@@ -107,6 +107,12 @@ export class ScheduleLog {
     this.#warn(name, `has ${title(name)} twice, and runs only one task each time: rename one`);
   }
 
+  inTwoHandles(name: string): void {
+    const problem = `has ${title(name)} with different code in two handles of this process`;
+    const remedy = "after a hot reload, close the old handle first, or restart the process";
+    this.#batches.advise("two handles", name, `${problem}, so the old task may run: ${remedy}`);
+  }
+
   neverDue(name: string): void {
     this.#warn(name, `has ${title(name)}, which is never due: its nextRun returns null`);
   }

@@ -6,12 +6,14 @@
  * The record names a runner, which is the process that has made the last attempt. It acts as soon
  * as something is due. The others stand by: each waits for a random pause, and steps in only if the
  * record hasn't changed by then. To do that it makes itself the runner, which only one of them can.
- * After a failure there is no runner, and `rotation.ts` ranks the processes.
+ * After a failure there is no runner, and `rotation.ts` ranks the processes. Among the workers of
+ * `share`, the one that runs the member first offers each run to the others (`run-offers.ts`).
  */
 
 import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
+import type { RunOffer } from "../coworkers/run-offers.ts";
 import { readQueue } from "../recipes/queue.ts";
 import type { Read } from "../recipes/read-keys.ts";
 import { retry } from "../waiting/retry.ts";
@@ -75,6 +77,8 @@ export class Schedule {
   /** How often this process has found the name taken since the record has changed. */
   #standbys = 0;
   #hasHadRecord = false;
+  /** The attempt that was last offered to other workers. */
+  #offered: string | undefined;
 
   constructor(host: ScheduleHost, parts: ScheduleParts) {
     this.#host = host;
@@ -100,6 +104,20 @@ export class Schedule {
   stop(): void {
     this.#timer?.cancel();
     this.stored.open();
+  }
+
+  /** Whether this worker would begin the run at once if it were the runner. */
+  accepts({ isTimed }: RunOffer): boolean {
+    const { record } = this.copy;
+    if (record === undefined || this.#failures > 0) return false;
+    if (this.#runner.rotation.declined > 0 || this.#runner.isInTask) return false;
+    const now = this.#host.date();
+    try {
+      return !isTimed || this.#parts.planner.upcoming(record, now) <= now;
+    } catch {
+      // The rule has thrown, which the next step reports.
+      return false;
+    }
   }
 
   #changed(): void {
@@ -157,7 +175,9 @@ export class Schedule {
     // While the name is taken, only the passing of time can change that.
     if (platform.whenSettled !== undefined && this.#standbys === 0)
       return platform.whenSettled(rank > 0 ? moveUp : end);
-    return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + 2 * draw()), end);
+    // An offer may follow the pause, and both together must not take longer than a pause alone.
+    const spread = this.#mayOffer(this.copy.record) ? 1 : 2;
+    return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw()), end);
   }
 
   /** Takes the steps that are due, up to one run. Never rejects. */
@@ -223,7 +243,13 @@ export class Schedule {
     // A member that falls behind amid a run would keep the others from the name for a whole TTL.
     if (waitMs <= 0 && this.#host.platform.store.isDiskStalled)
       return { kind: "run", waitMs: STALLED_MS };
-    return { kind: isBackup ? "step-in" : "run", waitMs, isBackup };
+    if (!isBackup) return { kind: "run", waitMs };
+    return { kind: "step-in", waitMs, isBackup: !this.#hasRunnerLeft(record) };
+  }
+
+  /** The host of `share` needn't stand by for a worker that has ended, unless the name is taken. */
+  #hasRunnerLeft({ runner = "" }: ScheduleRecord): boolean {
+    return this.#standbys === 0 && this.#host.platform.coworker?.offers?.hasLeft(runner) === true;
   }
 
   async #take({ kind }: Step, free: () => void): Promise<void> {
@@ -232,9 +258,13 @@ export class Schedule {
     if (kind === "plan" || record === undefined) return this.#plan(record);
     // A rule that can't say what follows a run would throw again, after writes for the name.
     if (this.#failures > 0) this.#parts.planner.rehearse(record, this.#host.date());
-    if (kind === "step-in") return this.#stepIn(record);
-    if (kind === "run") return this.#runner.takeTurn(free);
+    if (kind !== "check-holder") return this.#start(kind, record, free);
     if (record.run !== undefined) return this.#checkHolder(record.run);
+  }
+
+  async #start(kind: "step-in" | "run", record: ScheduleRecord, free: () => void): Promise<void> {
+    if (this.#mayOffer(record) && (await this.#offer(record))) return;
+    return kind === "step-in" ? this.#stepIn(record) : this.#runner.takeTurn(free);
   }
 
   async #read(): Promise<void> {
@@ -251,6 +281,34 @@ export class Schedule {
     const planned = planner.planned(record, this.#host.date());
     const next = record === undefined ? { ...planned, runner: this.#host.id } : planned;
     if (await this.copy.swap(next, unwanted)) planner.stored(next);
+  }
+
+  /**
+   * Each attempt is offered once, so a worker that accepts and then doesn't act can't stall the
+   * schedule. The attempt after a failure isn't offered, as it must be able to reach the host.
+   */
+  #mayOffer(record: ScheduleRecord | undefined): boolean {
+    const offers = this.#host.platform.coworker?.offers;
+    if (offers === undefined || record === undefined) return false;
+    const { run, last } = record;
+    const isRetry = run === undefined ? last?.hasFailed === true : run.retryAt !== undefined;
+    if (isRetry || this.#runner.hasReturned(record)) return false;
+    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(this.#parts.name);
+  }
+
+  /** Resolves with false if this process should go on with its step. */
+  async #offer(record: ScheduleRecord): Promise<boolean> {
+    const { name, unwanted } = this.#parts;
+    const isTimed = record.run === undefined && record.isRequested !== true;
+    const runner = await this.#host.platform.coworker?.offers?.offer(name, isTimed);
+    if (this.copy.record !== record) return true;
+    if (runner !== undefined && runner !== record.runner) {
+      // If another process has changed the record first, the attempt is offered again.
+      if (!(await this.copy.swap({ ...record, runner }, unwanted))) return true;
+    }
+    this.#offered = nextAttemptIn(record);
+    if (runner !== undefined) this.#hasStoodBy = false;
+    return runner !== undefined;
   }
 
   async #stepIn(record: ScheduleRecord): Promise<void> {
@@ -295,4 +353,9 @@ export class Schedule {
     const { clock, store } = this.#host.platform;
     return retry(clock, this.#parts.unwanted, (options) => store.range(request, options));
   };
+}
+
+/** Changes whenever an attempt begins or a run ends. */
+function nextAttemptIn({ createdAt, runs, run }: ScheduleRecord): string {
+  return `${createdAt} ${runs} ${run?.token}`;
 }

@@ -6,6 +6,7 @@
 import { seedWord } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
+import type { RunOffer } from "../coworkers/run-offers.ts";
 import { checkName, checkTask } from "../recipes/lease-options.ts";
 import type { OwnedLeases } from "../recipes/owned-leases.ts";
 import type { Platform } from "../recipes/platform.ts";
@@ -52,12 +53,16 @@ export class Scheduler implements ScheduleHost {
     this.starts = new StartQueue(platform.clock, this.draw);
   }
 
-  /** See `Cluster.schedule`. Throws `ConfigError`, or `NotDone` after `close`. */
+  /**
+   * See `Cluster.schedule`. `code` is the user's function, which `task` wraps. Throws `ConfigError`,
+   * or `NotDone` after `close`.
+   */
   add(
     name: string,
     times: ScheduleTimes,
     task: (run: ScheduledRun) => unknown,
     options: ScheduleOptions = {},
+    code: object = task,
   ): void {
     checkName(name);
     const timetable = new Timetable(name, times);
@@ -75,7 +80,14 @@ export class Scheduler implements ScheduleHost {
     const schedule = new Schedule(this, { name, task, policy, planner, signal, unwanted });
     this.#byName.set(name, [...this.named(name), schedule]);
     unwanted.addEventListener("abort", () => this.#delete(name, schedule));
+    if (this.platform.noteSchedule?.(name, code, unwanted) === true) this.log.inTwoHandles(name);
+    this.platform.coworker?.declare(name, this);
     schedule.wake();
+  }
+
+  /** Whether this worker would begin the run that the host offers. */
+  accepts(offer: RunOffer): boolean {
+    return this.named(offer.name).some((schedule) => schedule.accepts(offer));
   }
 
   /** The schedules of this process that have the name. */

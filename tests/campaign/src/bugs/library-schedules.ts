@@ -11,7 +11,7 @@ function bug(
   ...expect: string[]
 ): PlantedBug {
   const changes = [{ file: `cluster/${file}.js`, find, put }];
-  const cites = [file.startsWith("schedules") ? "schedules-1" : "locks-6"];
+  const cites = [/^(schedules|coworkers)/.test(file) ? "schedules-1" : "locks-6"];
   return { name, title, cites, changes, ...inLibrary("schedules", expect) };
 }
 
@@ -214,6 +214,30 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
       "return (rules.length === 0 || record.runner) && hasParts &&",
     ],
     "runs: ",
+  ),
+  runsBug(
+    "schedule-stays-in-host",
+    "The worker that runs the member keeps a schedule that other workers declare",
+    ["schedules/schedule", "offers.hasTakers(this.#parts.name)", "false"],
+    "runs: the host leaves",
+  ),
+  runsBug(
+    "schedule-offers-retries",
+    "The worker that runs the member also leaves retries to the workers in which the task has failed",
+    ["schedules/schedule", "isRetry || ", ""],
+    "runs: retries rotate",
+  ),
+  runsBug(
+    "schedule-waits-for-frozen-worker",
+    "Each run is offered to a worker that has stopped answering",
+    ["coworkers/run-offers", "!isSilent && ", ""],
+    "runs: the host waits",
+  ),
+  runsBug(
+    "schedule-offers-forever",
+    "A run is offered again and again to a worker that accepts it, but can't reach the cluster",
+    ["schedules/schedule", "this.#offered !== nextAttemptIn(record) && ", ""],
+    "runs: the schedule goes on",
   ),
   bug(
     "close-frees-name-of-late-task",

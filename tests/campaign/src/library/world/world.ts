@@ -111,6 +111,8 @@ export interface WorldEvents {
   hasLateTask?(program: Program): boolean;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
+  /** Makes a client a worker of `share`. */
+  coworkerOf?(program: Program): NonNullable<HandlePlatform["coworker"]>;
   /** What the host adds to the platform of each process. */
   readonly platform?: Partial<HandlePlatform>;
   /** See `RaftWatch`. */
@@ -386,7 +388,8 @@ export class World {
       };
       return { store: own.store, clock, close };
     };
-    const platform = { ...program.platform, openStandIn };
+    const coworker = this.#events.coworkerOf?.(program);
+    const platform = { ...program.platform, openStandIn, ...(coworker && { coworker }) };
     const machine = this.#events.machineOf?.(host) ?? applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
       this.#events.leaving?.(program);

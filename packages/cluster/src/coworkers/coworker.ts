@@ -1,0 +1,60 @@
+/** Connects the schedules of a worker to those of the host. See `run-offers.ts`. */
+
+import type { Clock } from "@holdfast/replica";
+import { bucketOf, type RunOffer, type RunOffers, type WorkerReply } from "./run-offers.ts";
+
+export interface CoworkerParts {
+  readonly clock: Clock;
+  /** Sends to the host. It may drop the message while there is none. */
+  readonly send: (reply: WorkerReply) => void;
+  /** Undefined unless this worker is the host. */
+  readonly offers: () => RunOffers | undefined;
+}
+
+/** The scheduler of a worker. */
+interface Taker {
+  readonly id: string;
+  accepts(offer: RunOffer): boolean;
+}
+
+export class Coworker {
+  readonly #parts: CoworkerParts;
+  /** A schedule that has ended keeps its bucket, and its offers are declined. */
+  readonly #buckets = new Set<number>();
+  #unreported: number[] = [];
+  #taker: Taker | undefined;
+
+  constructor(parts: CoworkerParts) {
+    this.#parts = parts;
+  }
+
+  get offers(): RunOffers | undefined {
+    return this.#parts.offers();
+  }
+
+  declare(name: string, taker: Taker): void {
+    const bucket = bucketOf(name);
+    this.#taker = taker;
+    if (this.#buckets.has(bucket)) return;
+    this.#buckets.add(bucket);
+    // Thousands of schedules that are declared at once share one message.
+    if (this.#unreported.push(bucket) > 1) return;
+    this.#parts.clock.soon(() => this.#report(this.#unreported));
+  }
+
+  /** Call it for each new connection to a host. */
+  greet(): void {
+    this.#report([...this.#buckets]);
+  }
+
+  hear(offer: RunOffer): void {
+    if (this.#taker === undefined) return;
+    const answer = { id: offer.id, isAccepted: this.#taker.accepts(offer) };
+    this.#parts.send({ runner: this.#taker.id, answer });
+  }
+
+  #report(buckets: readonly number[]): void {
+    this.#unreported = [];
+    if (this.#taker && buckets.length > 0) this.#parts.send({ runner: this.#taker.id, buckets });
+  }
+}
