@@ -23,17 +23,20 @@ import {
   unlinkSync,
 } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
-import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { codeOf } from "../system/error-code.ts";
 import { sleep } from "../system/timers.ts";
+import { giveToOwner } from "./data-owner.ts";
 import { FILE_MODE } from "./permissions.ts";
+import { describeSigner, isSignature, isSignerAlive, newSignature } from "./signature.ts";
 
 /** Prefix of all names that the lock uses in a directory. */
 export const LOCK_PREFIX = "holdfast.lock";
 
-/** Time of creation (so that the oldest sorts first), random token, process id, host. */
-const CLAIM = /^holdfast\.lock\.(\d{13})\.[0-9a-f]{8}\.(\d+)\.(.*)$/;
+/** The name of a claim goes on with its signature. */
+const CLAIM_PREFIX = `${LOCK_PREFIX}.`;
+/** Prefix of the files of workers, which outlast each holder of the directory. */
+export const WORKER_PREFIX: string = `${LOCK_PREFIX}.worker-`;
 
 /** Errors from binding to a path on a file system without sockets. */
 const NO_SOCKETS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EINVAL"];
@@ -46,8 +49,6 @@ const GIVE_UP_MS = 1000;
 
 /** The holder of a directory whose claim can't be found or read. */
 export const UNKNOWN_HOLDER = "another process";
-/** The holder of a directory that any thread of this process, or copy of this module, has. */
-export const THIS_PROCESS = "this process";
 
 export type Claim =
   | { readonly kind: "held"; readonly release: () => Promise<void> }
@@ -67,7 +68,7 @@ export async function claimDirectory(
   shorten: (dir: string) => ShortPath = shortPathTo,
 ): Promise<Claim> {
   if (process.platform === "win32") return { kind: "no-sockets" };
-  const name = newName();
+  const name = CLAIM_PREFIX + newSignature();
   const server = createServer((socket) => socket.destroy());
   const release = async (): Promise<void> => {
     removeClaim(dir, name);
@@ -92,7 +93,7 @@ export async function holderOf(dir: string): Promise<string | undefined> {
     for (const name of claimsIn(dir)) {
       short ??= shortPathTo(dir);
       // If this process may not connect to a claim, that claim is in use, too.
-      if (await accepts(join(short.path, name)).catch(() => true)) return describe(name);
+      if (await isClaimed(short, name).catch(() => true)) return describe(name);
     }
   } catch {
     // This process may not read the directory.
@@ -122,10 +123,10 @@ export function closed(server: Server): Promise<void> {
 }
 
 /**
- * Renames the claim to its final name only once it accepts connections. Before that, others would
- * assume that its process is dead.
+ * Renames the socket to its final name only once it accepts connections. Before that, others would
+ * assume that its process is dead. Resolves with undefined if all went well.
  */
-async function publish(
+export async function publish(
   server: Server,
   dir: string,
   short: ShortPath,
@@ -143,6 +144,7 @@ async function publish(
   } catch {
     // Some file systems have no modes. The socket carries no data.
   }
+  giveToOwner(join(dir, unfinished));
   try {
     renameSync(join(dir, unfinished), join(dir, name));
   } catch (error) {
@@ -162,14 +164,14 @@ async function publish(
 async function contend(dir: string, short: ShortPath, mine: string): Promise<Claim | undefined> {
   for (const name of claimsIn(dir)) {
     if (name === mine) continue;
-    const isAlive = await accepts(join(short.path, name));
+    const isAlive = await isClaimed(short, name);
     if (isAlive && (name < mine || !(await givesUp(short, name)))) {
       return { kind: "refused", holder: describe(name) };
     }
     removeClaim(dir, name);
   }
   for (const name of namesIn(dir)) {
-    if (!CLAIM.test(name)) removeClaim(dir, name);
+    if (!isClaim(name) && !name.startsWith(WORKER_PREFIX)) removeClaim(dir, name);
   }
   return undefined;
 }
@@ -177,12 +179,27 @@ async function contend(dir: string, short: ShortPath, mine: string): Promise<Cla
 async function givesUp(short: ShortPath, name: string): Promise<boolean> {
   for (let waitMs = 2; waitMs < GIVE_UP_MS; waitMs *= 2) {
     await sleep(waitMs);
-    if (!(await accepts(join(short.path, name)))) return true;
+    if (!(await isClaimed(short, name))) return true;
   }
   return false;
 }
 
-/** Whether a process listens on this socket. */
+function isClaimed(short: ShortPath, claim: string): Promise<boolean> {
+  return isListening(join(short.path, claim), signatureIn(claim));
+}
+
+/**
+ * Whether the signer still has this socket. If a process is suspended or blocked, its queue of
+ * connections fills up. Linux reports that, but macOS and the BSDs refuse further connections just
+ * as if the process were dead.
+ */
+export async function isListening(path: string, signature: string): Promise<boolean> {
+  if (await accepts(path)) return true;
+  if (process.platform === "linux" || !existsSync(path)) return false;
+  return await isSignerAlive(signature);
+}
+
+/** Whether a process listens on this socket. Only on Linux does false prove that none does. */
 export function accepts(path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const socket = connect(path, () => {
@@ -207,31 +224,21 @@ export function removeClaim(dir: string, name: string): void {
   }
 }
 
-function newName(): string {
-  const begin = String(Date.now()).padStart(13, "0");
-  const token = randomBytes(4).toString("hex");
-  return `${LOCK_PREFIX}.${begin}.${token}.${process.pid}.${ownHost()}`;
+function isClaim(name: string): boolean {
+  return name.startsWith(CLAIM_PREFIX) && isSignature(signatureIn(name));
 }
 
-function ownHost(): string {
-  return hostname()
-    .replace(/[^\w.-]/g, "_")
-    .slice(0, 32);
+function signatureIn(claim: string): string {
+  return claim.slice(CLAIM_PREFIX.length);
 }
 
 function describe(claim: string): string {
-  const [, begin, pid, host] = CLAIM.exec(claim) ?? [];
-  // A container that replaces another may have the same process id and host name.
-  const isSinceStart = Number(begin) >= Date.now() - 1000 * process.uptime();
-  if (isSinceStart && Number(pid) === process.pid && host === ownHost()) return THIS_PROCESS;
-  return `process ${pid} on ${host}`;
+  return describeSigner(signatureIn(claim));
 }
 
 /** Oldest first. */
 function claimsIn(dir: string): readonly string[] {
-  return namesIn(dir)
-    .filter((name) => CLAIM.test(name))
-    .sort();
+  return namesIn(dir).filter(isClaim).sort();
 }
 
 function namesIn(dir: string): readonly string[] {

@@ -13,9 +13,13 @@ import {
   holderOf,
   LOCK_PREFIX,
   listening,
-  THIS_PROCESS,
   UNKNOWN_HOLDER,
 } from "./directory-claims.ts";
+import { IN_OTHER_CONTAINER, type Mark, markDirectory } from "./directory-marks.ts";
+import { THIS_PROCESS } from "./signature.ts";
+
+const NO_SOCKETS_REMEDY =
+  "stop it, or use a volume that supports Unix sockets, without which containers can't share it";
 
 /**
  * The directory is open already. Two members would overwrite each other's log. Stop the process
@@ -32,11 +36,7 @@ export class DirectoryInUseError extends Error {
   readonly dir: string;
 
   constructor(dir: string, options: { readonly holder: string; readonly cause?: unknown }) {
-    const remedy =
-      options.holder === THIS_PROCESS
-        ? "open it once and share the handle, or close that first"
-        : "stop it, or use another directory; for several workers, call share instead of open";
-    super(`Directory ${dir} is in use by ${options.holder}: ${remedy}`, options);
+    super(`Directory ${dir} is in use by ${options.holder}: ${remedyFor(options.holder)}`, options);
     this.name = "DirectoryInUseError";
     this.dir = dir;
   }
@@ -46,10 +46,12 @@ shareClasses({ DirectoryInUseError });
 
 export interface DirectoryLock {
   /**
-   * False if the file system has no Unix sockets. Then processes in other containers (network
-   * namespaces) can lock the same directory.
+   * False if the file system has no Unix sockets. Then a process in another container (network
+   * namespace) can take the directory while this one is suspended.
    */
   readonly spansContainers: boolean;
+  /** Reports that. Undefined if the lock can't be lost, and on Windows. */
+  readonly fence?: Pick<Mark, "check" | "lost"> | undefined;
   /** Releases the lock. Further calls do nothing. */
   release(): Promise<void>;
 }
@@ -73,9 +75,12 @@ export async function lockDirectory(dir: string): Promise<DirectoryLock> {
     if (!isClaimed && releaseName === undefined) {
       throw new Error("its file system has no Unix sockets, use another one");
     }
+    const mark = isClaimed || process.platform === "win32" ? undefined : await takeMark(dir);
     return {
       spansContainers: isClaimed,
+      fence: mark,
       release: async () => {
+        mark?.release();
         if (isClaimed) await claim.release();
         // Release the name last, so that its next owner finds no claim left.
         await releaseName?.();
@@ -96,6 +101,23 @@ export async function userOf(dir: string): Promise<string | undefined> {
   if (holder !== undefined) return holder;
   const name = nameOf(dir);
   return name !== undefined && (await accepts(name)) ? UNKNOWN_HOLDER : undefined;
+}
+
+/** Whether `error` refuses a directory whose holder this process can't connect to. */
+export function isOutOfReach(error: unknown): error is DirectoryInUseError {
+  return error instanceof DirectoryInUseError && error.message.endsWith(NO_SOCKETS_REMEDY);
+}
+
+function remedyFor(holder: string): string {
+  if (holder === THIS_PROCESS) return "open it once and share the handle, or close that first";
+  if (holder.endsWith(IN_OTHER_CONTAINER)) return NO_SOCKETS_REMEDY;
+  return "stop it, or use another directory; for several workers, call share instead of open";
+}
+
+async function takeMark(dir: string): Promise<Mark | undefined> {
+  const marking = await markDirectory(dir);
+  if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
+  return marking.kind === "held" ? marking.mark : undefined;
 }
 
 const CLAIM_WAIT_MS = 100;
