@@ -7,6 +7,7 @@ import { constants, type Stats, type StatsFs } from "node:fs";
 import { basename, join } from "node:path";
 import type { TargetDisk, TargetFile } from "@holdfast/member/internal";
 import { DiskError } from "@holdfast/replica";
+import { otherOwnerOf } from "../disk/data-owner.ts";
 import { attempt } from "../disk/disk-error.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
@@ -113,6 +114,7 @@ export class ThreadDisk implements TargetDisk {
     return attempt("Cannot open a file", async () => {
       const fd = await this.#call("openSync", path, flags, FILE_MODE);
       try {
+        if (flags !== READING) await this.#giveToOwner(fd);
         const { size } = await this.#call<Stats>("fstatSync", fd);
         return new ThreadFile(() => this.#started(), path, fd, size);
       } catch (error) {
@@ -120,6 +122,13 @@ export class ThreadDisk implements TargetDisk {
         throw error;
       }
     });
+  }
+
+  /** The owner of the data has to verify and restore the backups that root has made. */
+  async #giveToOwner(fd: number): Promise<void> {
+    const owner = otherOwnerOf(this.#dataDir);
+    if (owner !== undefined)
+      await this.#call("fchownSync", fd, owner.uid, owner.gid).catch(() => {});
   }
 
   async #call<T = number>(name: CallName, ...args: readonly unknown[]): Promise<T> {

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "@holdfast/replica";
 import { codeOf } from "../system/error-code.ts";
 import { softLimit } from "../system/soft-limit.ts";
+import { createForOwner } from "./data-owner.ts";
 import { DataSyncs } from "./data-syncs.ts";
 import { type ReservingFileSystem, withReserve } from "./descriptor-reserve.ts";
 import {
@@ -134,7 +135,9 @@ class RealDisk implements DirectoryDisk {
   }
 
   async create(name: string): Promise<DiskFile> {
-    return RealFile.open(this.fs, this.pathOf(name), "w+", this.syncs);
+    const path = this.pathOf(name);
+    createForOwner(path);
+    return RealFile.open(this.fs, path, "w+", this.syncs);
   }
 
   async readMany(

@@ -46,7 +46,8 @@ parentPort.postMessage({});
 const RETRY_MS = 10_000;
 
 type Verb = "open" | "close" | "fstat" | "readdir" | "rename" | "unlink";
-export type CallName = `${Verb | "stat" | "statfs" | "realpath" | "fdatasync" | "fsync"}Sync`;
+export type CallName =
+  `${Verb | "stat" | "statfs" | "realpath" | "fchown" | "fdatasync" | "fsync"}Sync`;
 
 interface Answer {
   readonly result?: unknown;

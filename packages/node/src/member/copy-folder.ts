@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { CopyFolder } from "@holdfast/member/internal";
+import { createForOwner, giveToOwner } from "../disk/data-owner.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { codeOf } from "../system/error-code.ts";
 
@@ -36,7 +37,9 @@ export function copyFolderIn(dir: string): CopyFolder {
       await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
         if (codeOf(error) !== "EEXIST") throw error;
       });
+      giveToOwner(folder);
       try {
+        createForOwner(unfinished, dir);
         await writeFile(unfinished, chunks, { flush: true, mode: 0o600 });
         await retryWhileHeld(() => rename(unfinished, pathOf(name)));
       } finally {

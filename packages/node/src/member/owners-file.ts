@@ -11,6 +11,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LeaseOwner } from "@holdfast/cluster/internal";
+import { createForOwner } from "../disk/data-owner.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 
@@ -38,6 +39,7 @@ export function succeedOwners(
     const lines = [...former, owner]
       .slice(-OWNERS_MAX)
       .map(({ firstLeaseId, holder }) => `${firstLeaseId.toString(16)} ${holder} ${place}\n`);
+    createForOwner(file);
     writeFileSync(file, lines.join(""), { mode: FILE_MODE });
   } catch {
     // The system has no boot id, or the disk is full.
@@ -50,6 +52,7 @@ export function succeedOwners(
  * free those, so it finds no owner, and leases end by their TTL. Throws if it can't write.
  */
 export function forgetOwners({ dir }: Pick<DirectoryDisk, "dir">): void {
+  createForOwner(join(dir, FILE_NAME));
   writeFileSync(join(dir, FILE_NAME), "", { mode: FILE_MODE });
 }
 

@@ -5,6 +5,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
 import { isNumber } from "@holdfast/replica/internal";
+import { createForOwner } from "../disk/data-owner.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 
@@ -47,6 +48,7 @@ export function readRoster(dir: string): RosterData | undefined {
 
 export async function writeRoster(dir: string, text: string): Promise<void> {
   const file = join(dir, FILE_NAME);
+  createForOwner(`${file}.tmp`);
   await writeFile(`${file}.tmp`, text, { flush: true, mode: FILE_MODE });
   await retryWhileHeld(() => rename(`${file}.tmp`, file));
   await rm(join(dir, OLD_NAME), { force: true });
