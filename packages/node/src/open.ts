@@ -16,9 +16,10 @@ import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
 import { hasData } from "./settings/odd-directory.ts";
+import { baseOf, releaseFolderWarning } from "./settings/release-folder.ts";
 import { shown } from "./settings/written.ts";
 import { readOptions } from "./settings/written-options.ts";
-import { announce } from "./sharing/announce.ts";
+import { announce, rejectNamingWorkers } from "./sharing/announce.ts";
 import { setTimeout } from "./system/timers.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
@@ -56,6 +57,13 @@ export interface OpenOptions<S, C, Q, Log = Logger>
   readonly log?: Log | undefined;
 }
 
+/** What `open` can't see in the options of a worker, whose paths are all absolute. */
+export interface Opener {
+  readonly isWorker: boolean;
+  /** See `baseOf`. */
+  readonly base: string | undefined;
+}
+
 const ALONE = "127.0.0.1:0";
 
 /**
@@ -80,12 +88,34 @@ export async function open<
   // Only `writeLog` calls the logger, and that takes every kind.
   const settings = readOptions(options as OpenOptions<S, C, Q>);
   checkOptionsOf("open", settings);
-  const { id = 1, members, discover, listen, ...others } = settings;
-  if (discover !== undefined) return announce(await openDiscovering({ ...settings, discover }));
+  const opener = { isWorker: false, base: baseOf(settings.dir) };
+  return await openAs(opener, settings).catch(rejectNamingWorkers);
+}
+
+/** Like `open`, for options that have passed `readOptions` and `checkOptionsOf`. */
+export async function openAs<S extends object, C extends object, Q extends object>(
+  { isWorker, base }: Opener,
+  settings: OpenOptions<S, C, Q>,
+): Promise<Member<C, Q>> {
+  const { discover } = settings;
+  const wasEmpty = !hasData(String(settings.dir));
+  const all = { ...settings, isWorker };
+  const member = await (discover === undefined
+    ? openListed(all, wasEmpty)
+    : openDiscovering({ ...all, discover }));
+  if (wasEmpty && base !== undefined) warnOfReleaseFolder(member, base, settings);
+  return announce(member);
+}
+
+/** Opens a member that has a list of the others, or is alone. */
+async function openListed<S extends object, C extends object, Q extends object>(
+  settings: OpenOptions<S, C, Q> & Pick<Opener, "isWorker">,
+  wasEmpty: boolean,
+): Promise<Member<C, Q>> {
+  const { id = 1, members, discover: _, listen, ...others } = settings;
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const peers = { ...members, [id]: address };
-  const wasEmpty = !hasData(String(settings.dir));
   const isFounding = members === undefined && wasEmpty;
   const member = await openMember({
     ...others,
@@ -105,7 +135,7 @@ export async function open<
     if ((isRestored || wasEmpty) && member.members.list().length <= 1) return;
     warnAboutOthers(member.members, id, settings);
   });
-  return announce(member);
+  return member;
 }
 
 /** Throws the `NodeConfigError` that `open` would throw for these values, and opens nothing. */
@@ -197,6 +227,19 @@ function reportFounding({
   const other = isMoved ? `; it doesn't use the data in ./${DEFAULT_DIR}` : "";
   const why = "as no list of members is set (HOLDFAST_MEMBERS)";
   writeLog(log, "warn", fields, `${founded}, ${why}${other}`);
+}
+
+function warnOfReleaseFolder(
+  member: Pick<Member, "status">,
+  base: string,
+  settings: Pick<OpenOptions<never, never, never>, "members" | "discover" | "log">,
+): void {
+  const { members, discover, log = standardErrorLog() } = settings;
+  const { id, dir } = member.status();
+  const isAlone = members === undefined && discover === undefined;
+  const hasFounded = isAlone && identityIn(dir)?.founding?.origin === undefined;
+  const text = releaseFolderWarning(dir, base, hasFounded);
+  if (text !== undefined) writeLog(log, "warn", { node: id, event: "release-folder" }, text);
 }
 
 /** A member that is still joining, or was down during a change, has an old list of members. */

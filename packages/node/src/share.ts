@@ -20,11 +20,14 @@ import type { NodeStatus } from "./observing/node-status.ts";
 import { checkAhead, type OpenOptions } from "./open.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import { tlsFor } from "./settings/discover.ts";
+import { baseOf } from "./settings/release-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
+
+type Settings = OpenOptions<object, object, object>;
 
 // These two are aliases, so that a user's declaration files can spell them out without an import.
 type WorkerStatus = ClientStatus & {
@@ -80,7 +83,7 @@ async function openWorker<S extends object, C extends object, Q extends object>(
   options: OpenOptions<S, C, Q, AnyLogger>,
 ): Promise<WorkerClient<S, C, Q>> {
   // Only `writeLog` calls the logger, and only `open` runs the machine.
-  const settings = checked(readOptions(options as unknown as WorkerSettings));
+  const settings = checked(readOptions(options as unknown as Settings));
   const { machine, log = standardErrorLog() } = options;
   const tls = clientTlsOf(settings);
   const clientLog = new ClientLog(log);
@@ -111,17 +114,23 @@ async function openWorker<S extends object, C extends object, Q extends object>(
 }
 
 /** A worker may call `open` only after days, so a mistake in its options has to show before. */
-function checked(settings: WorkerSettings): WorkerSettings {
+function checked(settings: Settings): WorkerSettings {
   checkOptionsOf("open", settings);
   checkAhead(settings);
   if (settings.backup !== undefined) checkBackup(settings.backup, settings.dir);
   const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
   const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
-  return { ...withAbsolutePaths(settings), discover, snapshot: { everyEntries, ...snapshot } };
+  const base = baseOf(settings.dir);
+  return {
+    ...withAbsolutePaths(settings),
+    base,
+    discover,
+    snapshot: { everyEntries, ...snapshot },
+  };
 }
 
 /** The program may change its working directory before it takes over. */
-function withAbsolutePaths(settings: WorkerSettings): WorkerSettings {
+function withAbsolutePaths(settings: Settings): Settings {
   const { dir, backup, tls, trace } = settings;
   const files = Object.entries(tls ?? {}).flatMap(([name, path]) =>
     name.endsWith("File") && typeof path === "string" ? [[name, resolve(path)]] : [],

@@ -1,7 +1,14 @@
-/** Workers in one process, for the tests of `share`. */
+/** Workers, for the tests of `share`. */
 
 import type { TestContext } from "node:test";
-import { eventually, tmpDir, WAIT_MAX_MS } from "@holdfast/testkit";
+import {
+  eventually,
+  installedUrl,
+  nodeEval,
+  Program,
+  tmpDir,
+  WAIT_MAX_MS,
+} from "@holdfast/testkit";
 import { type Logger, type OpenOptions, share } from "holdfast";
 
 export const PATIENT: { readonly timeoutMs: number } = { timeoutMs: WAIT_MAX_MS };
@@ -47,4 +54,32 @@ export class SharedDirectory {
   untilHost(name: string): Promise<void> {
     return eventually(`${name} runs the member`, () => this.hosts.at(-1) === name);
   }
+}
+
+interface Start {
+  /** The command that runs Node. */
+  readonly before?: readonly string[];
+  /** Code that runs before the import of Holdfast, after that import, and after `share`. */
+  readonly first?: string;
+  readonly loaded?: string;
+  readonly rest?: string;
+}
+
+/** Resolves once a worker in a process of its own has started. It has the variable `cluster`. */
+export async function startWorker(
+  t: TestContext,
+  options: object,
+  start: Start = {},
+): Promise<Program> {
+  const { before = [], first = "", loaded = "", rest = "" } = start;
+  const code = `${first}
+    const { share } = await import(process.argv[1]);
+    ${loaded}
+    const cluster = await share(JSON.parse(process.argv[2]));
+    console.log("started");
+    ${rest}`;
+  const command = nodeEval(code, installedUrl("holdfast"), JSON.stringify(options));
+  const program = new Program([...before, ...command], { t });
+  await program.prints(/started/);
+  return program;
 }

@@ -73,3 +73,20 @@ test("the newest worker is next, unless it is closing or probably can't run the 
   assert.deepEqual(order(2), [1, 0, 2, 4, 3, 5]);
   assert.deepEqual(order(0), [3, 1, 0, 5, 2, 4]);
 });
+
+test("among fit workers, root is last and those with backups are first", () => {
+  const fit = { version: 1, isClosing: false, hasFailed: false };
+  const all = [
+    { hasBackup: true },
+    { hasBackup: false },
+    // Release 0.8 says neither.
+    {},
+    { isRoot: true, hasBackup: true },
+    { isRoot: true },
+    { hasBackup: true, isClosing: true },
+    { hasBackup: true, hasFailed: true },
+  ];
+  const candidates = all.map((own, since) => ({ since, ...fit, ...own }));
+  const order = inOrderOfSuccession(candidates, 1).map((one) => one.since);
+  assert.deepEqual(order, [0, 2, 1, 3, 4, 5, 6]);
+});

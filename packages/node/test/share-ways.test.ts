@@ -5,46 +5,23 @@ import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { describe, type TestContext, test } from "node:test";
+import { describe, test } from "node:test";
 import {
   CertificateAuthority,
   eventually,
   freeAddresses,
-  installedUrl,
   isolated,
-  nodeEval,
-  Program,
   tmpDir,
   whyNoNamespaces,
 } from "@holdfast/testkit";
 import { open } from "holdfast";
-import { NO_LOG as log, PATIENT, SharedDirectory } from "./share-scene.ts";
+import { NO_LOG as log, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts";
 
 const CONTAINER = [...isolated(), "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
 const NO_CHMOD = `const { default: fs } = await import("node:fs");
   fs.chmodSync = () => { throw Object.assign(new Error("EINVAL"), { code: "EINVAL" }); };
   (await import("node:module")).syncBuiltinESMExports();
   process.umask(0);`;
-
-interface Start {
-  readonly before?: readonly string[];
-  readonly first?: string;
-  readonly rest?: string;
-}
-
-/** Resolves once a worker in a process of its own has started. It has the variable `cluster`. */
-async function startWorker(t: TestContext, options: object, start: Start = {}): Promise<Program> {
-  const { before = [], first = "", rest = "" } = start;
-  const code = `${first}
-    const { share } = await import(process.argv[1]);
-    const cluster = await share(JSON.parse(process.argv[2]));
-    console.log("started");
-    ${rest}`;
-  const command = nodeEval(code, installedUrl("holdfast"), JSON.stringify(options));
-  const program = new Program([...before, ...command], { t });
-  await program.prints(/started/);
-  return program;
-}
 
 describe("the way to the member", { concurrency: 3 }, () => {
   const skip = whyNoNamespaces();

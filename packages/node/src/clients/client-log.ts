@@ -10,6 +10,13 @@ import { type AnyLogger, writeLog } from "../observing/logger.ts";
 const UNSERVED = "finds no member that can serve it, so its calls, watches and maps wait";
 const SLOW =
   ", so its calls wait for their turn: give the members more CPU or a faster disk, or call less often";
+const WORKER_LEVELS = {
+  host: "info",
+  "old-client": "warn",
+  "backup-failed": "warn",
+  stalled: "warn",
+  failed: "error",
+} as const;
 
 export class ClientLog {
   readonly events: EventLog = new EventLog(NO_NODE);
@@ -46,9 +53,9 @@ export class ClientLog {
   }
 
   /** Reports what has become of the member in a shared directory. Never throws. */
-  worker(kind: "host" | "failed", text: string): void {
+  worker(kind: keyof typeof WORKER_LEVELS, text: string): void {
     try {
-      this.#write(kind === "failed" ? "error" : "info", kind, text);
+      this.#write(WORKER_LEVELS[kind], kind, text);
     } catch {
       // The user's logger has failed, and there is no other.
     }

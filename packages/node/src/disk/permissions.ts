@@ -41,7 +41,8 @@ export function namingOwner(
   return new DiskError("io", `${error.message}. ${fault}`, { cause: error });
 }
 
-function isDenied(error: unknown): boolean {
+/** Whether the system has refused an access, as the error or one of its causes says. */
+export function isDenied(error: unknown): boolean {
   return isError(error) && (DENIED.includes(codeOf(error)) || isDenied(error.cause));
 }
 

@@ -78,6 +78,8 @@ interface HostedMember {
 
 /** Interval between checks for conditions to warn about. */
 const CHECK_MS = 1000;
+/** Workers report what a stall has cost them within this time after its end. */
+const RECENT_STALL_MS = 5000;
 
 const DIR_GONE =
   "has lost its directory, which was deleted or moved: put it back, or restart this member while the " +
@@ -112,6 +114,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly #application: ApplicationHost | undefined;
   readonly #machineCalls: Member["application"] | undefined;
   readonly #backups: Member["backups"];
+  #tickedAt: number = performance.now();
+  #lastStall = { endedAt: 0, forMs: 0 };
   #isDirGone = false;
   #isLookingForDir = false;
   /** Removes the listener from the abort signal. */
@@ -155,6 +159,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       onStall: (stall) => {
         metrics.stalled(stall);
         log.stalled(stall);
+        if (stall.kind !== "clock" && stall.forMs > this.#lastStallMs)
+          this.#lastStall = { endedAt: performance.now(), forMs: stall.forMs };
       },
     });
     this.#checks = [
@@ -168,6 +174,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       }, CHECK_MS),
       setInterval(() => {
         watch.tick();
+        this.#tickedAt = performance.now();
         this.inspector?.locks.scan();
       }, TICK_MS),
     ];
@@ -186,6 +193,18 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /** @internal */
   get replica(): Replica<R> {
     return this.#parts.replica;
+  }
+
+  /** @internal For how long the event loop stood still, if that has just ended. Otherwise 0. */
+  get recentStallMs(): number {
+    // After a stall, other timers may run before the one that measures it.
+    const lateMs = performance.now() - this.#tickedAt - TICK_MS;
+    return Math.max(lateMs >= this.#parts.stallMs ? lateMs : 0, this.#lastStallMs);
+  }
+
+  get #lastStallMs(): number {
+    const { endedAt, forMs } = this.#lastStall;
+    return performance.now() < endedAt + RECENT_STALL_MS ? forMs : 0;
   }
 
   /** @internal Closes the node when `signal` fires. */

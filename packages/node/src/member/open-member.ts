@@ -51,6 +51,8 @@ export interface MemberOptions<S, C, Q>
   readonly backup?: BackupOptions | undefined;
   /** See `MemberMachineOptions`. */
   readonly isServer?: boolean;
+  /** A worker of `share` runs it. */
+  readonly isWorker?: boolean;
   /** See `ClientGuard`. */
   readonly ignoresCertificateNames?: boolean | undefined;
 }
@@ -122,7 +124,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
         hooks,
-        (disk) => announcer.listen(disk).catch((error) => warnOfSocket(options, error)),
+        (disk) => listenIn(disk, announcer, options),
       );
       return parts.replica;
     },
@@ -165,12 +167,16 @@ async function openOnce<S extends object, C extends object, Q extends object>(
 }
 
 /** The member works without the socket in its directory. */
-function warnOfSocket(
-  { id, log = standardErrorLog() }: Pick<NodeOptions<unknown>, "id" | "log">,
-  error: unknown,
-): void {
+async function listenIn(
+  disk: NodeParts<unknown, unknown>["disk"],
+  announcer: Announcer,
+  options: Pick<MemberOptions<never, never, never>, "id" | "log" | "isWorker">,
+): Promise<void> {
+  const { id, log = standardErrorLog(), isWorker = false } = options;
   const text = "can't be found through its directory by workers or the holdfast command";
-  writeLog(log, "warn", { node: id, event: "not-announced" }, `${text}: ${messageOf(error)}`);
+  await announcer.listen(disk, isWorker).catch((error: unknown) => {
+    writeLog(log, "warn", { node: id, event: "not-announced" }, `${text}: ${messageOf(error)}`);
+  });
 }
 
 async function standInFor(

@@ -1,13 +1,22 @@
 /** What a running member says about itself at the socket in its directory. */
 
 import { assert } from "@holdfast/raft/internal";
+import { DirectoryInUseError, userOf } from "../disk/directory-lock.ts";
 import { type MemberParts, RunningMember } from "../member/running-member.ts";
+import { writeLog } from "../observing/logger.ts";
+import { BlockedHost } from "./blocked-host.ts";
+import { isHostWorker } from "./host-socket.ts";
 import type { MemberNotice } from "./notices.ts";
+
+const WORKERS_REMEDY =
+  "workers of share have the directory, and another one takes over if this one stops; call share " +
+  "instead of open here too, or stop them all and let them use connect";
 
 /** Lets workers and the command line find this member. Call it once its start can't fail. */
 export function announce<M extends object>(member: M): M {
   const parts = RunningMember.partsOf(member);
   assert(parts !== undefined, "announce: not a member");
+  const blocked = new BlockedHost();
   parts.announcer.announce({
     notice: () => noticeOf(parts),
     metrics: () => parts.node.metrics(),
@@ -17,12 +26,32 @@ export function announce<M extends object>(member: M): M {
       for (const [id, name, holder] of leases)
         parts.inspector.locks.noteLoss(BigInt(id), name, holder);
     },
+    explain(failures) {
+      const text = blocked.explain(failures, parts.node.recentStallMs);
+      if (text === undefined) return;
+      const fields = { node: parts.node.status().id, event: "stalled" };
+      writeLog(parts.log, "warn", fields, `runs in process ${process.pid}, and that ${text}`);
+    },
   });
   return member;
 }
 
+/**
+ * Rejects with the error of a start. If workers have the directory, its usual advice to stop the
+ * holder would only move the member to the next one, so the error gets other advice.
+ */
+export async function rejectNamingWorkers(error: unknown): Promise<never> {
+  if (!(error instanceof DirectoryInUseError) || !isHostWorker(error.dir)) throw error;
+  const holder = await userOf(error.dir).catch(() => undefined);
+  if (holder === undefined) throw error;
+  const message = `Directory ${error.dir} is in use by ${holder}: ${WORKERS_REMEDY}`;
+  const stack = error.stack?.replace(error.message, () => message);
+  throw Object.assign(error, { message, stack });
+}
+
 function noticeOf({ node, port, peers, tls }: MemberParts): MemberNotice {
-  const { id, role, clusterId, address, versions, trouble, conditions = [] } = node.status();
+  const status = node.status();
+  const { id, role, clusterId, address, versions, trouble, conditions = [] } = status;
   return {
     id,
     role,
@@ -34,6 +63,8 @@ function noticeOf({ node, port, peers, tls }: MemberParts): MemberNotice {
     hasTls: tls !== undefined,
     hasAuth: port.store.local.auth.isEnabled,
     version: versions?.running ?? 0,
+    hasBackup: status.backup !== undefined,
+    blockedMs: Math.round(node.recentStallMs),
     trouble,
     conditions,
   };

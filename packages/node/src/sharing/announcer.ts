@@ -22,6 +22,8 @@ export interface Announced {
   readonly notice: () => MemberNotice;
   readonly metrics: () => string;
   readonly count?: (failures: FailureReport) => void;
+  /** Gets the failures of other processes, after `count`. */
+  readonly explain?: (failures: FailureReport) => void;
   /** Takes over a connection, as if that had come to the member's port. */
   readonly accept?: (socket: Socket) => void;
 }
@@ -52,8 +54,8 @@ export class Announcer {
   #isClosed = false;
 
   /** Call it as soon as the directory is locked, so that workers needn't poll during the start. */
-  async listen(directory: LockedDirectory): Promise<void> {
-    this.#removeSocket = await listenAsHost(directory, (socket) => this.#add(socket));
+  async listen(directory: LockedDirectory, isWorker: boolean): Promise<void> {
+    this.#removeSocket = await listenAsHost(directory, (socket) => this.#add(socket), isWorker);
   }
 
   /** The other workers. */
@@ -101,7 +103,10 @@ export class Announcer {
       listener.hello = hello;
       // Workers report failures in reply to a notice, so a notice in return could start a loop.
       if (hello.failures === undefined) this.#sendIn(0);
-      else this.count(hello.failures);
+      else {
+        this.count(hello.failures);
+        this.#member?.explain?.(hello.failures);
+      }
     };
     this.#listeners.set(socket, listener);
     const stopReading = readMessages(socket, onHello, HELLO_LENGTH_MAX);
@@ -164,8 +169,14 @@ export class Announcer {
 }
 
 /**
- * The newest worker comes first, because a reload replaces all older ones. Workers that are closing
- * come later, and those that probably can't run the machine come last.
+ * Ranks the workers. Each of these rules decides only if the ones before it don't:
+ *
+ * 1. Workers that probably can't run the machine come last.
+ * 2. Workers that are closing come after those that stay.
+ * 3. Workers without a machine come after those with one.
+ * 4. Root comes after the owner of the data, as it may be unable to give its files away.
+ * 5. Workers that make backups come before those that don't.
+ * 6. The newest worker comes first, because a reload replaces all older ones.
  */
 export function inOrderOfSuccession(
   candidates: readonly Candidate[],
@@ -177,6 +188,8 @@ export function inOrderOfSuccession(
       Number(isUnfit(one)) - Number(isUnfit(other)) ||
       Number(one.isClosing) - Number(other.isClosing) ||
       Number(one.version === 0) - Number(other.version === 0) ||
+      Number(one.isRoot === true) - Number(other.isRoot === true) ||
+      Number(other.hasBackup === true) - Number(one.hasBackup === true) ||
       other.since - one.since,
   );
 }

@@ -40,14 +40,17 @@ export type LockedDirectory = Pick<DirectoryDisk, "dir" | "lockSpansContainers">
 const PREFIX = `${LOCK_PREFIX}.host-`;
 /** The name of the socket until it has its mode and owner, and forever if it gets no mode. */
 const DOOR_PREFIX = `${LOCK_PREFIX}.door-`;
+/** Ends the name if the host has called `share`. Unlike a notice, it can be read during a freeze. */
+const OF_WORKER = ".share";
 const SECRET_MS_MAX = 5000;
 
 /** Resolves with a function that removes the socket. The caller closes the connections. */
 export async function listenAsHost(
   { dir, lockSpansContainers: hasSockets }: LockedDirectory,
   onCaller: (socket: Socket) => void,
+  isWorker = false,
 ): Promise<() => void> {
-  const name = PREFIX + randomBytes(8).toString("hex");
+  const name = PREFIX + randomBytes(8).toString("hex") + (isWorker ? OF_WORKER : "");
   const door = doorOf(name);
   let secret: string | undefined = randomBytes(16).toString("hex");
   const servers: Server[] = [];
@@ -101,6 +104,15 @@ export async function dialHost(dir: string): Promise<Socket | undefined> {
   } catch (error) {
     if (codeOf(error) === "EACCES") throw namingOwner(error, dir);
     return undefined;
+  }
+}
+
+/** Whether the process that has the directory is a worker. False if that can't be known. */
+export function isHostWorker(dir: string): boolean {
+  try {
+    return namesIn(dir).some((name) => name.endsWith(OF_WORKER));
+  } catch {
+    return false;
   }
 }
 

@@ -30,6 +30,10 @@ export interface Candidate {
   readonly isClosing: boolean;
   /** It has failed to run the member before. */
   readonly hasFailed: boolean;
+  /** It runs as root, but the data belongs to another user. Release 0.8 doesn't say. */
+  readonly isRoot?: boolean;
+  /** It has the option `backup`. Release 0.8 doesn't say. */
+  readonly hasBackup?: boolean;
 }
 
 /** The host sends this at least once a second. */
@@ -57,6 +61,10 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   readonly hasAuth: boolean;
   /** The version of the machine that the cluster runs; 0 if there is none. */
   readonly version: number;
+  /** The member makes backups. Release 0.8 doesn't say. */
+  readonly hasBackup?: boolean;
+  /** For how long the host's event loop stood still, if that has just ended. Otherwise 0. */
+  readonly blockedMs?: number;
   readonly trouble?: string | undefined;
   readonly conditions: readonly Condition[];
 }

@@ -9,6 +9,7 @@ import type { CloseOptions } from "@holdfast/cluster";
 import { latch } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs, isError } from "@holdfast/replica/internal";
+import { isDenied } from "../disk/permissions.ts";
 import { type Member, type MemberParts, RunningMember } from "../member/running-member.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
@@ -32,7 +33,7 @@ const TURN_MS_MAX = 1000;
 const DESERTED_MS = 2 * TURN_MS_MAX;
 /** A closing host serves other closing workers for this long. pm2 kills it after 1.6 s. */
 const LINGER_MS = 500;
-/** These causes can pass without a change to the program or its data. */
+/** These causes can pass without a change to the program or its data. So can a refused access. */
 const TRANSIENT = ["no-space", "no-descriptors", "ADDRESS_IN_USE", "ADDRESS_UNUSABLE"];
 const RETRY_MS = 1000;
 const RETRY_MS_MAX = 30_000;
@@ -47,9 +48,13 @@ export class Takeover {
   isUnfit = false;
   readonly #parts: TakeoverParts;
   readonly #clock: Clock = systemClock();
-  /** Opens at `close`, or when the member stops. This process never runs one again after that. */
-  readonly #end: ReturnType<typeof latch> = latch();
+  /** Opens at `close`, or when the member stops. */
+  #end: ReturnType<typeof latch> = latch();
+  #isClosed = false;
+  /** The member has stopped. This process runs none again, unless the cause was a refused access. */
   #hasStopped = false;
+  /** How often that was the cause. A member that starts well and then stops must back off, too. */
+  #deniedStops = 0;
   #closeOptions: CloseOptions | undefined;
   /** This worker tries once the directory has been free for this time. */
   #turnMs = 0;
@@ -64,6 +69,8 @@ export class Takeover {
   /** A worker that has failed gets another turn only after another process has succeeded. */
   noteHost({ rank, member }: Notice): void {
     if (member !== undefined) this.#failures = 0;
+    // This worker could connect, so the files that it couldn't use probably have its owner again.
+    if (member !== undefined && !this.#hasStopped && isDenied(this.error)) this.error = undefined;
     if (this.#failures > 0) return;
     this.#turnMs = rank === 0 ? 0 : Math.min(FIRST_MS + (rank - 1) * NEXT_MS, TURN_MS_MAX);
   }
@@ -78,6 +85,7 @@ export class Takeover {
   /** Makes a pending `onFree` close the member. */
   close(options: CloseOptions | undefined): void {
     this.#closeOptions = options;
+    this.#isClosed = true;
     this.#end.open();
   }
 
@@ -93,6 +101,12 @@ export class Takeover {
       this.isOpening = false;
     }
     await this.#host(this.member);
+    if (this.error !== undefined && isDenied(this.error) && this.#hasStopped && !this.#isClosed) {
+      this.#hasStopped = false;
+      this.#end = latch();
+      this.#failures = this.#deniedStops++;
+      this.#onRefused(this.error);
+    }
     return true;
   }
 
@@ -140,7 +154,8 @@ export class Takeover {
   #onRefused(error: Error): void {
     this.error = error;
     const retryMs = backoffMs(this.#clock, RETRY_MS, RETRY_MS_MAX, ++this.#failures);
-    this.#turnMs = isTransient(error) ? DESERTED_MS + retryMs : Number.POSITIVE_INFINITY;
+    const mayPass = isTransient(error) || isDenied(error);
+    this.#turnMs = mayPass ? DESERTED_MS + retryMs : Number.POSITIVE_INFINITY;
     // The options are wrong whether or not another process can open the directory.
     if (codeOf(error) === "HOLDFAST_CONFIG") this.#parts.onFailure(error);
   }

@@ -7,23 +7,26 @@ import type { CloseOptions } from "@holdfast/cluster";
 import { type ClientPort, type LinkEvent, latch, settles } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientLog } from "../clients/client-log.ts";
+import { otherOwnerOf } from "../disk/data-owner.ts";
 import { NodeConfigError } from "../errors.ts";
 import { RunningMember } from "../member/running-member.ts";
-import { type OpenOptions, open } from "../open.ts";
+import { type Opener, type OpenOptions, openAs } from "../open.ts";
 import { shown } from "../settings/written.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
 import { disagreement, idToOpenWith, othersOf } from "./agreement.ts";
+import { BLOCKED_REMEDY } from "./blocked-host.ts";
 import type { DirectoryDialer } from "./directory-dialer.ts";
 import { WorkerFailures } from "./failures.ts";
 import { HostWatch } from "./host-watch.ts";
 import type { Hello, MemberNotice, Notice } from "./notices.ts";
 import { Route } from "./route.ts";
 import { Takeover } from "./takeover.ts";
+import { WorkerWarnings } from "./worker-warnings.ts";
 
 /** `dir` is absolute. */
-export type WorkerSettings = OpenOptions<object, object, object>;
+export type WorkerSettings = OpenOptions<object, object, object> & Pick<Opener, "base">;
 
 const START_CHECK_MS = 500;
 /** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
@@ -40,6 +43,7 @@ export class Worker {
   readonly #settings: WorkerSettings;
   readonly #port: ClientPort;
   readonly #log: ClientLog;
+  readonly #warnings: WorkerWarnings;
   readonly #takeover: Takeover;
   readonly #watch: HostWatch;
   readonly #clock: Clock = systemClock();
@@ -65,8 +69,11 @@ export class Worker {
     this.#log = log;
     this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
     this.route = new Route(port, dialer);
+    this.#warnings = new WorkerWarnings(log, this.#version);
+    const { base, ...options } = settings;
     this.#takeover = new Takeover({
-      open: (onFailure) => open({ ...settings, id: idToOpenWith(settings), onFailure }),
+      open: (onFailure) =>
+        openAs({ isWorker: true, base }, { ...options, id: idToOpenWith(settings), onFailure }),
       onNotice: (notice) => this.#onNotice(notice),
       onFailure: (error) => this.#fail(error),
     });
@@ -112,9 +119,9 @@ export class Worker {
     const dir = shown(this.#settings.dir);
     const { pid, member } = this.#notice ?? {};
     const holder = pid === undefined ? this.#watch.holder : `process ${pid}`;
-    const older = pid === undefined ? ", or update its Holdfast" : "";
+    const more = pid === undefined ? ", or update its Holdfast" : `; ${BLOCKED_REMEDY}`;
     if (this.#watch.isSilent)
-      return `${holder} has ${dir}, but doesn't answer: resume or stop it${older}`;
+      return `${holder} has ${dir}, but doesn't answer: resume or stop it${more}`;
     if (this.#failure) return `the member in ${dir} can't be used: ${this.#failure.message}`;
     if (member === undefined) return `${holder ?? "a worker"} is starting the member in ${dir}`;
     const trouble = member.trouble === undefined ? "" : `, and ${member.trouble}`;
@@ -164,7 +171,10 @@ export class Worker {
   #hello(): Hello {
     const isClosing = this.#closing !== undefined;
     const hasFailed = this.#takeover.error !== undefined || this.#takeover.isUnfit;
-    return { candidate: { since: this.#since, version: this.#version, isClosing, hasFailed } };
+    const { dir, backup } = this.#settings;
+    const kind = { isRoot: otherOwnerOf(dir) !== undefined, hasBackup: backup !== undefined };
+    const [since, version] = [this.#since, this.#version];
+    return { candidate: { since, version, isClosing, hasFailed, ...kind } };
   }
 
   #onNotice(notice: Notice | undefined): void {
@@ -178,14 +188,22 @@ export class Worker {
     if (misfit !== undefined) this.#fail(misfit);
     if (misfit !== undefined || notice?.member === undefined) return;
     this.#runningVersion = notice.member.version;
-    this.#reportFailures();
+    this.#warnings.checkVersion(notice.member);
+    if (this.#settings.backup !== undefined && this.#closing === undefined)
+      this.#warnings.checkBackups(notice, isNew);
+    this.#reportFailures(notice);
     // Like `open`, `share` doesn't wait for the other founders of a new cluster.
     if (this.route.address === undefined) this.#start?.open();
-    if (!isNew) return;
+    if (isNew) this.#onNewHost(notice);
+  }
+
+  #onNewHost({ pid }: Notice): void {
+    // The data may have an owner only now, and a refused access has stopped counting.
+    this.#watch.greet();
     // The outage ends with this member. If it can't be reached either, the link says so again.
     if (this.route.address !== undefined) this.#warning?.cancel();
     this.#failure = undefined;
-    this.#log.worker("host", `uses the member in process ${notice.pid}`);
+    this.#log.worker("host", `uses the member in process ${pid}`);
   }
 
   /** A worker that has been connected knows the other members already. */
@@ -194,12 +212,14 @@ export class Worker {
     if (others !== undefined && this.#failure === undefined) this.route.addOthers(others);
   }
 
-  #reportFailures(): void {
+  #reportFailures(notice: Notice): void {
     const failures = this.failures.takeReport();
     if (failures === undefined) return;
     const own = RunningMember.partsOf(this.#takeover.member);
-    if (own === undefined) this.#watch.greet({ failures });
-    else own.announcer.count(failures);
+    if (own === undefined) {
+      this.#watch.greet({ failures });
+      this.#warnings.checkFailures(failures, notice);
+    } else own.announcer.count(failures);
   }
 
   #misfit(member: MemberNotice, pid: number): Error | undefined {
