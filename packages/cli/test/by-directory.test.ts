@@ -38,6 +38,39 @@ test("--dir wins, and HOLDFAST_DIR and ./data come after all other sources", asy
   assert.equal(await found({ HOLDFAST_MEMBERS: ofOther }, { dir }, [ofOther]), ofDir);
 });
 
+test("a guess is named in a terminal, and to a script only if there were two clusters", async (t) => {
+  const cwd = tmpDir(t);
+  await using inData = await open({ dir: join(cwd, "data"), log });
+  await using other = await open({ dir: tmpDir(t), log });
+  const [ofData = "", ofOther = ""] = [inData, other].map((one) => one.status().address);
+  const before = { cwd: process.cwd(), env: process.env, isTTY: process.stderr.isTTY };
+  t.after(() => {
+    process.chdir(before.cwd);
+    process.env = before.env;
+    process.stderr.isTTY = before.isTTY;
+  });
+  process.chdir(cwd);
+  const said = async (isTTY: boolean, env: NodeJS.ProcessEnv, local: string[] = [], flags = {}) => {
+    [process.env, process.stderr.isTTY] = [env, isTTY];
+    const write = t.mock.method(process.stderr, "write", () => true);
+    const settings = new Map<string, string>(Object.entries(flags));
+    for (const _ of [1, 2]) await addressesOf(settings, "peer", local);
+    write.mock.restore();
+    return write.mock.calls.map((call) => call.arguments[0]).join("");
+  };
+  const etcd = (address: string) => ({ ETCD_LISTEN_PEER_URLS: `http://${address}` });
+
+  assert.match(await said(true, {}), /^holdfast: using the member in \S+data \(.*--dir.*\)\n$/);
+  assert.match(await said(true, {}, [ofData]), /^holdfast: using the cluster at [\d.:]+ \(/);
+  assert.match(await said(false, {}, [ofOther]), RegExp(`at ${ofOther}, not the member in`));
+  assert.match(await said(false, etcd(ofOther)), /from ETCD_\*, not the member in/);
+  assert.equal(await said(false, {}), "");
+  assert.equal(await said(false, etcd(ofData), [ofData]), "");
+  assert.equal(await said(true, { HOLDFAST_DIR: "data" }), "");
+  assert.equal(await said(true, {}, [ofOther], { dir: "data" }), "");
+  assert.equal(await said(true, { HOLDFAST_MEMBERS: ofOther }), "");
+});
+
 test("commands reach a member with TLS, whose certificate isn't for loopback", async (t) => {
   const [dir, [port]] = [tmpDir(t), await freePorts(1)];
   const tls = new CertificateAuthority(tmpDir(t)).sign("member", { names: "DNS:localhost" });

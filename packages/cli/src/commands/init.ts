@@ -6,13 +6,8 @@ import { CliError, failWith, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
-import {
-  CLUSTER_FLAGS,
-  clusterTls,
-  discoverOf,
-  type Endpoint,
-  namedEndpoints,
-} from "../remote/cluster-flags.ts";
+import { CLUSTER_FLAGS, clusterTls, discoverOf, namedEndpoints } from "../remote/cluster-flags.ts";
+import type { Endpoint } from "../remote/endpoint-status.ts";
 import { namingTlsFlags } from "../remote/tls-flags.ts";
 
 export const init: Command = {

@@ -12,19 +12,12 @@ import type { TlsOptions } from "holdfast/replica";
 import { addressesIn, refusing } from "../program/addresses.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
-import { type DirectoryMember, memberIn, usedDirUnlessAt } from "./directory-member.ts";
-import { etcdPeers, etcdPeersUnlessAt } from "./etcd-variables.ts";
+import { printError } from "../program/output.ts";
+import { type DirectoryMember, memberIn } from "./directory-member.ts";
+import { type Endpoint, type PortKind, statusAt } from "./endpoint-status.ts";
+import { etcdPeers } from "./etcd-variables.ts";
+import { guessCluster } from "./guess.ts";
 import { namingTlsFlags, parseTls, TLS_FLAGS } from "./tls-flags.ts";
-
-/** A member has a port for peers, clients and operators. A server has one for HTTP, too. */
-export type PortKind = "peer" | "http";
-
-export interface Endpoint {
-  /** `host:port`. */
-  readonly address: string;
-  /** What to try first. It may turn out to be the other kind. */
-  readonly kind: PortKind;
-}
 
 const LIST = "HOST:PORT,...";
 const ADDRESS_FLAGS: readonly Flag[] = [
@@ -65,6 +58,8 @@ const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
 
 /** The member that a command has found by its directory. */
 const byDirectory = new WeakMap<Settings, DirectoryMember>();
+/** A command may look for its cluster several times, but names its guess only once. */
+const noticed = new WeakSet<Settings>();
 
 /**
  * The member in `--dir`, or else the addresses in the flags, of the name for discovery, or in
@@ -85,10 +80,15 @@ export async function addressesOf(
   if (local === "peer" && process.env["HOLDFAST_MEMBERS"] !== undefined) {
     throw new UsageError("HOLDFAST_MEMBERS is empty: fill it in, unset it, or use --members");
   }
-  const peers = await etcdPeersUnlessAt(defaults);
-  if (peers.length > 0) return peers.map((address) => ({ address, kind: "peer" }));
-  const dir = await usedDirUnlessAt(defaults);
-  if (dir !== undefined) return await endpointsIn(dir, settings);
+  const guess = await guessCluster(defaults, async (address, isLocal) => {
+    const kind = isLocal ? local : "peer";
+    return (await statusAt({ address, kind }, parseTls(settings))).status?.clusterId;
+  });
+  if (guess?.notice !== undefined && !noticed.has(settings)) printError(guess.notice);
+  noticed.add(settings);
+  const place = guess?.place;
+  if (place?.kind === "etcd") return place.addresses.map((address) => ({ address, kind: "peer" }));
+  if (place?.kind === "directory") return await endpointsIn(place.dir, settings);
   return defaults.map((address) => ({ address, kind: local }));
 }
 

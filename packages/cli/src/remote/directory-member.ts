@@ -1,19 +1,8 @@
 /** Finds the member that runs in a data directory on this machine, without taking its lock. */
 
-import {
-  callAt,
-  DEFAULT_DIR,
-  findMember,
-  followMember,
-  pathIn,
-  shown,
-  tlsFor,
-  userOf,
-  variableIn,
-} from "holdfast/internal";
+import { callAt, findMember, followMember, shown, tlsFor, userOf } from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
-import { isListening } from "./etcd-variables.ts";
 import { namingTlsFlags } from "./tls-flags.ts";
 
 export interface DirectoryMember {
@@ -25,21 +14,6 @@ export interface DirectoryMember {
 }
 
 const ANSWER_MS = 5000;
-
-/**
- * `HOLDFAST_DIR` or else `./data`, if a process has it. Earlier releases use `local` instead, so a
- * script that relies on that must keep reaching the cluster there.
- */
-export async function usedDirUnlessAt(local: readonly string[]): Promise<string | undefined> {
-  try {
-    const dir = pathIn(variableIn(process.env, "HOLDFAST_DIR") ?? "") || DEFAULT_DIR;
-    if ((await userOf(dir)) === undefined) return undefined;
-    return (await Promise.all(local.map(isListening))).includes(true) ? undefined : dir;
-  } catch {
-    // There is no such directory.
-    return undefined;
-  }
-}
 
 /** Throws `CliError` unless the member answers. */
 export async function memberIn(dir: string, tls: TlsOptions | undefined): Promise<DirectoryMember> {

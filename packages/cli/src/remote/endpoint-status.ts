@@ -10,12 +10,21 @@ import {
 } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
-import type { Endpoint } from "./cluster-flags.ts";
 import { namingTlsFlags } from "./tls-flags.ts";
 
 /** A member that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;
 const OLDER_RELEASE = "runs an older release: use holdfast member list";
+
+/** A member has a port for peers, clients and operators. A server has one for HTTP, too. */
+export type PortKind = "peer" | "http";
+
+export interface Endpoint {
+  /** `host:port`. */
+  readonly address: string;
+  /** What to try first. It may turn out to be the other kind. */
+  readonly kind: PortKind;
+}
 
 /** The status of one member, or why there is none. */
 export interface EndpointStatus {
