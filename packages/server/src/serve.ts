@@ -5,6 +5,7 @@ import {
   checkOptionsOf,
   contexts,
   formatAddress,
+  type MemberParts,
   RunningMember,
   writeLog,
 } from "holdfast/internal";
@@ -23,8 +24,8 @@ export interface ServeOptions {
   /** Where to listen for clients: `host:port` or a URL, or several. Port 0 chooses a free port. */
   readonly listen: string | readonly string[];
   /**
-   * Host names that clients may use, besides those in `listen` and `advertise`, `localhost` and IP
-   * addresses. With TLS, and for gRPC, any name will do.
+   * Host names that clients may use, besides those in `listen`, `advertise` and the member's own
+   * peer address, `localhost` and IP addresses. With TLS, and for gRPC, any name will do.
    */
   readonly clientNames?: readonly string[] | undefined;
   /** Time limit for a request in ms. Default 5000. */
@@ -138,7 +139,8 @@ export async function startServer(
   const cluster = new ClusterService(service, node, tls !== undefined);
   const { http2, ignoresCertificateNames } = etcd ?? {};
   const options = { service, cluster, onLine, extend, http2, ignoresCertificateNames };
-  const api = await openApi({ ...options, ...listening });
+  const peerAddresses = (): readonly string[] => ownPeerAddresses(parts);
+  const api = await openApi({ ...options, ...listening, peerAddresses });
   cluster.publish(etcd?.name, advertise ?? api.urls);
   const stopCompaction =
     etcd?.autoCompaction &&
@@ -150,4 +152,10 @@ export async function startServer(
     await Promise.all([page.close(), api.close(CLOSE_GRACE_MS)]);
   });
   return new HoldfastServer(node, bound, close ?? stop);
+}
+
+/** The address in the member's options, and the one that its cluster has recorded. */
+function ownPeerAddresses({ node, peers }: MemberParts): readonly string[] {
+  const { id } = node.status();
+  return [peers[id] ?? "", node.roster.list().find((one) => one.id === id)?.address ?? ""];
 }

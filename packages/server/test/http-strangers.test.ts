@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { request } from "node:http";
 import { test } from "node:test";
 import { eventually, postText, RawClient } from "@holdfast/testkit";
+import { ClientNames } from "../src/http/client-names.ts";
 import { type Scene, withApi } from "./api-scene.ts";
 import { base64 } from "./text.ts";
 
@@ -71,6 +72,22 @@ test("only IP addresses, localhost and the server's names are allowed as hosts",
     },
     { names: ["db1.example", "Plain."] },
   );
+});
+
+test("the log gets each refused name once, and at most ten in ten minutes", () => {
+  const lines: string[] = [];
+  let now = 0;
+  const names = new ClientNames({ onLine: (line) => lines.push(line) }, () => now);
+  const refuse = (host: string) => assert.throws(() => names.check({ host }, false), /allowed/);
+
+  for (const host of ["etcd1", "etcd1:2379", "x".repeat(8000)]) refuse(host);
+  assert.equal(lines.length, 2);
+  assert.ok(lines.every((line) => line.length < 300));
+  for (let nth = 0; nth < 1000; nth++) refuse(`${nth}.example`);
+  assert.equal(lines.length, 10);
+  now = 600_000;
+  refuse("etcd2");
+  assert.match(lines[10] ?? "", /"etcd2"/);
 });
 
 test("a host header is optional in HTTP/1.0 and required in HTTP/1.1", async () => {

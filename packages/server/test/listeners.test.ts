@@ -130,3 +130,20 @@ test("a handshake has a deadline, and counts as a connection", async (t) => {
     { address, clientTls, connectionsMax: 1, onLine: (line) => lines.push(line) },
   );
 });
+
+test("a member serves the host of its own peer address, also after an update", async (t) => {
+  const [port] = await freePorts(1);
+  const place = { members: { 1: `etcd1.test:${port}` }, listen: `127.0.0.1:${port}` };
+  const lines: string[] = [];
+  const log = { ...QUIET, warn: (_: object, line: string) => void lines.push(line) };
+  await using member = await open({ dir: newDir(t), log, ...place });
+  const { address } = await serve(member, { listen: "127.0.0.1:0" });
+  const statusFor = async (host: string) =>
+    (await ask(`http://${address}/status`, { headers: { host } })).status;
+
+  assert.equal(await statusFor("ETCD1.test:2379"), 200);
+  assert.equal(await statusFor("moved.test:2379"), 403);
+  assert.match(lines.join(), /refused a request for the host name "moved.test".*host-whitelist/);
+  await member.members.update(1, `moved.test:${port}`);
+  assert.equal(await statusFor("moved.test:2379"), 200);
+});

@@ -19,7 +19,7 @@ import type { GrpcApi } from "../grpc/grpc-api.ts";
 import { ownHttp2 } from "../http2/own-http2.ts";
 import { Backlog } from "../rpc/backlog.ts";
 import { ClientConnections } from "./client-connections.ts";
-import { checkOrigin, normalizedName } from "./client-names.ts";
+import { ClientNames, type ClientNamesOptions } from "./client-names.ts";
 import type { ClientTls } from "./client-tls.ts";
 import { callOf } from "./http-call.ts";
 import type { HttpRequest, HttpResponse } from "./http-messages.ts";
@@ -31,13 +31,11 @@ import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
 import { isForClients, isForMonitors, type Route, type Routes, routeFor } from "./routes.ts";
 
-export interface HttpOptions {
+export interface HttpOptions extends ClientNamesOptions {
   readonly address: Port;
   readonly otherPorts?: readonly Port[];
   /** Needed if a port has TLS. */
   readonly clientTls?: ClientTls | undefined;
-  /** Host names that clients may use, besides `localhost` and IP addresses. */
-  readonly names?: readonly string[];
   /** Larger bodies are rejected. Default 2 MiB and 64 KiB. */
   readonly bodyBytesMax?: number;
   /**
@@ -46,8 +44,6 @@ export interface HttpOptions {
   readonly stallMs?: number;
   /** Maximum connections. By default derived from the limit of open files. */
   readonly connectionsMax?: number;
-  /** Called with warnings for the log. */
-  readonly onLine?: (line: string) => void;
   readonly backlog?: Backlog;
   readonly grpc?: GrpcApi;
   /** For HTTP/2. Default: our own. */
@@ -84,7 +80,7 @@ export class HttpApi {
   readonly #routes: Routes;
   readonly #metricsRoutes: Routes;
   readonly #metricsSockets = new WeakSet<Socket>();
-  readonly #names: ReadonlySet<string>;
+  readonly #names: ClientNames;
   readonly #connections: ClientConnections;
   readonly #http2: Http2Connections;
   readonly #bodies: RequestBodies;
@@ -99,7 +95,7 @@ export class HttpApi {
     this.#metricsRoutes = {
       get: (path) => (isForMonitors(path) ? routes.get(path) : undefined),
     };
-    this.#names = new Set(options.names?.map(normalizedName));
+    this.#names = new ClientNames(options);
     this.#bodies = new RequestBodies(options.bodyBytesMax ?? BODY_BYTES_MAX);
     const stallMs = options.stallMs ?? STALL_MS;
     const connectionsMax = options.connectionsMax ?? connectionsAllowed();
@@ -249,7 +245,7 @@ export class HttpApi {
   #routeFor({ method = "", url = "", headers, socket }: HttpRequest): Route {
     // Monitors find members by any name, and their port has no keys to protect.
     if (this.#metricsSockets.has(socket)) return routeFor(this.#metricsRoutes, method, url);
-    checkOrigin(headers, this.#names, "encrypted" in socket);
+    this.#names.check(headers, "encrypted" in socket);
     return routeFor(this.#routes, method, url);
   }
 }
