@@ -102,7 +102,11 @@ peer-transport-security:\n`;
 test("what can't be honored is refused with the remedy", async (t) => {
   const dir = tmpDir(t);
   mkdirSync(join(dir, "member"));
+  const restored = tmpDir(t);
+  mkdirSync(join(restored, "member/snap"), { recursive: true });
+  writeFileSync(join(restored, "member/snap/db"), "HFSN\x02");
   for (const [line, message] of [
+    [`--data-dir ${restored}`, /has a backup of Holdfast .* run holdfast snapshot restore/],
     [`--data-dir ${dir}`, /has the data of etcd in member\/.*holdfast import/],
     ["--force-new-cluster", /--force-new-cluster is not supported: use holdfast recover/],
     ["-- --name=a", /Unexpected argument --/],

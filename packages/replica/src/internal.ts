@@ -111,6 +111,7 @@ export {
   type ClusterIdentity,
   type ImageHeader,
   imageBytesIn,
+  isImage,
   readImage,
   readImageHeader,
   readPayload,

@@ -17,6 +17,7 @@ import { withConfigFile } from "../serve/config-file.ts";
 import { asksFor, isNamedEtcd, versionLines } from "../serve/etcd/etcd-command.ts";
 import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
 import { isEtcdStart } from "../serve/etcd/read-settings.ts";
+import { failedRestoreIn } from "../serve/failed-restore.ts";
 import { allowHeapGrowth } from "../serve/heap-growth.ts";
 import { showJoining } from "../serve/joining-progress.ts";
 import { loadMachine } from "../serve/machine-file.ts";
@@ -39,7 +40,11 @@ export const serve: Command = {
   async run(flags) {
     const settings = withConfigFile(flags, SERVE_FLAGS, printLine);
     checkOwnStart(settings, process.env, printLine);
-    return await start(serveOptions(settings));
+    const launch = serveOptions(settings);
+    // With etcd's settings this is refused. With our own, a server has always started there.
+    const failedRestore = failedRestoreIn(launch.server.dir);
+    if (failedRestore !== undefined) printLine(`has restored nothing, because ${failedRestore}`);
+    return await start(launch);
   },
   runForeign(argv) {
     if (asksFor("help", argv)) return show(helpFor(serve));

@@ -20,6 +20,7 @@ import {
 } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../../program/cli-error.ts";
+import { failedRestoreIn } from "../failed-restore.ts";
 import type { EtcdSettings, Url } from "./etcd-settings.ts";
 import { advertisedIn, initialCluster, mayBeSame } from "./peer-settings.ts";
 
@@ -45,8 +46,9 @@ export async function findPlace(start: Start): Promise<Place> {
   const { settings, dir, listener } = start;
   if (existsSync(join(dir, "member"))) {
     throw new CliError(
-      `${dir} has the data of etcd in member/, which Holdfast can't read: choose another ` +
-        "data-dir, and copy the keys from the running etcd with holdfast import",
+      failedRestoreIn(dir) ??
+        `${dir} has the data of etcd in member/, which Holdfast can't read: choose another ` +
+          "data-dir, and copy the keys from the running etcd with holdfast import",
     );
   }
   const identity = identityIn(dir);

@@ -109,6 +109,11 @@ export function readImage(
   return header;
 }
 
+/** Whether a file with these first bytes is an image, even a damaged one. */
+export function isImage(start: Uint8Array): boolean {
+  return new ByteReader(start).ascii(MAGIC.length) === MAGIC;
+}
+
 /**
  * Length of the whole image, from its first bytes. Undefined if there are too few of them. Nothing
  * is checked, so it is only good for showing progress.
