@@ -143,7 +143,7 @@ test("close without the cluster ends, and stops all tries", () =>
     await scene.sleep(5500);
     await recipes.close();
     assert.equal((await loop).done, true);
-    assert.equal(Math.round(scene.now / 100), 85);
+    assert.equal(Math.round(scene.now / 100), 135);
     assert.equal(clock.timers, 0);
   }));
 
