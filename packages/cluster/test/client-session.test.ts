@@ -20,12 +20,16 @@ interface Scene {
 }
 
 /** `answers` are for the commands, in order. Further ones get none. */
-function play(answers: Answer[], scene: (stage: Scene) => Promise<void>): Promise<void> {
+function play(
+  answers: Answer[],
+  scene: (stage: Scene) => Promise<void>,
+  { isBehind = false } = {},
+): Promise<void> {
   const scheduler = new Scheduler({ eventsMax: 10_000 });
   const commands: string[] = [];
   const dialed: string[] = [];
   const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
-    if (word === "hello") return [1, "welcome", 1, 1, []];
+    if (word === "hello") return [1, "welcome", 1, 1, [], undefined, isBehind];
     if (word === "open") return [1, "done", 7];
     if (word === "cancel") return undefined;
     commands.push(`${word} ${args[2]} ${args[3]}`);
@@ -67,18 +71,44 @@ test("sessions-4 a command that a member refuses frees its number", () =>
     assert.deepEqual(commands, ["run 1 1", "run 2 2"]);
   }));
 
+const AGAIN: Answer = [1, "later", "no-leader", "No leader"];
+const FULL: Answer = [1, "refused", "no-space", "Full"];
+const VOID: Answer = [1, "refused", "settled", "Not carried out"];
+
 test("sessions-9 a refusal says nothing about an earlier try", () =>
-  play([[1, "later", "no-leader", "No leader"], NO, [1, "done", 5]], async ({ client }) => {
-    const error = await client.application.run("add", 1, {}).catch((failure: unknown) => failure);
+  play([AGAIN, NO, [1, "done", 5], AGAIN, FULL, [1, "done", 6]], async ({ client }) => {
+    assert.equal(await client.application.run("add", 1, {}), 5);
+    assert.equal(await client.application.run("add", 1, {}), 6);
+  }));
+
+test("sessions-9 a refusal is final once the earlier try is settled", () =>
+  play([AGAIN, NO, VOID, AGAIN, FULL, VOID], async ({ client }) => {
+    await assert.rejects(client.application.run("add", 1, {}), { name: "Refused" });
+    await assert.rejects(client.application.run("add", 1, {}), { reason: "no-space" });
+  }));
+
+test("sessions-9 a refusal that can't be settled in time has an unknown outcome", () =>
+  play([AGAIN, FULL, [900, "done", 5]], async ({ client }) => {
+    const error = await client.application.run("add", 1, { timeoutMs: 500 }).catch((one) => one);
     assert.ok(error instanceof Unknown);
     assert.equal(await error.outcome(), 5);
   }));
 
+test("space-10 a write that a lagging member refuses gets one more try, at the same place", () =>
+  play(
+    [FULL, [1, "done", 5], FULL, FULL],
+    async ({ client, commands }) => {
+      assert.equal(await client.application.run("add", 1, {}), 5);
+      await assert.rejects(client.application.run("add", 1, {}), { reason: "no-space" });
+      assert.deepEqual(commands, ["run 1 1", "run 1 1", "run 2 2", "run 2 2"]);
+    },
+    { isBehind: true },
+  ));
+
 test("overload-4 a client stays with a member that got a second copy of a command", () =>
   play([[1, "later", "superseded", "Sent again"], NO, [1, "done", 5]], async (stage) => {
     const { client, dialed } = stage;
-    const error = await client.application.run("add", 1, {}).catch((failure: unknown) => failure);
-    assert.ok(error instanceof Unknown, "the other copy may count");
+    assert.equal(await client.application.run("add", 1, {}), 5, "the other copy counts");
     assert.deepEqual(dialed, ["a:1"]);
   }));
 

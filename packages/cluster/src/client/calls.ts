@@ -31,6 +31,8 @@ export interface CallsOptions extends MemberLinkOptions {
 
 /** How many calls may be pending. The rest is refused, as the cluster can't keep up. */
 export const CALLS_MAX = 10_000;
+/** How long a call that a lagging member has refused waits for the client to leave that member. */
+const MOVE_WAIT_MS = 1000;
 /** How long closing waits for pending calls. */
 const SETTLE_MS = 2000;
 /** Until the member is asked again, at least. */
@@ -317,13 +319,32 @@ export class Calls {
     }
     if (word === "item") waiting.item?.(first);
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
+    else if (this.#mayFitElsewhere(waiting, packet)) this.#awaitMove(id, waiting);
     else this.#finish(waiting, packet);
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
   }
 
+  /** A member whose disk is stuck has no space, but the others go on without it (space-10). */
+  #mayFitElsewhere({ wasRefused, deadline }: Waiting, [, word, reason]: Packet): boolean {
+    if (word !== "refused" || reason !== "no-space" || wasRefused) return false;
+    return this.link.behindMs > 0 && this.clock.now() + 2 * MOVE_WAIT_MS < deadline;
+  }
+
+  /**
+   * The call is sent again as soon as the client has moved, or else to the same member. It keeps
+   * its number in the session, so that later commands don't overtake it.
+   */
+  #awaitMove(id: number, waiting: Waiting): void {
+    waiting.wasRefused = true;
+    waiting.retryAt = this.clock.now() + MOVE_WAIT_MS;
+    this.#large.take(id);
+    this.#alarm.by(waiting.retryAt);
+  }
+
   #finish(waiting: Waiting, packet: Packet): void {
     const [id, word, first, second] = packet;
+    if (waiting.wasRefused) waiting.tries--;
     const late = word === "refused" && first === LOST ? this.#formers.lateAnswer(id) : undefined;
     this.#remove(id, waiting);
     if (waiting.item === undefined) this.#noteAnswer(waiting);

@@ -93,21 +93,58 @@ export class ClientSession {
         return answer;
       } catch (error) {
         if (place === undefined) throw error;
-        if (!(error instanceof CallEnded)) throw this.#refusalOf(place, error, earlierTries);
+        if (!(error instanceof CallEnded))
+          return await this.#refused(place, error, earlierTries, deadline);
         if (!this.#canStartAgain(place, error, isFirst))
-          return await this.#lateResult(place, error, deadline, slot);
+          return await this.#ended(place, error, deadline, slot);
       }
     }
   }
 
-  /** Rejects with the failure of the call, unless a former member sends its result in time. */
-  async #lateResult(
+  /** Usually rejects, but the command may turn out to have a result after all. */
+  #ended(
     place: Place,
     ended: CallEnded,
     deadline: Deadline,
     slot: WindowSlot | undefined,
   ): Promise<unknown> {
-    if (!(ended instanceof ResultAwaited)) throw this.#failureOf(place, ended);
+    const { reason, isRefused, tries } = ended;
+    if (ended instanceof ResultAwaited) return this.#lateResult(place, ended, deadline, slot);
+    if (!isRefused || reason === EXPIRED || reason === LOST) throw this.#failureOf(place, ended);
+    return this.#refused(place, ended, tries - 1, deadline);
+  }
+
+  /**
+   * A member has said no before the log. A copy that was sent earlier may still count, as after a
+   * move, so the command is settled first. If that copy was carried out, this resolves with its
+   * result.
+   */
+  async #refused(
+    place: Place,
+    refusal: unknown,
+    earlierTries: number,
+    deadline: Deadline,
+  ): Promise<unknown> {
+    if (earlierTries <= 0) {
+      place.session.open.delete(place.seq);
+      throw refusal;
+    }
+    const reason = refusal instanceof CallEnded ? refusal.reason : REFUSED;
+    const unknown = this.#unknown(place, new CallEnded(reason, messageOf(refusal), earlierTries));
+    const outcome = unknown.outcome();
+    if (!(await settles(this.#calls.clock, outcome, deadline))) throw unknown;
+    return await outcome.catch((error) =>
+      Promise.reject(error instanceof NotDone ? refusal : error),
+    );
+  }
+
+  /** Rejects with the failure of the call, unless a former member sends its result in time. */
+  async #lateResult(
+    place: Place,
+    ended: ResultAwaited,
+    deadline: Deadline,
+    slot: WindowSlot | undefined,
+  ): Promise<unknown> {
     // The cluster is done with the command, so later ones must not wait for the slow member.
     place.session.open.delete(place.seq);
     slot?.free();
@@ -162,29 +199,24 @@ export class ClientSession {
     return tries === 1;
   }
 
-  /** A member has said no before the log. An earlier try may still count. */
-  #refusalOf(place: Place, error: unknown, earlierTries: number): unknown {
-    if (earlierTries > 0) {
-      return this.#failureOf(place, new CallEnded(REFUSED, messageOf(error), earlierTries));
-    }
-    place.session.open.delete(place.seq);
-    return error;
-  }
-
   #failureOf(place: Place, ended: CallEnded): Error {
-    const { reason, message, tries, isRefused } = ended;
+    const { reason, message, tries } = ended;
     if (reason === EXPIRED || reason === LOST) {
       place.session.open.delete(place.seq);
       return new Unknown(message, { cause: ended });
     }
-    if (tries === 0 || (isRefused && tries === 1)) {
+    if (tries === 0) {
       place.session.open.delete(place.seq);
       return ended;
     }
+    return this.#unknown(place, ended);
+  }
+
+  #unknown(place: Place, ended: CallEnded): Unknown {
     const outcome = this.#settle(place, ended);
     // Perhaps nobody asks for it.
     outcome.catch(() => {});
-    return new Unknown(message, { cause: ended, outcome: () => outcome });
+    return new Unknown(ended.message, { cause: ended, outcome: () => outcome });
   }
 
   /** Finds out what became of a command, and prevents it if it wasn't carried out (sessions-9). */

@@ -36,7 +36,7 @@ export class EscapeSchedule {
     this.#dialEach(candidates(), dial);
   }
 
-  /** The client has another member, or news from its member, so the candidates are outdated. */
+  /** The client has another member, or its member has caught up. */
   endRound(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -428,7 +428,8 @@ export class MemberLink {
     attempt.behindSince =
       isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;
     if (attempt !== this.#current) return;
-    this.#escapes.endRound();
+    // A member that keeps losing its leader has news more often than a round takes.
+    if (attempt.behindSince === undefined) this.#escapes.endRound();
     if (this.#events.isInUse()) this.#escapeIfBehind();
   }
 

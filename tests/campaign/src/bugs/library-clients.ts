@@ -24,8 +24,8 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: "if (tries === 0 || (isRefused && tries === 1)) {",
-        put: "if (tries > 0) {",
+        find: "if (tries === 0) {",
+        put: "if (tries >= 0) {",
       },
     ],
     ...inLibrary("clients", ["do: NotDone"]),
