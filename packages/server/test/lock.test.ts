@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OutcomeUnknownError } from "@holdfast/replica";
+import { OutcomeUnknownError, ResultLostError } from "@holdfast/replica";
 import { serve } from "@holdfast/server";
 import { GrpcClient, RANGE, TXN } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
@@ -147,6 +147,34 @@ test("a key that is written after its call has timed out is deleted", async () =
 
     await eventually("a put and a deletion", () => node.machine.store.revision === 3);
     await queueIs(node, "");
+  });
+});
+
+test("a key whose response is lost in a snapshot is deleted, unless another call may own it", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    const propose = node.propose.bind(node);
+    const lockInVain = (lease: bigint, meanwhile = (): void => {}) => {
+      node.propose = async (command, options) => {
+        node.propose = propose;
+        const applied = await propose(command, options);
+        meanwhile();
+        throw new ResultLostError(applied);
+      };
+      return assert.rejects(grpc.call(LOCK, { name, lease }), /its response is lost/);
+    };
+    const lockAgain = (lease: bigint): void => {
+      node.apply({ kind: "delete-range", key: bytes(`n/${lease}`) });
+      node.apply({ kind: "put", key: bytes(`n/${lease}`), lease });
+    };
+
+    await lockInVain(1n, () => lockAgain(1n));
+    await lockInVain(2n, () => {
+      lockAgain(2n);
+      node.apply({ kind: "compact", revision: node.machine.store.revision });
+    });
+    await lockInVain(3n);
+
+    await queueIs(node, "n/1,n/2");
   });
 });
 

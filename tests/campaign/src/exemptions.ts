@@ -27,6 +27,13 @@ export const EXEMPTIONS = {
     page: "reference/client-protocol.md",
     sentence: "Such a result is lost if that member doesn't recover, or catches up by a snapshot.",
   },
+  "untraceable-waiter": {
+    check: "Lock: a waiter that fails leaves the queue",
+    condition: "its member has installed a snapshot during the call, and the history was compacted",
+    page: "reference/etcd.md",
+    sentence:
+      "and the history doesn't show which call wrote the key, the key stays until its lease ends.",
+  },
   "unread-value": {
     check: "packs: a damaged one is listed again",
     condition: "values leave memory, and the damage is in a value that nothing has read",
@@ -354,6 +361,19 @@ export const UNSIMULATED_LIMITS = {
     condition: "an election replaces the leader while two members can't reach each other",
     page: "reference/guarantees.md",
     sentence: "may choose a leader that some member can't reach",
+  },
+  // `#cutFollowers` in minority/run.ts leaves out the cut of "election-ignores-reach" and of these
+  // two, or checks less while it lasts.
+  "hand-over-despite-cut": {
+    condition: "a leader's disk is slow, hanging or crowded while its two voters are cut apart",
+    page: "reference/priorities.md",
+    sentence: "The best of them takes over when the leader shuts down",
+  },
+  "ill-leader-stays-during-cut": {
+    condition:
+      "a leader that is busy, pauses or has a bad link stays while two other members are cut apart",
+    page: "reference/priorities.md",
+    sentence: "stays if its successor would leave some member without a leader.",
   },
   "follower-cannot-forward": {
     condition: "a follower keeps up but can't forward, and its client can't reach the leader",

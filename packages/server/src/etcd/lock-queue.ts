@@ -9,6 +9,7 @@ import type { Command, CommandResponse, KeyRange, RangeRequest } from "@holdfast
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
 import { collect } from "@holdfast/member/internal";
+import { ResultLostError } from "@holdfast/replica";
 import { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, stopped, storeError } from "../service/rpc-error.ts";
@@ -96,19 +97,38 @@ export class LockQueue {
   /** A key that exists keeps its place. It is put again, so an earlier call leaves it alone. */
   async #enter(put: Put): Promise<Place> {
     const read = { kind: "range", key: put.key, keysOnly: true } as const;
+    const { revision: before } = this.#service.store.local;
     try {
       const txn = { kind: "txn", success: [put, read] } as const;
       return placeIn(await this.#service.execute(txn, this.#detached()));
     } catch (error) {
       const { cause } = error as RpcError;
-      if (cause instanceof Unknown) this.#leaveAfter(cause, put.key).catch(() => {});
+      if (cause instanceof Unknown) this.#leaveAfter(cause, put.key, before).catch(() => {});
       throw error;
     }
   }
 
-  /** The put has timed out, and may still be applied. */
-  async #leaveAfter(unknown: Unknown, key: Uint8Array): Promise<void> {
-    await this.#leave(key, placeIn((await unknown.outcome()) as CommandResponse), false);
+  /** The put, which comes after the revision `before`, has no answer. It may still be applied. */
+  async #leaveAfter(unknown: Unknown, key: Uint8Array, before: number): Promise<void> {
+    const place = await unknown.outcome().then(
+      (response) => placeIn(response as CommandResponse),
+      (error: Error) => (isLost(unknown) || isLost(error) ? this.#onlyPut(key, before) : undefined),
+    );
+    if (place !== undefined) await this.#leave(key, place, false);
+  }
+
+  /**
+   * Finds this call's put in the history. The client may have called again with the same lease, and
+   * hold the name by now. So the key stays unless it is certain that there was no other put.
+   */
+  #onlyPut(key: Uint8Array, before: number): Place | undefined {
+    const { local } = this.#service.store;
+    const puts: Place[] = [];
+    local.history(key, ({ version, modRevision: revision, createRevision }) => {
+      if (revision > before && version > 0) puts.push({ revision, createRevision });
+      return revision > before && puts.length < 2;
+    });
+    return puts.length === 1 && local.compactedRevision <= before ? puts[0] : undefined;
   }
 
   /** Through any outage, because the client may keep its lease alive for other purposes. */
@@ -176,6 +196,11 @@ async function firstEvent(watch: OpenWatch, signal: JoinedSignal): Promise<void>
     if (!("events" in batch) || batch.events.length > 0) return;
     await watch.waitForChange(signal);
   }
+}
+
+/** The command was applied, but this member has got it in a snapshot, which has no responses. */
+function isLost({ cause }: Error): boolean {
+  return cause instanceof ResultLostError;
 }
 
 function placeIn(response: CommandResponse): Place {

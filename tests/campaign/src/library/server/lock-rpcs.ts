@@ -24,6 +24,11 @@ export async function acquire(client: Client): Promise<void> {
   const value = (): Uint8Array => bytesOf(`e${scene.nextId()}`);
   const isElection = dice.chance(60);
   const limitMs = dice.chance(60) ? dice.spreadWhole(50, 3000) : undefined;
+  const { snapshotsInstalled, member } = on.program;
+  const before = member?.store.revision ?? 0;
+  const isUntraceable = (): boolean =>
+    on.program.snapshotsInstalled !== snapshotsInstalled &&
+    (on.program.member?.store.compactedRevision ?? 0) > before;
   const { value: won } = await rpcs.call<Headed & { readonly leader?: object }>({
     method: isElection ? "Election/Campaign" : "Lock/Lock",
     request: { name: bytesOf(name), lease, value: value() },
@@ -31,7 +36,7 @@ export async function acquire(client: Client): Promise<void> {
     ...(dice.chance(70) ? { timeoutMs: limitMs } : { cancelMs: limitMs }),
     ...{ as, on },
   });
-  if (won === undefined) return followLeaving(scene, on.program, key);
+  if (won === undefined) return followLeaving(scene, on.program, key, isUntraceable);
   const [first] = keysAt(scene.truth, name, won.header.revision);
   const detail = (): string => `${key} at ${won.header.revision}, before ${first?.key}`;
   scene.judge.expect("Lock: the oldest key holds the name", first?.key === key, on.program, detail);
@@ -87,10 +92,16 @@ export async function observe({ rpcs, as, area }: Client): Promise<void> {
 }
 
 /** The member that had the call deletes its key, as soon as it can. */
-function followLeaving(scene: Scene, program: Program, key: string): void {
+function followLeaving(
+  scene: Scene,
+  program: Program,
+  key: string,
+  isUntraceable: () => boolean,
+): void {
   const stop = scene.demand(program, () => {
     if (!scene.calm.isFor(program, 2 * LAG_MS)) return;
-    const isGone = !scene.truth.keys.has(key);
+    const isGone =
+      !scene.truth.keys.has(key) || scene.judge.excuses("untraceable-waiter", isUntraceable());
     scene.judge.expect("Lock: a waiter that fails leaves the queue", isGone, program, () => key);
     stop();
   });
