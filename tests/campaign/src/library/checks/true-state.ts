@@ -34,6 +34,8 @@ interface Holder {
   /** The file that it has written last, by part. */
   readonly wrote: Map<Part, string>;
   hasInstalled: boolean;
+  /** A majority that has the true state, and the other code, has outvoted its state. */
+  isRejected: boolean;
 }
 
 export class TrueState {
@@ -107,13 +109,16 @@ export class TrueState {
     const alike = members.filter(({ member }) => member.state.stray === stray);
     this.isOverrun ||= stray !== 0 && 2 * alike.length > plan.members;
     holder.hasInstalled = true;
+    holder.isRejected = false;
     this.applied(program);
   }
 
   observed(program: Program, { kind, text }: MachineEvent): void {
+    if (kind === "differs" && text.includes("takes their copy")) this.#outvoted(program);
     if (kind !== "adopted") return;
     const part = text.startsWith("has taken the store") ? "store" : "state";
-    const { has, wrote } = this.#holderOf(program);
+    const holder = this.#holderOf(program);
+    const { has, wrote } = holder;
     const file = this.#filesOf(program).get(wrote.get(part) ?? "");
     this.#judge.expect(
       "members: a replaced state is kept",
@@ -126,7 +131,9 @@ export class TrueState {
     const isChanged = program.member?.machine.problems.some((one) => /its restart/.test(one.text));
     const mayTake = this.isChosen || part === "store" || isChanged !== true;
     this.#judge.expect("members: a changed replay isn't ready", mayTake, program, () => text);
-    const isLost = has[part] && !this.isHeldBy(program, part) && !this.isChosen;
+    const wasRejected = part === "state" && holder.isRejected;
+    if (part === "state") holder.isRejected = false;
+    const isLost = has[part] && !wasRejected && !this.isHeldBy(program, part) && !this.isChosen;
     const isKept =
       !isLost || this.#judge.excuses("removed-true-state", this.removed.has(program.node));
     this.#judge.expect("members: no repair replaces the true state", isKept, program, () => text);
@@ -164,6 +171,15 @@ export class TrueState {
     };
   }
 
+  /** Either effect of a changed command is right only until the cluster has decided for one. */
+  #outvoted(program: Program): void {
+    const { programs, plan } = this.#world;
+    const others = programs.filter(
+      (one) => one.isEdited !== program.isEdited && this.isHeldBy(one, "state"),
+    );
+    this.#holderOf(program).isRejected ||= 2 * others.length > plan.members;
+  }
+
   /** The exemption never covers the last file that has the true state. */
   #excusesRemoval({ node }: Program, name: string): boolean {
     const isKeptElsewhere = [...this.#files]
@@ -185,6 +201,7 @@ export class TrueState {
       has: { state: false, store: false },
       wrote: new Map(),
       hasInstalled: false,
+      isRejected: false,
     };
     this.#holders.set(program, holder);
     return holder;
