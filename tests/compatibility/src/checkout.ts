@@ -35,6 +35,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.5", "2e185e05"],
   ["0.6", "1427bb3e"],
   ["0.7", "3004150d"],
+  ["0.8", "ed12ba75"],
 ]);
 
 /** The releases that have fixtures. */

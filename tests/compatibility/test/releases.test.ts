@@ -24,7 +24,7 @@ function textOf(...path: readonly string[]): string {
 
 test("the releases are pinned", () => {
   const setsOf = (commit: string) => readdirSync(join(FIXTURES, commit, "stored")).length;
-  assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10, 11]);
+  assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10, 11, 12]);
 });
 
 /** Outputs by source text, so that a program that several releases share runs only once. */

@@ -45,6 +45,8 @@ export class Application implements Subject {
   readonly #hasSchedules: boolean;
   /** The processes make only a few calls each second. */
   readonly #isLight: boolean;
+  /** If set, all processes are workers that share this directory. */
+  readonly #sharedDir: string | undefined;
   readonly #records: Record[] = [];
   /** The unread answers of each process. */
   readonly #answers = new Map<string, unknown[]>();
@@ -53,17 +55,27 @@ export class Application implements Subject {
     site: Site,
     members: { [id: number]: string },
     snapshot: SnapshotPolicyOptions,
-    { isLight = false }: { readonly isLight?: boolean } = {},
+    {
+      isLight = false,
+      sharedDir,
+    }: { readonly isLight?: boolean; readonly sharedDir?: string } = {},
   ) {
     this.#isLight = isLight;
+    this.#sharedDir = sharedDir;
     this.#site = site;
     this.#members = members;
     this.#snapshot = snapshot;
     this.#hasSchedules = existsSync(join(site.checkouts.old, SCHEDULES));
     for (const release of ["old", "new"] as const) {
       stage(PROGRAM, site.checkouts[release], join(site.dir, release));
-      this.#launch(`${release}-client`, release, { members: Object.values(members) });
+      this.join(`${release}-client`, release);
     }
+  }
+
+  /** Starts a client, or a worker if there is a shared directory. */
+  join(name: string, release: Release): void {
+    const [sharedDir, snapshot] = [this.#sharedDir, this.#snapshot];
+    this.#launch(name, release, { members: Object.values(this.#members), sharedDir, snapshot });
   }
 
   start(id: number, release: Release, version = 1): void {
@@ -160,7 +172,7 @@ export class Application implements Subject {
     };
     await processes.stop("old-client", "SIGTERM");
     await retries("new");
-    this.#launch("old-client", "old", { members: Object.values(this.#members) });
+    this.join("old-client", "old");
     await retries("old");
   }
 

@@ -19,6 +19,7 @@ import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { upgradeRestored } from "./restored.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
+import { upgradeWorkers } from "./workers.ts";
 
 type Run = (site: Site) => Promise<readonly string[]>;
 
@@ -35,6 +36,7 @@ export const RUNS: ReadonlyMap<string, Run> = new Map<string, Run>([
   ["discovery", moveToDiscovery],
   ["replicas", upgradeReplicas],
   ["restored", upgradeRestored],
+  ["workers", upgradeWorkers],
 ]);
 
 export const upgrade: Command = {

@@ -40,6 +40,14 @@ export interface Contents {
   readonly map: readonly (readonly [string, number])[];
 }
 
-export type Request = "trouble" | "lead" | "throw" | "rest" | "contents" | "version" | "activate";
+export type Request =
+  | "trouble"
+  | "hosts"
+  | "lead"
+  | "throw"
+  | "rest"
+  | "contents"
+  | "version"
+  | "activate";
 
 export type Message = Seen | { readonly kind: "answer"; readonly value?: unknown };

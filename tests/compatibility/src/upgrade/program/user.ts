@@ -1,7 +1,7 @@
 /**
- * A member or a client that uses commands, a watch, a lock, jobs, schedules, keys with a TTL and a
- * map until it is told to rest. It runs with the packages of a release, too, so it uses only what
- * the older release has.
+ * A member, a client or a worker that uses commands, a watch, a lock, jobs, schedules, keys with a
+ * TTL and a map until it is told to rest. It runs with the packages of a release, too, so it uses
+ * only what the older release has.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,8 +13,8 @@ const JOB_MS = 250;
 const DATES = "dates";
 
 const [name = "", options = ""] = process.argv.slice(2);
-const { id, dir, members, snapshot, release, version, isLight, hasTimers, hasSchedules } =
-  JSON.parse(options);
+const { id, dir, members, snapshot, release, version, ...given } = JSON.parse(options);
+const { isLight, hasTimers, hasSchedules, sharedDir } = given;
 
 const first = machine({
   state: () => new Map<string, { times: number; value: string }>(),
@@ -51,7 +51,12 @@ const ledger = version === 2 ? second : first;
 
 const member =
   id === undefined ? undefined : await open({ id, dir, members, snapshot, machine: ledger });
-const cluster = member ?? (await connect({ members, machine: ledger }));
+// Releases before 0.8 have no `share` that a static import could name.
+const worker =
+  sharedDir === undefined
+    ? undefined
+    : await (await import("holdfast")).share({ dir: sharedDir, snapshot, machine: ledger });
+const cluster = member ?? worker ?? (await connect({ members, machine: ledger }));
 let isResting = false;
 
 const send = (message: Message): void => void process.send?.(message);
@@ -162,7 +167,8 @@ const loops = Promise.all([
 ]);
 
 const ANSWERS: { readonly [Name in Request]: () => unknown } = {
-  trouble: () => member?.status().trouble,
+  trouble: () => (member ?? worker)?.status().trouble,
+  hosts: () => worker?.status().host?.pid === process.pid,
   lead: () => member?.members.lead(member.status().id).then(() => "done", String),
   throw: () => cluster.do.throw().then(() => "no error", String),
   rest: () => {

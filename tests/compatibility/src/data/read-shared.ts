@@ -1,0 +1,37 @@
+/** Opens what `write-shared` has stored: with two workers, after a takeover, and with `open`. */
+
+import { type Cluster, open, share } from "holdfast";
+import { type FeeCommands, type FeeQueries, fees } from "./fees.ts";
+import { pretendDate, print } from "./surroundings.ts";
+
+const options = { dir: "shared", machine: fees() };
+
+async function printContents(
+  label: string,
+  cluster: Cluster<FeeCommands, FeeQueries>,
+): Promise<void> {
+  const [report] = await cluster.schedules.list();
+  print(label, {
+    fees: await cluster.ask.fees(),
+    count: (await cluster.kv.get("count"))?.value,
+    settings: [...(await cluster.map("settings"))],
+    migrationRuns: await cluster.once("migration", () => {}),
+    report: [report?.name, report?.runs, report?.failedRuns, report?.error],
+  });
+  await cluster.do.charge(1000);
+}
+
+pretendDate("2026-01-01T00:10Z");
+const host = await share(options);
+const worker = await share(options);
+await printContents("host", host);
+await printContents("worker", worker);
+for (const name of ["of the host", "of a worker"]) {
+  await using lease = await worker.lock(name);
+  print(`the lock ${name} is taken again`, lease.token > 0);
+}
+await host.close();
+await printContents("after a takeover", worker);
+await worker.close();
+await using member = await open(options);
+await printContents("open", member);
