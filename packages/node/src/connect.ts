@@ -37,6 +37,7 @@ import { warnOfVariables } from "./settings/mistakes.ts";
 import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { contexts } from "./system/contexts.ts";
+import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { requireRealTimers } from "./system/timers.ts";
@@ -128,7 +129,8 @@ async function openClient<S extends object, C extends object, Q extends object>(
       observe: (event) => clientLog.link(event),
     },
   );
-  return new ConnectedClient(parts);
+  const noteSchedule = scheduleNotes(members.toSorted().join());
+  return new ConnectedClient({ ...parts, platform: { ...parts.platform, noteSchedule } });
 }
 
 /** Opens what a client runs on. `link` says how it finds its members. */

@@ -123,6 +123,8 @@ export async function openParts<R, M extends Machine<R>>(
     // A trace file is not in the directory.
     throw error instanceof NodeConfigError ? error : namingOwner(error, disk.dir);
   }
+  // An idle member would otherwise go on answering reads from data that its successor changes.
+  void disk.lockLost?.then((error) => replica.status().state === "running" && replica.fail(error));
   // After twice this time without heartbeats, the others elect another leader.
   const stallMs = config.electionTimeoutMs / 2;
   const { signal } = settings;

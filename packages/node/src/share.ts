@@ -13,6 +13,7 @@ import {
   openClientParts,
 } from "./connect.ts";
 import { checkDiscover } from "./member/open-discovering.ts";
+import { WorkerNote } from "./member/worker-notes.ts";
 import { addressFlaw } from "./network/address.ts";
 import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
 import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
@@ -25,6 +26,7 @@ import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
+import { scheduleNotes } from "./system/declared-schedules.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
 type Settings = OpenOptions<object, object, object>;
@@ -105,7 +107,7 @@ async function openWorker<S extends object, C extends object, Q extends object>(
     },
   );
   const worker: Worker = new Worker(settings, parts.port, dialer, clientLog);
-  const client = new WorkerClient(parts, worker);
+  const client = new WorkerClient(parts, worker, settings.dir);
   await worker.started().catch(async (error: unknown) => {
     await client.close().catch(() => {});
     throw error;
@@ -154,11 +156,18 @@ function clientTlsOf(settings: WorkerSettings): TlsOptions | undefined {
 class WorkerClient<S, C extends object, Q extends object> extends ConnectedClient<S, C, Q> {
   readonly #worker: Worker;
 
-  constructor(parts: ClientParts<S, C, Q>, worker: Worker) {
-    const { platform } = parts;
+  constructor(parts: ClientParts<S, C, Q>, worker: Worker, dir: string) {
+    const note = new WorkerNote(dir, parts.platform);
+    const platform = {
+      ...parts.platform,
+      coworker: worker.coworker,
+      noteSchedule: scheduleNotes(dir),
+      onLeasesKept: note.touch,
+    };
     const onLeaseLost = (id: bigint, name: string): void =>
       worker.failures.leaseLost(id, name, platform.holder);
     const close = (waitMs: number): Promise<void> => {
+      note.close();
       const deadline = new Deadline(platform.clock, { timeoutMs: waitMs });
       return parts.close(waitMs).finally(() => worker.close(deadline.timeoutMs));
     };

@@ -475,6 +475,22 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/schedules.md",
     sentence: "If you bring it back before you have removed it, its missed times count.",
   },
+  "write-after-suspension": {
+    condition:
+      "there are no Unix sockets, and a container is suspended between the check of its mark and a write until another has taken over",
+    page: "reference/failures.md",
+    sentence: "If it was suspended just before a write, that one write can still damage the log.",
+  },
+  "unmarked-older-container": {
+    condition: "there are no Unix sockets, and one of two containers runs version 0.8 or older",
+    page: "reference/failures.md",
+    sentence: "Version 0.8 neither sees other containers there, nor is seen by them.",
+  },
+  "job-beside-member": {
+    condition: "no other worker accepts a run, or the attempt before it has failed",
+    page: "reference/schedules.md",
+    sentence: "unless no such worker exists or the attempt follows a failure",
+  },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
     page: "guide/tools.md",

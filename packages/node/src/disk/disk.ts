@@ -18,6 +18,7 @@ import {
 } from "./directory-lock.ts";
 import { asDiskError, attempt } from "./disk-error.ts";
 import { RealFile } from "./disk-file.ts";
+import { fenced } from "./fenced-file-system.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { namingOwner } from "./permissions.ts";
 import { readMany } from "./reading-thread.ts";
@@ -29,10 +30,12 @@ export interface DirectoryDisk extends Disk {
   /** Absolute path. */
   readonly dir: string;
   /**
-   * False if the file system has no Unix sockets. Then processes in other containers (network
-   * namespaces) can open the same directory.
+   * False if the file system has no Unix sockets. Then a process in another container (network
+   * namespace) can take the directory while this one is suspended.
    */
   readonly lockSpansContainers: boolean;
+  /** Resolves if that has happened. All changes and syncs then fail with this error. */
+  readonly lockLost?: Promise<Error> | undefined;
   /** Releases the directory. Open files stay usable, so close them first. */
   close(): Promise<void>;
 }
@@ -75,7 +78,7 @@ export async function openDiskOn(
     if (error instanceof DirectoryInUseError) throw error;
     throw asDiskError(`Cannot lock directory ${path}`, error);
   });
-  let fs = withReserve(fileSystem);
+  let fs = withReserve(fenced(fileSystem, lock));
   try {
     if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, path));
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
@@ -92,6 +95,7 @@ export async function openDiskOn(
 class RealDisk implements DirectoryDisk {
   readonly dir: string;
   readonly lockSpansContainers: boolean;
+  readonly lockLost: Promise<Error> | undefined;
   private readonly fs: ReservingFileSystem;
   private readonly lock: DirectoryLock;
   private readonly names: RealFile | undefined;
@@ -109,6 +113,7 @@ class RealDisk implements DirectoryDisk {
   ) {
     this.dir = dir;
     this.lockSpansContainers = lock.spansContainers;
+    this.lockLost = lock.fence?.lost;
     this.fs = fs;
     this.lock = lock;
     this.names = names;

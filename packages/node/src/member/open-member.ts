@@ -33,6 +33,7 @@ import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
 import { Announcer } from "../sharing/announcer.ts";
 import { contexts } from "../system/contexts.ts";
+import { scheduleNotes } from "../system/declared-schedules.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
@@ -43,6 +44,7 @@ import { aheadBytes, logCommandsFor, quotaWarning, usableBytes } from "./memory.
 import { forgetOwners, succeedOwners } from "./owners-file.ts";
 import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
+import { freeDeadWorkers } from "./worker-notes.ts";
 
 export interface MemberOptions<S, C, Q>
   extends Omit<NodeOptions<unknown>, "machine">,
@@ -89,7 +91,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const { machine: declared, ignoresCertificateNames, snapshot = {} } = options;
   const backups = backupsOf(options);
   const memoryBytes = usableBytes();
-  const platform = systemPlatform();
+  const platform = platformIn(options.dir);
   const application = new ApplicationHost();
   const observe: Observe = (event) => application.observe(event);
   const budget = budgetOf(options, memoryBytes);
@@ -163,7 +165,13 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     throw earlyFailure;
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
+  await freeDeadWorkers(disk.dir, member, node.members.list().length === 1);
   return running;
+}
+
+function platformIn(dir: string): ReturnType<typeof systemPlatform> {
+  // A `dir` that isn't text gets its own error later.
+  return { ...systemPlatform(), noteSchedule: scheduleNotes(resolve(String(dir))) };
 }
 
 /** The member works without the socket in its directory. */

@@ -6,14 +6,13 @@
  * copy may still be in use. Process ids prove nothing, as each container has its own.
  */
 
-import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import { existsSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LeaseOwner } from "@holdfast/cluster/internal";
 import { createForOwner } from "../disk/data-owner.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
+import { bootId, placeOf } from "../disk/place.ts";
 
 const FILE_NAME = "owners.txt";
 /** A process may end before it has freed the leases of the one before. */
@@ -61,22 +60,4 @@ function ownersIn(text: string, place: string): readonly LeaseOwner[] {
     const [, id, holder = "", at] = LINE.exec(line) ?? [];
     return at === place ? [{ holder, firstLeaseId: BigInt(`0x${id}`) }] : [];
   });
-}
-
-/** Differs on another machine, after a reboot, in a copy, and after a move. */
-function placeOf(dir: string, boot: string): string {
-  const { dev, ino } = statSync(dir, { bigint: true });
-  const place = `${boot} ${dev} ${ino} ${realpathSync(dir)}`;
-  return createHash("sha256").update(place).digest("hex").slice(0, 32);
-}
-
-/** Random for each start of a kernel. Throws if there is none. */
-function bootId(): string {
-  const id =
-    process.platform === "darwin"
-      ? execFileSync("/usr/sbin/sysctl", ["-n", "kern.bootsessionuuid"], { stdio: "pipe" })
-      : readFileSync("/proc/sys/kernel/random/boot_id");
-  // A container may mask the file with an empty one.
-  if (id.length < 32) throw new Error("The system has no boot id");
-  return id.toString();
 }

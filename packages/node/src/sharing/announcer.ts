@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { latch, settles } from "@holdfast/cluster/internal";
+import { latch, RunOffers, settles } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backgroundClock } from "../system/clock.ts";
 import type { FailureReport } from "./failures.ts";
@@ -44,6 +44,7 @@ const HELLO_LENGTH_MAX = 256 * 1024;
 
 export class Announcer {
   readonly #clock: Clock = backgroundClock();
+  readonly offers: RunOffers = new RunOffers(this.#clock);
   readonly #listeners = new Map<Socket, Listener>();
   #ownWorker: ((notice: Notice) => void) | undefined;
   #member: Announced | undefined;
@@ -98,11 +99,15 @@ export class Announcer {
 
   #add(socket: Socket): void {
     const listener: Listener = {};
+    const { pid } = process;
+    const offers = this.offers.connect((offer) => writeMessage(socket, { pid, rank: 0, offer }));
+    socket.once("close", offers.close);
     const onHello = (hello: Hello): void => {
       if (hello.dial !== undefined && this.#passOn(socket, hello.dial, stopReading)) return;
       listener.hello = hello;
+      if (hello.schedules) offers.hear(hello.schedules);
       // Workers report failures in reply to a notice, so a notice in return could start a loop.
-      if (hello.failures === undefined) this.#sendIn(0);
+      else if (hello.failures === undefined) this.#sendIn(0);
       else {
         this.count(hello.failures);
         this.#member?.explain?.(hello.failures);

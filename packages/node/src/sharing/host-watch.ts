@@ -5,7 +5,7 @@
  */
 
 import type { Socket } from "node:net";
-import { JoinedSignal, pause } from "@holdfast/cluster/internal";
+import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { userOf } from "../disk/directory-lock.ts";
@@ -21,6 +21,7 @@ export interface HostEvents {
   readonly onFree?: (forMs: number) => Promise<boolean>;
   /** `isSilent` has become true. */
   readonly onSilent?: () => void;
+  readonly onOffer?: (offer: RunOffer) => void;
   /** This user may not read the directory. */
   readonly onDenied?: (error: Error) => void;
 }
@@ -111,6 +112,7 @@ export class HostWatch {
     if (socket === undefined) return false;
     let isHeard = false;
     readMessages<Notice>(socket, (notice) => {
+      if (notice.offer) return this.#events.onOffer?.(notice.offer);
       isHeard = true;
       this.#heard();
       this.#events.onNotice(notice);

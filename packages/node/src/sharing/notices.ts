@@ -6,6 +6,7 @@
 
 import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
+import type { RunOffer, WorkerReply } from "@holdfast/cluster/internal";
 import type { Condition } from "@holdfast/member/internal";
 import type { NodeStatus } from "../observing/node-status.ts";
 import type { FailureReport } from "./failures.ts";
@@ -15,6 +16,7 @@ export interface Hello {
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
   readonly failures?: FailureReport;
+  readonly schedules?: WorkerReply;
   /**
    * Asks the host to pass this connection on to the member with this address. The sender waits for
    * one notice, which says whether that was done.
@@ -45,6 +47,8 @@ export interface Notice {
   readonly member?: MemberNotice | undefined;
   /** Absent if the receiver has the latest ones, or is not a candidate. */
   readonly metrics?: string | undefined;
+  /** If set, the other fields mean nothing. Only workers that have sent `schedules` get it. */
+  readonly offer?: RunOffer;
   /** From here on, the connection is like one to the member's port. Release 0.8 never says this. */
   readonly isPassedOn?: true;
 }

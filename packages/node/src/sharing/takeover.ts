@@ -9,6 +9,7 @@ import type { CloseOptions } from "@holdfast/cluster";
 import { latch } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs, isError } from "@holdfast/replica/internal";
+import { isOutOfReach } from "../disk/directory-lock.ts";
 import { isDenied } from "../disk/permissions.ts";
 import { type Member, type MemberParts, RunningMember } from "../member/running-member.ts";
 import { systemClock } from "../system/clock.ts";
@@ -94,6 +95,7 @@ export class Takeover {
     try {
       this.member = await this.#parts.open((error) => this.#onStopped(error));
     } catch (error) {
+      if (isOutOfReach(error)) this.#parts.onFailure(error);
       if (codeOf(error) === "DIR_IN_USE") return false;
       this.#onRefused(isError(error) ? error : new Error(String(error)));
       return true;

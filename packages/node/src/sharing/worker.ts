@@ -4,7 +4,13 @@
  */
 
 import type { CloseOptions } from "@holdfast/cluster";
-import { type ClientPort, type LinkEvent, latch, settles } from "@holdfast/cluster/internal";
+import {
+  type ClientPort,
+  Coworker,
+  type LinkEvent,
+  latch,
+  settles,
+} from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientLog } from "../clients/client-log.ts";
 import { otherOwnerOf } from "../disk/data-owner.ts";
@@ -40,6 +46,11 @@ const REPLACED =
 export class Worker {
   readonly route: Route;
   readonly failures: WorkerFailures = new WorkerFailures();
+  readonly coworker: Coworker = new Coworker({
+    clock: systemClock(),
+    send: (schedules) => this.#watch.greet({ schedules }),
+    offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
+  });
   readonly #settings: WorkerSettings;
   readonly #port: ClientPort;
   readonly #log: ClientLog;
@@ -82,6 +93,7 @@ export class Worker {
       onNotice: (notice) => this.#onNotice(notice),
       onFree: (forMs) => this.#takeover.onFree(forMs),
       onSilent: () => this.#useOthers(),
+      onOffer: (offer) => this.coworker.hear(offer),
       onDenied: (error) => this.#fail(error),
     });
   }
@@ -179,6 +191,7 @@ export class Worker {
 
   #onNotice(notice: Notice | undefined): void {
     const isNew = this.#notice?.member === undefined;
+    if (this.#notice === undefined) this.coworker.greet();
     this.#notice = notice;
     this.#metrics = notice?.metrics ?? this.#metrics;
     if (notice !== undefined) this.#takeover.noteHost(notice);

@@ -1,0 +1,92 @@
+/** Which worker runs a schedule, and the warning after a hot reload. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
+import { connect, open, share } from "holdfast";
+import { NO_LOG, PATIENT, SharedDirectory } from "./share-scene.ts";
+
+const OFTEN = { everyMs: 300 };
+const LATER = { nextRun: () => new Date("2100-01-01") };
+
+/** On a slow machine a worker may miss an offer, so the tests wait for a series of runs. */
+function runsIn(ran: readonly string[], name: string): Promise<void> {
+  const from = ran.length;
+  return eventually(`three runs in ${name}`, () =>
+    ran.slice(from).join().includes([name, name, name].join()),
+  );
+}
+
+test("schedules-8 runs leave the worker that runs the member, also after a takeover", async (t) => {
+  const [directory, ran] = [new SharedDirectory(t), [] as string[]];
+  const declaring = async (name: string) => {
+    const worker = await directory.start(name);
+    worker.schedule("dump", OFTEN, () => void ran.push(name));
+    return worker;
+  };
+  const first = await declaring("first");
+  await runsIn(ran, "first");
+  await declaring("second");
+  await runsIn(ran, "second");
+  await first.close();
+  await directory.untilHost("second");
+  const third = await declaring("third");
+  await runsIn(ran, "third");
+  await third.close();
+  await runsIn(ran, "second");
+});
+
+test("schedules-8 a task that works only beside the member is handed back less and less", async (t) => {
+  const [directory, ran] = [new SharedDirectory(t), [] as string[]];
+  const [host, other] = [await directory.start("host"), await directory.start("other")];
+  host.schedule("dump", OFTEN, () => void ran.push("host"), { retryMs: 0 });
+  const fail = (): never => assert.fail(`failure ${ran.push("other")}`);
+  other.schedule("dump", OFTEN, fail, { retryMs: 0 });
+  await eventually("the other worker has failed", () => ran.includes("other"));
+  await runsIn(ran, "host");
+});
+
+function warningsOf(t: TestContext) {
+  const warnings: string[] = [];
+  const warn = (_: object, text: string) => text.includes("schedule") && warnings.push(text);
+  return { warnings, options: { dir: tmpDir(t), log: { ...NO_LOG, warn } } };
+}
+
+const before = (): string => "before the edit";
+const after = (): string => "after the edit";
+
+test("two open handles that declare a schedule with different code get a warning", async (t) => {
+  for (const kind of ["share", "open", "connect"]) {
+    const { warnings, options } = warningsOf(t);
+    const members = await freeMembers(1);
+    await using first = await (kind === "share" ? share : open)({ ...options, members });
+    const again = () =>
+      kind === "connect"
+        ? connect({ members: Object.values(members), log: options.log })
+        : share({ ...options, members });
+    await using old = kind === "connect" ? await again() : first;
+    await using reloaded = await again();
+    old.schedule("report", LATER, before);
+    reloaded.schedule("report", LATER, after);
+    await reloaded.close();
+    assert.equal(warnings.length, 1, kind);
+    assert.match(`${warnings}`, /schedule "report" with different code .* close the old handle/);
+  }
+});
+
+test("the same code, an ended schedule and another directory get none", async (t) => {
+  const { warnings, options } = warningsOf(t);
+  const all = [await share(options), await share(options), await share(options)];
+  const [first, second, closed] = all;
+  const stop = new AbortController();
+  for (const one of all) one.schedule("same", LATER, () => one.kv.put("a", "", PATIENT));
+  first?.schedule("ended", LATER, before, { signal: stop.signal });
+  closed?.schedule("closed", LATER, before);
+  stop.abort();
+  await closed?.close();
+  for (const name of ["ended", "closed"]) second?.schedule(name, LATER, after);
+  await using elsewhere = await open({ ...options, dir: tmpDir(t) });
+  elsewhere.schedule("same", LATER, after);
+  for (const one of [...all, elsewhere]) await one.close();
+  assert.deepEqual(warnings, []);
+});
