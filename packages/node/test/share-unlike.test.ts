@@ -33,9 +33,7 @@ function dirOfUser(t: TestContext): SharedDirectory {
 function ofRootIn(dir: string): readonly string[] {
   const isOfRoot = (name: string) =>
     lstatSync(join(dir, name), { throwIfNoEntry: false })?.uid === 0;
-  return readdirSync(dir).filter(
-    (name) => !/lock(\.new|\.door)?-|lock\.\d/.test(name) && isOfRoot(name),
-  );
+  return readdirSync(dir).filter((name) => !/lock(\.new|\.door)?-/.test(name) && isOfRoot(name));
 }
 
 async function writesAgain(worker: Awaited<ReturnType<typeof startWorker>>): Promise<void> {

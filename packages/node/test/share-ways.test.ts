@@ -6,15 +6,18 @@ import { readdirSync, statSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { JoinedSignal } from "@holdfast/cluster/internal";
 import {
   CertificateAuthority,
   eventually,
   freeAddresses,
+  freePorts,
   isolated,
   tmpDir,
   whyNoNamespaces,
 } from "@holdfast/testkit";
 import { open } from "holdfast";
+import { throughDirectory } from "../src/sharing/directory-dialer.ts";
 import { NO_LOG as log, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts";
 
 const CONTAINER = [...isolated(), "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
@@ -61,6 +64,21 @@ describe("the way to the member", { concurrency: 3 }, () => {
     await once(stranger.resume(), "close");
 
     assert.equal(stranger.bytesRead, 0);
+  });
+
+  test("a hundred workers may be amid their handshakes at once", async (t) => {
+    const dir = tmpDir(t);
+    const warnings: string[] = [];
+    const warn = (_: object, text: string) => text.includes("too-many") && warnings.push(text);
+    await using member = await open({ dir, log: { ...log, warn } });
+    const detour = throughDirectory(dir, member.status().address);
+
+    const sockets = await Promise.all(
+      Array.from({ length: 100 }, () => detour(new JoinedSignal())),
+    );
+
+    for (const socket of sockets) (socket ?? assert.fail("It wasn't passed on")).destroy();
+    assert.deepEqual(warnings, []);
   });
 
   test("hot loops of the host's own calls need no socket, and cost nobody a lease", async (t) => {
@@ -117,5 +135,27 @@ describe("the way to the member", { concurrency: 3 }, () => {
     host.resume();
     await eventually("it has its member", () => late.status().host?.pid === host.pid);
     await late.kv.put("color", "blue", PATIENT);
+  });
+
+  test("with discovery, it finds the others by their name", async (t) => {
+    const [port] = await freePorts(1);
+    const first = `const { default: dns } = await import("node:dns");
+      const { lookup } = dns;
+      const found = [1, 2, 3].map((nth) => ({ address: "127.0.0." + nth, family: 4 }));
+      dns.lookup = (host, ...rest) =>
+        host === "visits.test" ? setImmediate(rest.at(-1), null, found) : lookup(host, ...rest);`;
+    const rest = `await cluster.kv.put("a", "b", { timeoutMs: 120_000 }); console.log("put");`;
+    const replicas = [1, 2, 3].map((id) => {
+      const listen = `127.0.0.${id}:${port}`;
+      return { id, listen, dir: tmpDir(t), discover: `visits.test:${port}` };
+    });
+    const start = (options = {}) => startWorker(t, options, { first, rest });
+    const hosts = await Promise.all(replicas.map(start));
+    for (const host of hosts) await host.prints(/put/);
+    hosts[0]?.pause();
+
+    const late = await start(replicas[0]);
+
+    await late.prints(/put/);
   });
 });

@@ -132,7 +132,7 @@ class RealNetwork implements TcpNetwork {
     this.calledWithinMs = calledWithinMs(options);
     this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
     for (const [id, address] of peers) this.peers.set(id, new Peer(id, [address]));
-    server.on("connection", (socket) => this.accept(socket));
+    server.on("connection", (socket) => this.onConnection(socket, true));
     // Accepting may still fail (EMFILE). Peers will connect again.
     server.on("error", () => {});
   }
@@ -296,7 +296,12 @@ class RealNetwork implements TcpNetwork {
     socket.once("close", () => this.sockets.delete(socket));
   }
 
+  /** The limit on handshakes is against strangers. After a takeover, all workers come at once. */
   accept(socket: Socket): void {
+    this.onConnection(socket, false);
+  }
+
+  private onConnection(socket: Socket, mayBeStranger: boolean): void {
     this.track(socket);
     const { receiver } = this;
     if (receiver === undefined || this.isCutOff || this.closing !== undefined) {
@@ -304,7 +309,7 @@ class RealNetwork implements TcpNetwork {
       return;
     }
     const { handshakesMax = HANDSHAKES_MAX } = this.options;
-    if (this.unknown.size >= handshakesMax)
+    if (mayBeStranger && this.unknown.size >= handshakesMax)
       oldestOfBusiestAddress(this.unknown)?.reject("too-many");
     const { handshakeMs, keepAliveMs, packetBytesMax, peerTimeoutMs } = this.limits;
     const connection = new Incoming(socket, {
@@ -323,7 +328,7 @@ class RealNetwork implements TcpNetwork {
       onClose: (ended) => this.onClose(ended),
     });
     this.connections.add(connection);
-    this.unknown.add(connection);
+    if (mayBeStranger) this.unknown.add(connection);
   }
 
   private onClient(socket: Socket, rest: Buffer, certificate: MemberCheck | undefined): void {
