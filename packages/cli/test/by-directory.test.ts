@@ -109,7 +109,7 @@ test("a directory never leads to another cluster, and looking changes nothing", 
   const dir = tmpDir(t);
   await using member = await open({ dir, log });
   await using other = await open({ dir: tmpDir(t), log });
-  // In a container, the member's loopback address is that of another program outside.
+  // A member of 0.8 serves only its port. In a container, that may be another program's outside.
   const own = (await findMember(dir, 60_000)) ?? assert.fail();
   const notice = () => ({ ...own, address: other.status().address });
   RunningMember.partsOf(member)?.announcer.announce({ notice, metrics: () => "" });

@@ -13,6 +13,7 @@ import {
   freeAddresses,
   freePorts,
   isolated,
+  runCli,
   tmpDir,
   whyNoNamespaces,
 } from "@holdfast/testkit";
@@ -30,11 +31,13 @@ describe("the way to the member", { concurrency: 3 }, () => {
   const skip = whyNoNamespaces();
 
   for (const kind of ["without TLS", "with TLS", "if sockets have no mode"]) {
-    test(`workers reach another container ${kind}`, { skip }, async (t) => {
+    test(`workers and commands reach another container ${kind}`, { skip }, async (t) => {
       const scene = new SharedDirectory(t);
       const [address = ""] = await freeAddresses(1);
       const tls = new CertificateAuthority(tmpDir(t)).sign("member");
       const options = kind === "with TLS" ? { tls, listen: address } : {};
+      const files = [`--tls-certificate=${tls.certificateFile}`, `--tls-key=${tls.keyFile}`];
+      const flags = kind === "with TLS" ? [...files, `--tls-ca=${tls.caFile}`] : [];
       const first = kind === "if sockets have no mode" ? NO_CHMOD : "";
       const host = await startWorker(
         t,
@@ -44,6 +47,12 @@ describe("the way to the member", { concurrency: 3 }, () => {
 
       const workers = await Promise.all([..."abc"].map((name) => scene.start(name, options)));
       await Promise.all(workers.map((worker, nth) => worker.kv.put(`key ${nth}`, "1", PATIENT)));
+      const cli = async (...args: string[]) => {
+        const { stdout, stderr } = await runCli(t, [...args, "--dir", scene.dir, ...flags]);
+        return stdout + stderr;
+      };
+      assert.equal(await cli("get", "key 2"), "1");
+      assert.match(await cli("status"), /leader/);
       assert.deepEqual([scene.hosts, host.stderr], [[], ""]);
 
       await host.kill();

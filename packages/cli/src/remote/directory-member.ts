@@ -1,6 +1,14 @@
 /** Finds the member that runs in a data directory on this machine, without taking its lock. */
 
-import { callAt, findMember, followMember, shown, tlsFor, userOf } from "holdfast/internal";
+import {
+  callAt,
+  findMember,
+  followMember,
+  reachThrough,
+  shown,
+  tlsFor,
+  userOf,
+} from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import { namingTlsFlags } from "./tls-flags.ts";
@@ -22,7 +30,9 @@ export async function memberIn(dir: string, tls: TlsOptions | undefined): Promis
   const { address, namedAddress, clusterId } = member;
   const unreached = (why: string): CliError =>
     new CliError(`A member runs in ${shown(dir)}, but ${why}`);
-  // A member in a container has its own loopback interface, so another cluster may answer here.
+  reachThrough(dir, address);
+  // A member of release 0.8 serves only its port. If that is in a container with its own loopback
+  // interface, another cluster may answer here.
   const status = await callAt(
     address,
     { call: "status" },
