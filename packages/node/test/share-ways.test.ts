@@ -1,4 +1,4 @@
-/** How workers reach the member: through its directory, in memory, or not at all while it is frozen. */
+/** How workers reach their member, and the other members while theirs is frozen. */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

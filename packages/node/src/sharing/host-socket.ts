@@ -40,7 +40,7 @@ export type LockedDirectory = Pick<DirectoryDisk, "dir" | "lockSpansContainers">
 const PREFIX = `${LOCK_PREFIX}.host-`;
 /** The name of the socket until it has its mode and owner, and forever if it gets no mode. */
 const DOOR_PREFIX = `${LOCK_PREFIX}.door-`;
-/** Ends the name if the host has called `share`. Unlike a notice, it can be read during a freeze. */
+/** Ends the name if the host is a worker. Unlike a notice, it can be read during a freeze. */
 const OF_WORKER = ".share";
 const SECRET_MS_MAX = 5000;
 

@@ -52,7 +52,7 @@ export class Takeover {
   /** Opens at `close`, or when the member stops. */
   #end: ReturnType<typeof latch> = latch();
   #isClosed = false;
-  /** The member has stopped. This process runs none again, unless the cause was a refused access. */
+  /** The member has stopped. This process runs none again, unless an access was refused. */
   #hasStopped = false;
   /** How often that was the cause. A member that starts well and then stops must back off, too. */
   #deniedStops = 0;
