@@ -27,11 +27,11 @@ const worker = await share(options);
 await printContents("host", host);
 await printContents("worker", worker);
 for (const name of ["of the host", "of a worker"]) {
-  await using lease = await worker.lock(name);
-  print(`the lock ${name} is taken again`, lease.token > 0);
+  print(`the lock ${name} is taken again`, await worker.lock(name, ({ token }) => token > 0));
 }
 await host.close();
 await printContents("after a takeover", worker);
 await worker.close();
-await using member = await open(options);
+const member = await open(options);
 await printContents("open", member);
+await member.close();

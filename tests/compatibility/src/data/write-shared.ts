@@ -1,6 +1,6 @@
 /**
  * Writes a directory that three workers have shared. The first has closed, and the second has taken
- * over. The other two end as a crash does, each with a lock. There is a snapshot, and a log after it.
+ * over. The other two end as a crash does, each with a lock. A log follows the snapshot.
  */
 
 import { share } from "holdfast";
