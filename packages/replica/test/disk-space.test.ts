@@ -324,6 +324,26 @@ test("space-2 a start on a full disk takes the space of the older snapshot, unle
   }
 });
 
+test("space-2 a start on a full disk removes the packs of no snapshot, if the log is whole", async () => {
+  for (const isWhole of [true, false]) {
+    await inCluster(ALONE, async (cluster) => {
+      await cluster.start(1);
+      await write(cluster, "x");
+      if (!isWhole) for (const _ of [1, 2]) await snapshotTwice(cluster);
+      cluster.crash(1);
+      const { disk } = cluster.member(1);
+      for (const name of disk.names()) if (name.endsWith(".snap")) await disk.remove(name);
+      const orphan = await disk.create(packName(7));
+      orphan.write(0, new Uint8Array(50_000));
+      await orphan.close();
+      disk.faults.fill(disk.usedBytes() - 40_000);
+      if (isWhole) await cluster.start(1);
+      else await assert.rejects(cluster.start(1));
+      assert.equal(disk.has(packName(7)), !isWhole);
+    });
+  }
+});
+
 test("space-2 a start needs no space for a copy of the last write, and may crash at any moment", async () => {
   for (let crashAfter = 1, isDone = false; !isDone; crashAfter++) {
     const replica = { ...ALONE.replica, segmentBytes: 100_000, preallocate: false };

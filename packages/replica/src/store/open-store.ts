@@ -104,7 +104,10 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
     await snapshots.close();
     throw new StoreIncompleteError("log", snapshots.damaged.at(-1)?.error);
   }
-  const walOptions = { ...options, identity: identity.directory };
+  // A first checkpoint that a crash has cut short may have left packs that fill the disk.
+  const onFullWithWholeLog = (): Promise<void> =>
+    snapshots.packs.removeUnlisted(() => snapshots.stored);
+  const walOptions = { ...options, identity: identity.directory, onFullWithWholeLog };
   const { wal, recovered, covered } = await withSpaceFrom(snapshots, (mayKeepInPlace) =>
     openLog(disk, { ...walOptions, mayKeepInPlace }, snapshots.newest()),
   );

@@ -87,6 +87,7 @@ export async function openWal(
   const tail = await writer.begin(segment).catch(async (error: unknown) => {
     if (!isFull(error)) throw error;
     await freeUnusedEnds(disk, back);
+    if (start.index === 0) await options.onFullWithWholeLog?.();
     // Only a member that runs can make space, with a snapshot.
     return await writer.begin({ ...segment, isUnallocated: true }).catch(async (again: unknown) => {
       if (!isFull(again) || !options.mayKeepInPlace || back.inPlace === undefined) throw again;

@@ -46,6 +46,8 @@ export interface WalOptions {
   readonly pauseWhenFull?: () => Promise<void>;
   /** @internal A start that has no space to copy the newest batch may leave it in its segment. */
   readonly mayKeepInPlace?: boolean;
+  /** @internal Called if a start finds the disk full, and the log has all entries from the first. */
+  readonly onFullWithWholeLog?: () => Promise<void>;
 }
 
 /** Where the records of a segment end, in bytes, and the sum over them (see `sumWith`). */
