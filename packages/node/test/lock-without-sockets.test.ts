@@ -69,6 +69,9 @@ test("a second container is refused, even while the first is blocked", { skip },
   const first = run(t, dir, `${PUT} setImmediate(() => ${block});`);
   await first.prints(/ready/);
   const marks = marksIn(dir);
+  const beats = new Set<string>();
+  const beat = (): string => readFileSync(join(dir, marks[0] ?? ""), "utf8");
+  await eventually("its thread has started", () => beats.add(beat()).size > 3);
   const message = new RegExp(`process ${first.child.pid} on .* in another container: .*Unix sock`);
   await assert.rejects(open({ dir, log: NO_LOG }), { code: "DIR_IN_USE", message });
   await assert.rejects(share({ dir, log: NO_LOG }), { code: "DIR_IN_USE", message });

@@ -1,6 +1,6 @@
 /**
  * Keeps scheduled tasks out of the worker that runs the member, which is the host (schedules-8). A
- * task that blocks the host's event loop would stop the member, and so cost all workers their locks.
+ * task that blocks the host's event loop would stop the member, and cost all workers their locks.
  *
  * Each worker tells the host which schedules it declares. When the host is about to begin a run, it
  * offers that run to those workers, and makes the first one that accepts the runner. An answer

@@ -54,8 +54,8 @@ export class Scheduler implements ScheduleHost {
   }
 
   /**
-   * See `Cluster.schedule`. `code` is the user's function, which `task` wraps. Throws `ConfigError`,
-   * or `NotDone` after `close`.
+   * See `Cluster.schedule`. `code` is the user's function, which `task` wraps. Throws
+   * `ConfigError`, or `NotDone` after `close`.
    */
   add(
     name: string,

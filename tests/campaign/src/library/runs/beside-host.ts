@@ -68,7 +68,7 @@ class BesideHost {
     this.#expectWithin(PROMPT_MS, attempts);
   }
 
-  /** One worker after the other is lost. One that is cut off from the cluster still accepts runs. */
+  /** One worker after the other is lost. One that is cut off still accepts runs. */
   async faults(): Promise<void> {
     const { cluster } = this.#schedule;
     const first = await this.#runner();
