@@ -259,7 +259,8 @@ export class OutgoingLane {
     this.socket = socket;
     this.options.track(socket);
     socket.setNoDelay(true);
-    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+    // Wine lacks one of the options of keepalive, and fails to connect if it is set earlier.
+    socket.once("connect", () => socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS));
     this.timer = setTimeout(() => this.fail(socket, dial.explain(NO_RESPONSE)), limits.handshakeMs);
     const reader = new HandshakeReader();
     socket.on("data", (piece: Buffer) => this.onData(socket, reader, piece));
