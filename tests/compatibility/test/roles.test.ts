@@ -1,0 +1,143 @@
+/**
+ * One set of scenarios on real processes for `open`, for the worker that runs the member, and for
+ * another worker. Where they differ, the reference must say so.
+ */
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { WORKING_TREE } from "../src/checkout.ts";
+import { SCENARIOS } from "./role-scenarios.ts";
+import { type Cast, castFor, ROLES, type Role } from "./role-scene.ts";
+
+interface Difference extends Record<Role, unknown> {
+  /** Pages of the reference, each with the words that describe the difference. */
+  readonly reference: Readonly<Record<string, RegExp>>;
+  /** It ends the subject, so what follows needs new processes. */
+  readonly endsSubject?: true;
+  readonly observe: (cast: Cast) => Promise<unknown>;
+}
+
+const DIFFERENCES: Record<string, Difference> = {
+  "only `open` has the calls of members": {
+    reference: { "api.md": /\[calls of members\]\(#calls-of-members-only\) need `open`/ },
+    open: ["peek", "explain", "members"],
+    host: [],
+    worker: [],
+    observe: ({ subject }) =>
+      subject.run(({ cluster }) => ["peek", "explain", "members"].filter((one) => one in cluster)),
+  },
+
+  "a validator has its caller's context only with `open`": {
+    reference: { "api.md": /A client's context doesn't reach the member/ },
+    open: "ann",
+    host: "none",
+    worker: "none",
+    observe: ({ subject }) =>
+      subject.run(({ cluster, tenant }) => tenant.run("ann", () => cluster.do.tenant(""))),
+  },
+
+  "a frozen process stops the other one if it runs the member": {
+    reference: { "api.md": /If it freezes, it keeps the directory/ },
+    open: "waits",
+    host: "waits",
+    worker: "goes on",
+    async observe({ role, subject, other }) {
+      await other.run(({ cluster }) => cluster.kv.put("a", "1"));
+      subject.program.pause();
+      // The short limit would make a slow machine look like a frozen member.
+      const timeoutMs = role === "worker" ? 120_000 : 1000;
+      const read = other.run(
+        ({ cluster }, timeoutMs) => cluster.kv.get("a", { timeoutMs }),
+        timeoutMs,
+      );
+      return await read
+        .finally(() => subject.program.resume())
+        .then(
+          () => "goes on",
+          ({ name }) => (name === "NotDone" ? "waits" : name),
+        );
+    },
+  },
+
+  "a restart after a kill frees the locks only with `open`": {
+    reference: {
+      "api.md": /The locks of a killed worker last until their TTL/,
+      "locks.md": /it frees its former names at once/,
+    },
+    open: "free",
+    host: "taken",
+    worker: "taken",
+    endsSubject: true,
+    async observe({ subject }) {
+      await subject.run(
+        async ({ cluster }) => void (await cluster.lock("a", { ttlMs: 3_600_000 })),
+      );
+      await subject.program.kill();
+      await subject.start();
+      const lease = await subject.run(async ({ cluster }) => (await cluster.tryLock("a"))?.token);
+      return lease === undefined ? "taken" : "free";
+    },
+  },
+
+  "`close` ends tasks and frees their names, and with `open` it ends the member": {
+    reference: { "api.md": /When that process ends, .{0,60}takes over/ },
+    open: "after a restart",
+    host: "at once",
+    worker: "at once",
+    endsSubject: true,
+    async observe({ role, subject, other }) {
+      await subject.run(({ cluster, note, aborted }) => {
+        const task = async ({ signal }: { signal: AbortSignal }) => {
+          note("leads");
+          await aborted(signal);
+          note("stops");
+        };
+        void cluster.lead("poller", task, { ttlMs: 3_600_000 });
+      });
+      await subject.notes("leads");
+      await subject.run(({ cluster }) => cluster.close());
+      await subject.notes("stops");
+      await assert.rejects(
+        subject.run(({ cluster }) => cluster.kv.get("a")),
+        { name: "NotDone", reason: "closed" },
+      );
+      const isServed = await other
+        .run(
+          ({ cluster }, timeoutMs) => cluster.kv.list("a", { timeoutMs }),
+          role === "open" ? 1000 : 120_000,
+        )
+        .catch(() => false);
+      if (!isServed) await subject.start();
+      assert.equal(await other.run(({ cluster }) => cluster.lock("poller", () => "free")), "free");
+      return isServed ? "at once" : "after a restart";
+    },
+  },
+};
+
+describe("the roles", { concurrency: ROLES.length }, () => {
+  for (const role of ROLES) {
+    test(`as ${role}`, { concurrency: 1 }, async (t) => {
+      const first = await castFor(t, role);
+      for (const [what, play] of Object.entries(SCENARIOS)) await t.test(what, () => play(first));
+      let usable: Cast | undefined = first;
+      for (const [what, difference] of Object.entries(DIFFERENCES)) {
+        const cast: Cast = usable ?? (await castFor(t, role));
+        await t.test(what, async () => {
+          assert.deepEqual(await difference.observe(cast), difference[role]);
+        });
+        usable = difference.endsSubject ? undefined : cast;
+      }
+    });
+  }
+});
+
+test("the reference has each difference between the roles", () => {
+  for (const [what, { reference }] of Object.entries(DIFFERENCES)) {
+    for (const [page, words] of Object.entries(reference)) {
+      const text = readFileSync(join(WORKING_TREE, "docs/reference", page), "utf8");
+      assert.ok(words.test(text.replaceAll("\n", " ")), `${page} doesn't say that ${what}`);
+    }
+  }
+});
