@@ -67,10 +67,10 @@ Runs the given benchmarks, or all except those that
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
   build a release to compare with (--from VERSION, default 0.6): release
---from VERSION also adds that release to clients, grpc, growth and puts.
+--from VERSION also adds that release to clients, workers, grpc, growth and puts.
 --redis FILE adds redis-server to clients and workers.
 --postgres DIR adds the Postgres with initdb in DIR to clients.
---scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
+--scale SHARE makes workers, growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release or minority that have these words, such as client,ask,64.
   For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.

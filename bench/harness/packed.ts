@@ -30,9 +30,14 @@ export async function serverCommand(name: string, dir: string): Promise<readonly
     console.log(await etcdVersion());
     return [ETCD];
   }
+  return [...(await installVersion(name, join(dir, `installed-${name}`))), "serve"];
+}
+
+/** Like `installPacked`, for this code, whose name is `holdfast`, or for a release. */
+export async function installVersion(name: string, dir: string): Promise<readonly string[]> {
   const checkout = name === "holdfast" ? WORKING_TREE : await buildRelease(name);
   // A release is built without the tools that pack it.
   const build = ["node_modules/typescript/bin/tsc", "-b", "tools"];
   if (checkout !== WORKING_TREE) execFileSync(process.execPath, build, { cwd: checkout });
-  return [...installPacked(join(dir, `installed-${name}`), checkout), "serve"];
+  return installPacked(dir, checkout);
 }

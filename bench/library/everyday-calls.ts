@@ -34,10 +34,15 @@ export function holdfastCalls(cluster: Cluster<typeof COUNTER.commands>): Calls 
 }
 
 /** `module` is the path of `ioredis`. */
-export function redisCalls(module: string, url: string): Calls {
+export function redisCalls(
+  module: string,
+  url: string,
+  { hasReplica = true }: { readonly hasReplica?: boolean } = {},
+): Calls {
   const redis = new (load(module))(url);
   // The write and its WAIT share one round trip.
   const write = async (...command: readonly (string | number)[]): Promise<void> => {
+    if (!hasReplica) return assert(await redis.call(...command), "Redis has not written");
     const [[error, result], [, replicas]] = await redis.pipeline([command, ["wait", 1, 0]]).exec();
     assert(result && replicas === 1, error ?? "Redis has not written to both servers");
   };

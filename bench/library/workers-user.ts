@@ -1,10 +1,10 @@
-/** A process for `workers.ts`. It takes one role, and then writes a key whenever it is asked. */
+/** A process for `workers.ts`. It takes one role, and then makes calls whenever it is asked. */
 
-import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import type * as Holdfast from "holdfast";
 import { median } from "../harness/statistics.ts";
+import { type CallName, type Calls, holdfastCalls, redisCalls } from "./everyday-calls.ts";
 
 export type Request =
   /** `place` is a directory or an address. The time includes the first call. */
@@ -12,7 +12,7 @@ export type Request =
   /** The time lasts from the kill to the answer to the next call. */
   | { readonly kill: number }
   /** The time is the median. */
-  | { readonly calls: number; readonly pauseMs: number };
+  | { readonly call: CallName; readonly count: number; readonly pauseMs: number };
 
 export interface Reply {
   readonly ms: number;
@@ -23,28 +23,30 @@ export interface Reply {
 const [, , holdfastFile = "", redisFile = ""] = process.argv;
 const { connect, open, share }: typeof Holdfast = await import(pathToFileURL(holdfastFile).href);
 let worker: Awaited<ReturnType<typeof share>> | undefined;
-let call: () => Promise<unknown>;
+let calls: Calls;
 
-async function callFor(role: string, place: string): Promise<typeof call> {
-  if (role === "redis") {
-    const redis = new (createRequire(import.meta.url)(redisFile))(place);
-    return () => redis.set("key", "value");
-  }
+/** All calls use the same few keys, so that the store doesn't grow. */
+const KEYS = 100;
+
+async function callsFor(role: string, place: string): Promise<Calls> {
+  if (role === "redis") return redisCalls(redisFile, place, { hasReplica: false });
   if (role === "share") worker = await share({ dir: place });
-  const { kv } =
+  const cluster =
     worker ?? (await (role === "open" ? open({ dir: place }) : connect({ members: [place] })));
-  return () => kv.put("key", "value");
+  // It has no machine, so this benchmark leaves out `do`.
+  return holdfastCalls(cluster as never);
 }
 
 async function measure(request: Request): Promise<number> {
   const times: number[] = [];
-  const { calls, pauseMs } = "calls" in request ? request : { calls: 1, pauseMs: 0 };
-  for (let nth = 0; nth < calls; nth++) {
+  const { call, count, pauseMs } =
+    "call" in request ? request : ({ call: "put", count: 1, pauseMs: 0 } as const);
+  for (let nth = 0; nth < count; nth++) {
     if (pauseMs > 0) await sleep(pauseMs);
     const began = performance.now();
-    if ("role" in request) call = await callFor(request.role, request.place);
+    if ("role" in request) calls = await callsFor(request.role, request.place);
     if ("kill" in request) process.kill(request.kill, "SIGKILL");
-    await call();
+    await calls[call](nth % KEYS);
     times.push(performance.now() - began);
   }
   return median(times);

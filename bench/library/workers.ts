@@ -1,4 +1,4 @@
-/** What `share` costs: the pause when its host is killed, a call, and a worker that waits. */
+/** What `share` costs: the pause when its host is killed, calls, and a worker that waits. */
 
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -7,18 +7,34 @@ import { ProgramGroup } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
 import { REDIS, startRedis } from "../harness/databases.ts";
 import { installClient } from "../harness/npm-client.ts";
-import { installPacked } from "../harness/packed.ts";
+import { installVersion } from "../harness/packed.ts";
 import { residentBytes, usedUs } from "../harness/process-usage.ts";
 import { handOver, printComparison, type Row } from "../harness/report.ts";
+import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 import type { Reply, Request } from "./workers-user.ts";
 
 type User = Reply & { readonly child: Child<Request, Reply> };
-type Start = (role: "open" | "share" | "connect" | "redis", place: string) => Promise<User>;
+type Users = Readonly<Record<string, User>>;
 
-const ROUNDS = 15;
-const IDLE_MS = 30_000;
+/** This code or a release, installed, with a data directory of its own. */
+interface Version {
+  readonly name: string;
+  readonly start: (role: "open" | "share" | "connect" | "redis", place?: string) => Promise<User>;
+}
+
+const RELEASE = process.env["RELEASE"] ?? "";
+const ROUNDS = scaled(30);
+const WARM_UP_CALLS = scaled(6000);
+const IDLE_MS = scaled(30_000);
+/** The puts come first, because a get needs their keys. */
+const LOADS = [
+  ["a warm put", { call: "put", count: 100, pauseMs: 0 }],
+  ["a warm get", { call: "get", count: 100, pauseMs: 0 }],
+  ["a warm lock", { call: "lock", count: 100, pauseMs: 0 }],
+  ["a put every 30 ms", { call: "put", count: 10, pauseMs: 30 }],
+] as const;
 const rows: Row[] = [];
 
 function report(title: string, figures: Readonly<Record<string, number>>, target = ""): void {
@@ -26,43 +42,69 @@ function report(title: string, figures: Readonly<Record<string, number>>, target
   rows.push({ title, ...figures });
 }
 
-/** Both start a member in a process that has loaded Holdfast, after one that wasn't closed. */
-async function measurePause(start: Start, dir: string): Promise<void> {
-  const [pauses, opens]: [number[], number[]] = [[], []];
+/** Lets the measurements take turns, each round beginning with another, and returns the medians. */
+async function inTurns(
+  measurements: readonly (readonly [name: string, measure: () => Promise<number>])[],
+): Promise<Readonly<Record<string, number>>> {
+  const series = measurements.map(([name, measure]) => ({ name, measure, times: [] as number[] }));
   for (let round = 0; round < ROUNDS; round++) {
-    const host = await start("share", dir);
-    // The newest worker takes over, so this caller has to find it.
-    const caller = await start("share", dir);
-    const others = [await start("share", dir), await start("share", dir)];
-    pauses.push((await caller.child.ask({ kill: host.child.pid })).ms);
-    for (const { child } of [host, caller, ...others]) await child.stop();
-    const { child, ms } = await start("open", dir);
-    opens.push(ms);
-    await child.stop();
-  }
-  const figures = { share: median(pauses), "open and a first call": median(opens) };
-  report("pause after kill -9 of the host, ms", figures, "target: a ratio of at most 2");
-}
-
-async function measureCalls(users: Readonly<Record<string, User>>): Promise<void> {
-  for (const [title, request] of [
-    ["a put every 30 ms, ms", { calls: 10, pauseMs: 30 }],
-    ["a put in a tight loop, ms", { calls: 100, pauseMs: 0 }],
-  ] as const) {
-    const series = Object.entries(users).map(([name, { child }]) => ({
-      name,
-      child,
-      times: [] as number[],
-    }));
-    for (let round = 0; round < 2 * ROUNDS; round++) {
-      for (const { child, times } of series) times.push((await child.ask(request)).ms);
+    const first = round % series.length;
+    for (const { measure, times } of [...series.slice(first), ...series.slice(0, first)]) {
+      times.push(await measure());
     }
-    const figures = Object.fromEntries(series.map(({ name, times }) => [name, median(times)]));
-    report(title, figures, "target: at most 1.2 times connect");
   }
+  return Object.fromEntries(series.map(({ name, times }) => [name, median(times)]));
 }
 
-async function measureWaiting(users: Readonly<Record<string, User>>): Promise<void> {
+async function takeoverMs({ start }: Version): Promise<number> {
+  const host = await start("share");
+  // The newest worker takes over, so this caller has to find it.
+  const caller = await start("share");
+  const others = [await start("share"), await start("share")];
+  const { ms } = await caller.child.ask({ kill: host.child.pid });
+  for (const { child } of [host, caller, ...others]) await child.stop();
+  return ms;
+}
+
+/** As in a takeover, a process that has loaded Holdfast starts a member that wasn't closed. */
+async function openMs({ start }: Version): Promise<number> {
+  const { child, ms } = await start("open");
+  await child.stop();
+  return ms;
+}
+
+async function measurePause(current: Version, release: Version | undefined): Promise<void> {
+  const figures = await inTurns([
+    ["share", () => takeoverMs(current)],
+    ["open and a first call", () => openMs(current)],
+    ...(release === undefined ? [] : [[release.name, () => takeoverMs(release)] as const]),
+  ]);
+  const target = "target: 2 times open, 1.15 times the last release";
+  report("pause after kill -9 of the host, ms", figures, target);
+}
+
+/** The first of the users is compared with the others. */
+async function measureCalls(place: string, users: Users, target: string): Promise<void> {
+  const lines: [string, number[]][] = [];
+  for (const [load, request] of LOADS) {
+    const count = Math.max(request.count, request.pauseMs > 0 ? 0 : WARM_UP_CALLS);
+    for (const { child } of Object.values(users)) await child.ask({ ...request, count });
+    const figures = await inTurns(
+      Object.entries(users).map(([name, { child }]) => [
+        name,
+        async () => (await child.ask(request)).ms,
+      ]),
+    );
+    // A get takes less than a tenth of a millisecond.
+    const us = Object.entries(figures).map(([name, ms]) => [name, 1000 * ms] as const);
+    const title = `${load} in ${place}, µs`;
+    lines.push([title, us.map(([, figure]) => figure)]);
+    rows.push({ title, ...Object.fromEntries(us) });
+  }
+  printComparison(target, Object.keys(users), lines);
+}
+
+async function measureWaiting(users: Users): Promise<void> {
   const ofEach = (read: (pid: number, name: string) => number): Record<string, number> =>
     Object.fromEntries(
       Object.entries(users).map(([name, { child }]) => [name, read(child.pid, name)]),
@@ -81,28 +123,37 @@ async function measureWaiting(users: Readonly<Record<string, User>>): Promise<vo
   );
 }
 
-await inScratchDirectory(async (dir) => {
-  installPacked(join(dir, "project"));
-  const holdfast = createRequire(join(dir, "project/")).resolve("holdfast");
+async function versionIn(dir: string, name: string): Promise<Version> {
+  const project = join(dir, name);
+  await installVersion(name, project);
+  const holdfast = createRequire(`${project}/`).resolve("holdfast");
   const files = [holdfast, REDIS && installClient("ioredis@5.9.2")];
-  const start: Start = async (role, place) => {
+  const data = join(project, "data");
+  const start: Version["start"] = async (role, place = data) => {
     const child = new Child<Request, Reply>("workers-user.js", files, import.meta.url);
     return { child, ...(await child.ask({ role, place })) };
   };
-  const data = join(dir, "data");
+  return { name, start };
+}
+
+await inScratchDirectory(async (dir) => {
+  const current = await versionIn(dir, "holdfast");
+  const release = RELEASE === "" ? undefined : await versionIn(dir, RELEASE);
   console.log("workers: processes that share one directory");
-  await measurePause(start, data);
-  const host = await start("share", data);
-  const clients = {
-    share: await start("share", data),
-    connect: await start("connect", String(host.address)),
-  };
-  await measureWaiting({ ...clients, host });
+  await measurePause(current, release);
+  const [host, worker] = [await current.start("share"), await current.start("share")];
+  const connect = await current.start("connect", String(host.address));
+  await measureWaiting({ worker, connect, host });
   const databases = new ProgramGroup();
   const url = REDIS && (await startRedis(databases, dir, { hasReplica: false }));
-  const users = { ...clients, ...(url && { Redis: await start("redis", url) }), host };
-  await measureCalls(users);
-  for (const { child } of Object.values(users)) await child.stop();
+  const redis: Users = url === "" ? {} : { Redis: await current.start("redis", url) };
+  const ofRelease = async (): Promise<Users> =>
+    release === undefined ? {} : { [release.name]: await release.start("share") };
+  const hosts = { host, ...redis, ...(await ofRelease()) };
+  const workers = { worker, ...redis, ...(await ofRelease()), connect };
+  await measureCalls("the host", hosts, "target: put and get 1.5 times Redis");
+  await measureCalls("a worker", workers, "target: 1.2 times connect");
+  for (const { child } of new Set([hosts, workers].flatMap(Object.values))) await child.stop();
   await databases.killAll();
   handOver(rows);
 });
