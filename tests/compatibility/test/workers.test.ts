@@ -31,7 +31,11 @@ test("the journal of the workers shows each broken promise", (t) => {
   for (const [text, problem] of [
     ["1 applied, 2 applied", /Two members/],
     ["1 applied, 1 ending, 2 applied, 2 ending, 1 applied", /Two members/],
-    ["1 entered, 2 entered, 1 left", /held the lock/],
+    ["1 entered 1, 2 entered 2, 1 left", /held the lock/],
+    ["1 entered 1, 1 ending, 2 entered 2", /held the lock/],
+    ["1 entered 1, 2 blocks, 2 entered 2", /held the lock/],
+    ["1 entered 2, 1 ending killed, 2 entered 1", /fencing token/],
+    ["1 ran 1000, 2 blocks, 2 ran 1000", /Missed or repeated/],
     ["1 ran 1000, 1 ending, 2 ran 3000", /Missed or repeated/],
     ["1 ran 1000, 2 ran 1000", /Missed or repeated/],
     ["1 failed", /failed/],
@@ -40,4 +44,5 @@ test("the journal of the workers shows each broken promise", (t) => {
   }
   assert.throws(() => journalOf("1 acknowledged a 1").checkWrites(["b"]), /is lost/);
   assert.throws(() => journalOf("1 acknowledged a 1").checkWrites(["a", "a"]), /twice/);
+  assert.throws(() => journalOf("1 rejected a NotDone").checkWrites(["a"]), /after NotDone/);
 });

@@ -26,6 +26,7 @@ import { runIsolated } from "./replicas/isolated.ts";
 import { runRunners } from "./runners.ts";
 import { runRuntimes } from "./runtimes.ts";
 import { Scene } from "./scene.ts";
+import { runWindows } from "./windows.ts";
 import { runWorkers } from "./workers/workers.ts";
 
 interface Suite {
@@ -45,7 +46,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   sveltekit: { needs: [], run: runSveltekit },
   runners: { needs: [], run: runRunners },
   runtimes: { needs: [], run: runRuntimes },
-  workers: { needs: [], run: runWorkers },
+  windows: { needs: ["wine", "wine64"], run: runWindows },
+  workers: { needs: ["iproute2"], run: runWorkers },
   prometheus: { needs: [], run: runAlerts },
   nginx: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, NGINX) },
   haproxy: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, HAPROXY) },

@@ -1,7 +1,7 @@
 /** Installs the programs that are missing. */
 
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync } from "node:fs";
 import { machine } from "node:os";
 import { dirname, join } from "node:path";
 import { CliError, printLine } from "@holdfast/cli/internal";
@@ -10,10 +10,18 @@ import type { Scene } from "./scene.ts";
 
 const KUBERNETES = "kubernetes-server=1.34";
 
-/** Returns the path of the packed `holdfast`. */
-export async function packedProduct(scene: Scene): Promise<string> {
-  const pack = join(WORKING_TREE, "tools/dist/src/pack.js");
-  const { isOk, stdout, output } = await scene.run(process.execPath, [pack, "packs"]);
+/** Packs a built checkout into a folder of the scene, and returns the path of its `holdfast`. */
+export async function packedProduct(
+  scene: Scene,
+  checkout: string = WORKING_TREE,
+  folder = "packs",
+): Promise<string> {
+  // The script does nothing if its path leads through a symbolic link.
+  const pack = join(realpathSync(checkout), "tools/dist/src/pack.js");
+  // A release is built without the tools that pack it.
+  const build = ["node_modules/typescript/bin/tsc", "-b", "tools"];
+  if (!existsSync(pack)) install(process.execPath, build, checkout);
+  const { isOk, stdout, output } = await scene.run(process.execPath, [pack, folder]);
   if (!isOk) throw new CliError(`Packing has failed: ${output}`);
   return stdout.slice(0, stdout.indexOf("\n"));
 }

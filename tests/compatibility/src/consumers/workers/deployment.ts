@@ -6,12 +6,12 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli/internal";
 import { eventually, isAlive, sleep } from "@holdfast/testkit";
-import { machine, nextVersion, open } from "holdfast";
 import { userOf } from "holdfast/internal";
 import { save } from "../project.ts";
 import type { Scene } from "../scene.ts";
 import { Journal, type Release } from "./journal.ts";
 import type { Manager } from "./managers.ts";
+import { savedWrites } from "./saved-writes.ts";
 
 interface Plan extends Pick<Release, "patienceMs"> {
   readonly kills: number;
@@ -132,13 +132,7 @@ export class Deployment {
     await eventually("the schedule is up to date", () => lastDue() >= now);
     await this.#manager.scale(0);
     await this.#untilClosed(workers);
-    // A replay with these commands rebuilds nothing, so the writes can only be in a saved state.
-    const commands = { append1: () => 0, append2: () => 0 };
-    const first = machine({ state: (): string[] => [], commands, queries: { all: (ids) => ids } });
-    const dir = join(this.#scene.dir, "data");
-    const log = { debug() {}, info() {}, warn() {}, error() {} };
-    await using member = await open({ dir, log, machine: nextVersion(first, {}) });
-    this.#journal.checkWrites(await member.ask.all());
+    this.#journal.checkWrites(await savedWrites(join(this.#scene.dir, "data")));
   }
 
   async #untilClosed(workers: readonly number[]): Promise<void> {

@@ -1,7 +1,7 @@
 /** Reads and judges the file to which all workers append. Its order is that of real time. */
 
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync } from "node:fs";
+import { appendFileSync, closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 
 /** Which code a worker has at its start. */
@@ -12,13 +12,19 @@ export interface Release {
 }
 
 export interface Note {
-  /** `ending` is written before a worker closes or is killed. Only a member has `applied`. */
+  /**
+   * `ending` is written before a worker closes or is killed. Only a member has `hosts` and
+   * `applied`. `lost` is about a worker's own lock, and `blocks` begins a job that outlasts a TTL.
+   */
   readonly kind:
-    | ("ready" | "ending" | "closed" | "warned" | "failed")
-    | ("applied" | "acknowledged" | "entered" | "left" | "ran");
+    | ("started" | "ready" | "ending" | "closed" | "warned" | "failed")
+    | ("hosts" | "applied" | "acknowledged" | "rejected" | "unknown")
+    | ("entered" | "left" | "lost" | "ran" | "blocks" | "unblocked");
   readonly pid: number;
   readonly values: readonly (string | number)[];
 }
+
+const KILLED = "killed";
 
 export class Journal {
   readonly #file: string;
@@ -31,13 +37,16 @@ export class Journal {
   }
 
   get notes(): readonly Note[] {
-    const bytes = readFileSync(this.#file);
+    const file = openSync(this.#file, "r");
+    const buffer = Buffer.alloc(fstatSync(file).size - this.#readBytes);
+    const bytes = buffer.subarray(0, readSync(file, buffer, { position: this.#readBytes }));
+    closeSync(file);
     const end = bytes.lastIndexOf("\n") + 1;
-    for (const line of bytes.toString("utf8", this.#readBytes, end).split("\n").slice(0, -1)) {
+    for (const line of bytes.toString("utf8", 0, end).split("\n").slice(0, -1)) {
       // A kill can cut a write short, and the next note then continues its line.
       this.#notes.push(JSON.parse(line.slice(line.lastIndexOf('{"kind'))));
     }
-    this.#readBytes = end;
+    this.#readBytes += end;
     return this.#notes;
   }
 
@@ -55,50 +64,83 @@ export class Journal {
     return [...new Set(this.of(kind, from).map(({ pid }) => pid))];
   }
 
+  add({ kind, pid, values }: Note): void {
+    appendFileSync(this.#file, `${JSON.stringify({ kind, pid, values })}\n`);
+  }
+
+  noteKill(pid: number): void {
+    this.add({ kind: "ending", pid, values: [KILLED] });
+  }
+
   kill(pid: number): void {
-    appendFileSync(this.#file, `${JSON.stringify({ kind: "ending", pid, values: [] })}\n`);
+    this.noteKill(pid);
     process.kill(pid, "SIGKILL");
   }
 
   /** `ids` is the final state. */
   checkWrites(ids: readonly string[]): void {
-    assert.equal(new Set(ids).size, ids.length, "A write was applied twice");
+    const applied = new Set(ids);
+    assert.equal(applied.size, ids.length, "A write was applied twice");
     for (const { values } of this.of("acknowledged")) {
       assert.equal(ids[Number(values[1]) - 1], values[0], "An acknowledged write is lost");
+    }
+    for (const { values } of this.of("rejected")) {
+      assert.ok(!applied.has(String(values[0])), `A write was applied after ${values[1]}`);
     }
   }
 
   check(): void {
     assert.deepEqual(this.of("failed"), []);
-    this.#checkAlone("applied", "Two members have run at once");
-    this.#checkAlone("entered", "Two workers have held the lock");
+    this.#checkMembers();
+    this.#checkHolders();
+    this.#checkRuns();
+  }
+
+  #checkRuns(): void {
     const ended = new Set<number>();
     let last: Note | undefined;
+    let isLastBlocked = false;
     for (const note of this.notes) {
       if (note.kind === "ending") ended.add(note.pid);
+      // A run whose end isn't recorded yet is repeated if its worker blocks beyond the TTL.
+      if (note.kind === "blocks" && note.pid === last?.pid) isLastBlocked = true;
       if (note.kind !== "ran") continue;
       const stepMs = last === undefined ? 1000 : Number(note.values[0]) - Number(last.values[0]);
-      const wasCutOff = stepMs === 0 && ended.has(Number(last?.pid));
+      const wasCutOff = stepMs === 0 && (isLastBlocked || ended.has(Number(last?.pid)));
       assert.ok(
         stepMs === 1000 || wasCutOff,
         `Missed or repeated: ${JSON.stringify([last, note])}`,
       );
-      last = note;
+      [last, isLastBlocked] = [note, false];
     }
   }
 
-  /** A worker follows another only once that has left or is ending, and then it never returns. */
-  #checkAlone(kind: "applied" | "entered", problem: string): void {
+  /** A member follows another only once that is ending, and the earlier one never returns. */
+  #checkMembers(): void {
     const [ended, replaced] = [new Set<number>(), new Set<number>()];
-    let owner: number | undefined;
-    for (const { kind: seen, pid } of this.notes) {
-      if (seen === "ending") ended.add(pid);
-      if (seen === "left" && kind === "entered" && pid === owner) owner = undefined;
-      if (seen !== kind || pid === owner) continue;
-      const isFree = owner === undefined || ended.has(owner);
-      assert.ok(isFree && !replaced.has(pid), `${problem}: ${owner} and ${pid}`);
-      replaced.add(owner ?? 0);
-      owner = pid;
+    let host: number | undefined;
+    for (const { kind, pid } of this.notes) {
+      if (kind === "ending") ended.add(pid);
+      if (kind !== "applied" || pid === host) continue;
+      const isFree = host === undefined || ended.has(host);
+      assert.ok(isFree && !replaced.has(pid), `Two members have run at once: ${host} and ${pid}`);
+      replaced.add(host ?? 0);
+      host = pid;
+    }
+  }
+
+  /** A holder follows another only once that has left, was killed, or blocks beyond its TTL. */
+  #checkHolders(): void {
+    const killed = new Set<number>();
+    let [holder, token]: [number | undefined, number] = [undefined, 0];
+    for (const { kind, pid, values } of this.notes) {
+      if (kind === "ending" && values[0] === KILLED) killed.add(pid);
+      if ((kind === "left" || kind === "blocks") && pid === holder) holder = undefined;
+      if (kind !== "entered") continue;
+      const isFree = holder === undefined || killed.has(holder);
+      assert.ok(isFree, `Two workers have held the lock: ${holder} and ${pid}`);
+      assert.ok(Number(values[0]) > token, `The fencing token of ${pid} isn't above ${token}`);
+      [holder, token] = [pid, Number(values[0])];
     }
   }
 }

@@ -53,7 +53,7 @@ async function write(id: string): Promise<void> {
 async function takeTurn(): Promise<void> {
   const lease = await cluster.tryLock("turn", { ttlMs: patienceMs });
   if (lease === undefined || lease.signal.aborted) return;
-  note("entered");
+  note("entered", String(lease.token));
   lease.signal.addEventListener("abort", () => note("left"));
   await sleep(10);
   await lease[Symbol.asyncDispose]();

@@ -1,4 +1,4 @@
-/** Workers that share one directory, under pm2 and `node:cluster`. */
+/** Workers that share one directory, under pm2 and `node:cluster`, and then unlike ones. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -10,8 +10,17 @@ import type { Scene } from "../scene.ts";
 import { Deployment } from "./deployment.ts";
 import type { Journal } from "./journal.ts";
 import { clusterManager, type Pm2, pm2In, pm2Manager } from "./managers.ts";
+import { runUnlike } from "./unlike/unlike.ts";
 
 export async function runWorkers(scene: Scene): Promise<void> {
+  const { PARTS = "equal,unlike" } = process.env;
+  for (const part of PARTS.split(",")) {
+    assert.match(part, /^(equal|unlike)$/, `PARTS has equal or unlike, got ${part}`);
+    await (part === "equal" ? runEqual(scene) : runUnlike(scene));
+  }
+}
+
+async function runEqual(scene: Scene): Promise<void> {
   save(scene, "package.json", "{}");
   await install(scene, await packedProduct(scene), "pm2@7", "express@5", "croner@10");
   const pm2 = pm2In(scene);
