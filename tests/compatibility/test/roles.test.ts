@@ -7,9 +7,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { eventually } from "@holdfast/testkit";
 import { WORKING_TREE } from "../src/checkout.ts";
+import type { Kit } from "./role-program.ts";
 import { SCENARIOS } from "./role-scenarios.ts";
-import { type Cast, castFor, ROLES, type Role } from "./role-scene.ts";
+import { type Actor, type Cast, castFor, ROLES, type Role } from "./role-scene.ts";
 
 interface Difference extends Record<Role, unknown> {
   /** Pages of the reference, each with the words that describe the difference. */
@@ -38,8 +40,23 @@ const DIFFERENCES: Record<string, Difference> = {
       subject.run(({ cluster, tenant }) => tenant.run("ann", () => cluster.do.tenant(""))),
   },
 
+  "the worker that runs the member gives its schedule away": {
+    reference: { "schedules.md": /runs the member leaves each run to another worker/ },
+    open: "keeps it",
+    host: "gives it away",
+    worker: "keeps it",
+    async observe(cast) {
+      // On a slow machine, a run also moves if its process is late, so this tries again.
+      let seen = "";
+      for (let nth = 0; nth < 5 && seen !== this[cast.role]; nth++) {
+        seen = (await keepsSchedule(cast, `job ${nth}`)) ? "keeps it" : "gives it away";
+      }
+      return seen;
+    },
+  },
+
   "a frozen process stops the other one if it runs the member": {
-    reference: { "api.md": /If it freezes, it keeps the directory/ },
+    reference: { "api.md": /A frozen worker keeps the directory/ },
     open: "waits",
     host: "waits",
     worker: "goes on",
@@ -82,7 +99,7 @@ const DIFFERENCES: Record<string, Difference> = {
   },
 
   "`close` ends tasks and frees their names, and with `open` it ends the member": {
-    reference: { "api.md": /When that process ends, .{0,60}takes over/ },
+    reference: { "api.md": /When that worker ends, another takes over/ },
     open: "after a restart",
     host: "at once",
     worker: "at once",
@@ -115,6 +132,22 @@ const DIFFERENCES: Record<string, Difference> = {
     },
   },
 };
+
+/** The subject runs a schedule alone, and then the other process declares it too. */
+async function keepsSchedule({ subject, other }: Cast, name: string): Promise<boolean> {
+  const declare = ({ cluster, kept }: Kit, name: string) => {
+    Object.assign(kept, { stop: new AbortController(), runs: 0 });
+    const { signal } = kept["stop"];
+    cluster.schedule(name, { everyMs: 1000 }, () => kept["runs"]++, { signal });
+  };
+  const runsOf = (actor: Actor) => actor.run(({ kept }): number => kept["runs"]);
+  await subject.run(declare, name);
+  await eventually("the first run", async () => (await runsOf(subject)) > 0);
+  await other.run(declare, name);
+  await eventually("more runs", async () => (await runsOf(subject)) + (await runsOf(other)) > 3);
+  for (const actor of [subject, other]) await actor.run(({ kept }) => kept["stop"].abort());
+  return (await runsOf(other)) === 0;
+}
 
 describe("the roles", { concurrency: ROLES.length }, () => {
   for (const role of ROLES) {

@@ -38,6 +38,12 @@ function onProblem(fields: object, text: string): void {
   note("warned", Object(fields).event, text);
 }
 
+/** A script without the machine can't open the data, which it reports if it is left alone. */
+function onFailure(error: Error): void {
+  const isRight = !traits.hasMachine && Object(error).code === "MACHINE_VERSION";
+  note(isRight ? "warned" : "failed", String(error));
+}
+
 function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
@@ -52,7 +58,7 @@ const cluster = await share({
   listen: traits.hasFixedPort ? `127.0.0.1:${port}` : undefined,
   snapshot: { everyEntries: traits.snapshotEntries },
   log: { debug: onDebug, info() {}, warn: onProblem, error: onProblem },
-  onFailure: (error) => note("failed", String(error)),
+  onFailure,
 });
 
 /** An outage may fail a write. `NotDone` promises that it has had no effect. */

@@ -133,9 +133,9 @@ export class Turmoil {
     await this.#fleet.stop(old);
   }
 
-  async #besideScript(step: () => Promise<void>): Promise<void> {
+  async #besideScript(step: () => Promise<void>, changes: Partial<Traits> = {}): Promise<void> {
     const fleet = this.#fleet;
-    const script = this.#start(this.#dice.oneIn(4) ? "crasher" : "script");
+    const script = this.#start(this.#dice.oneIn(4) ? "crasher" : "script", changes);
     await fleet.until(`${nameOf(script)} is done`, () => script.program.stdout.includes("done"));
     await step();
     if (!fleet.running.includes(script)) return;
@@ -147,7 +147,10 @@ export class Turmoil {
     const fleet = this.#fleet;
     const isKilled = this.#dice.oneIn(2);
     await Promise.all(fleet.workers.map((one) => (isKilled ? fleet.kill(one) : fleet.stop(one))));
-    await this.#besideScript(() => (this.#dice.oneIn(2) ? this.#refill() : Promise.resolve()));
+    const isBackFirst = this.#dice.oneIn(2);
+    await this.#besideScript(async () => (isBackFirst ? await this.#refill() : undefined), {
+      hasMachine: true,
+    });
   }
 
   async #dump(): Promise<void> {
