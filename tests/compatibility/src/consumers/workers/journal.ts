@@ -17,7 +17,7 @@ export interface Note {
    * `applied`. `lost` is about a worker's own lock, and `blocks` begins a job that outlasts a TTL.
    */
   readonly kind:
-    | ("started" | "ready" | "ending" | "closed" | "warned" | "failed")
+    | ("started" | "ready" | "ending" | "closed" | "logged" | "warned" | "failed")
     | ("hosts" | "applied" | "acknowledged" | "rejected" | "unknown")
     | ("entered" | "left" | "lost" | "ran" | "blocks" | "unblocked");
   readonly pid: number;

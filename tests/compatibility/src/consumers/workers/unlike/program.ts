@@ -18,7 +18,7 @@ let isStopping = false;
 let appliedAt = 0;
 
 function note(kind: Note["kind"], ...values: Note["values"]): void {
-  appendFileSync("journal", `${JSON.stringify({ kind, pid: id, values })}\n`);
+  appendFileSync("journal", `${JSON.stringify({ kind, pid: id, values, at: Date.now() })}\n`);
 }
 
 function append(ids: string[], write: string): number {
@@ -30,8 +30,8 @@ function append(ids: string[], write: string): number {
   return ids.push(write);
 }
 
-function onDebug(fields: object): void {
-  if (Object(fields).event === "started") note("hosts");
+function onLine(fields: object, text: string): void {
+  note(Object(fields).event === "started" ? "hosts" : "logged", text);
 }
 
 function onProblem(fields: object, text: string): void {
@@ -57,7 +57,7 @@ const cluster = await share({
   backup: traits.hasBackup ? { dir: "volume/backups", everyMs: 5000, keep: 2 } : undefined,
   listen: traits.hasFixedPort ? `127.0.0.1:${port}` : undefined,
   snapshot: { everyEntries: traits.snapshotEntries },
-  log: { debug: onDebug, info() {}, warn: onProblem, error: onProblem },
+  log: { debug: onLine, info: onLine, warn: onProblem, error: onProblem },
   onFailure,
 });
 

@@ -135,7 +135,9 @@ export class Turmoil {
 
   async #besideScript(step: () => Promise<void>, changes: Partial<Traits> = {}): Promise<void> {
     const fleet = this.#fleet;
-    const script = this.#start(this.#dice.oneIn(4) ? "crasher" : "script", changes);
+    // A second crasher would wait forever for the lock of the first.
+    const isLockFree = fleet.running.every(({ traits }) => traits.kind !== "crasher");
+    const script = this.#start(this.#dice.oneIn(4) && isLockFree ? "crasher" : "script", changes);
     await fleet.until(`${nameOf(script)} is done`, () => script.program.stdout.includes("done"));
     await step();
     if (!fleet.running.includes(script)) return;
