@@ -21,6 +21,11 @@ const LOST_CHECKS_OF_LEADER = 2;
  * cause. It counts checks instead of time, so that a single pause of its process moves no client.
  */
 const BEHIND_CHECKS = 3;
+/**
+ * A busy event loop delays those checks too, so it can hide that a follower is behind. A client's
+ * first write takes over a dozen turns of the loop, and could time out with a longer delay.
+ */
+const LOOP_DELAY_MS_MAX = 100;
 const NO_LEADER = "This member has no leader";
 const NO_SPACE = "This member has no space left on its disk";
 
@@ -84,11 +89,14 @@ export class ClientService {
   }
 
   #checkProgress(): void {
-    const { progress } = this.#host;
+    const { progress, loopDelayMs = 0 } = this.#host;
     const goal = this.#commits.shift() ?? 0;
     this.#commits.push(progress?.leaderCommit ?? 0);
     this.#isBehind =
-      progress !== undefined && (progress.leaderCommit === undefined || progress.applied < goal);
+      progress !== undefined &&
+      (progress.leaderCommit === undefined ||
+        progress.applied < goal ||
+        loopDelayMs > LOOP_DELAY_MS_MAX);
   }
 
   #check(): void {
