@@ -491,6 +491,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/schedules.md",
     sentence: "unless no such worker exists or the attempt follows a failure",
   },
+  "paused-worker-keeps-run": {
+    condition: "a worker is paused amid a run that the worker with the member has left to it",
+    page: "reference/schedules.md",
+    sentence: "it keeps the run beyond `ttlMs`, until its process ends or you cancel the run.",
+  },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
     page: "guide/tools.md",

@@ -83,8 +83,20 @@ export class RunOffers {
 
   /** Resolves with the first worker that accepts, or with undefined if none does in time. */
   offer(name: string, isTimed: boolean): Promise<string | undefined> {
-    const offer = { id: ++this.#lastId, name, isTimed };
-    const waiting = new Set(this.#takers(name));
+    return this.#ask(this.#takers(name), { id: ++this.#lastId, name, isTimed });
+  }
+
+  /** Whether this runner is a worker that is still connected, but doesn't answer. */
+  async isBlocked(runner: string): Promise<boolean> {
+    const peer = [...this.#peers].find((one) => one.runner === runner);
+    if (peer === undefined) return false;
+    // No schedule has an empty name, so a responsive worker declines.
+    if (!peer.isSilent) await this.#ask([peer], { id: ++this.#lastId, name: "", isTimed: false });
+    return peer.isSilent && this.#peers.has(peer);
+  }
+
+  #ask(peers: readonly Peer[], offer: RunOffer): Promise<string | undefined> {
+    const waiting = new Set(peers);
     if (waiting.size === 0) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const end = (runner?: string): void => {

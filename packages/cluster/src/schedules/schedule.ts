@@ -13,6 +13,7 @@
 import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
+import { renewWhileBlocked } from "../coworkers/blocked-runner.ts";
 import type { RunOffer } from "../coworkers/run-offers.ts";
 import { readQueue } from "../recipes/queue.ts";
 import type { Read } from "../recipes/read-keys.ts";
@@ -79,6 +80,8 @@ export class Schedule {
   #hasHadRecord = false;
   /** The attempt that was last offered to other workers. */
   #offered: string | undefined;
+  /** The worker that has last accepted such an offer. */
+  #leftTo: string | undefined;
 
   constructor(host: ScheduleHost, parts: ScheduleParts) {
     this.#host = host;
@@ -307,6 +310,7 @@ export class Schedule {
       if (!(await this.copy.swap({ ...record, runner }, unwanted))) return true;
     }
     this.#offered = nextAttemptIn(record);
+    this.#leftTo = runner;
     if (runner !== undefined) this.#hasStoodBy = false;
     return runner !== undefined;
   }
@@ -329,15 +333,18 @@ export class Schedule {
     if (count === 0) await this.copy.read(unwanted);
     const now = this.copy.record?.run;
     if (now?.token !== token || now.retryAt !== undefined) return;
-    if (count > 0) void this.#watchHolder(token, key, revision);
+    if (count > 0) void this.#watchHolder(run, key, revision);
     else this.#holder = { token };
   }
 
-  async #watchHolder(token: number, key: Uint8Array, seen: number): Promise<void> {
+  async #watchHolder({ token, lease }: Run, key: Uint8Array, seen: number): Promise<void> {
     const watch = new JoinedSignal(this.#parts.unwanted);
     const request = { key, startRevision: seen + 1, noPut: true };
     this.#holder = { token, watch };
+    const runner = this.copy.record?.runner;
     try {
+      if (runner !== undefined && runner === this.#leftTo)
+        void renewWhileBlocked(this.#host.platform, runner, BigInt(`0x${lease}`), watch);
       for await (const { events } of this.#host.platform.store.watch(request, watch)) {
         if (events.length > 0) break;
       }

@@ -222,6 +222,12 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "runs: the host leaves",
   ),
   runsBug(
+    "schedule-blocked-runs-twice",
+    "A task that blocks the worker to which it was left begins again in another one",
+    ["schedules/schedule", "runner === this.#leftTo", "false"],
+    "runs: a task that blocks",
+  ),
+  runsBug(
     "schedule-offers-retries",
     "The worker that runs the member also leaves retries to the workers in which the task has failed",
     ["schedules/schedule", "isRetry || ", ""],

@@ -12,6 +12,7 @@ const EVERY_MS = 2000;
 const PROMPT_MS = 190;
 /** The longest pause of a process that stands by. */
 const STANDBY_MS = 750;
+const BLOCKED_MS = 12_000;
 const LEAVES = "runs: the host leaves them to a responsive worker";
 const PROMPT = "runs: the host waits for no other worker";
 
@@ -21,6 +22,7 @@ export async function besideHost(schedule: Schedule, sharing: Sharing): Promise<
   await episode.alone();
   const parts = [episode.moves, episode.faults, episode.faults, episode.retries, episode.outage];
   for (const part of dice.shuffled(parts)) await part.call(episode);
+  await episode.blocks();
   const firsts = schedule.attempts.filter(({ run }) => run.attempt === 1);
   const times = firsts.map(({ run }) => +run.dueAt);
   schedule.cluster.expect("runs: each time runs once", new Set(times).size === times.length, times);
@@ -31,6 +33,7 @@ class BesideHost {
   readonly #sharing: Sharing;
   #host: Host;
   #failsInWorkers = false;
+  #blocksOnce = false;
 
   constructor(schedule: Schedule, sharing: Sharing) {
     this.#schedule = schedule;
@@ -113,9 +116,23 @@ class BesideHost {
     await this.#recover();
   }
 
+  /** The host leaves a run to a worker, and the task blocks that worker beyond its TTL. */
+  async blocks(): Promise<void> {
+    await this.moves();
+    this.#blocksOnce = true;
+    const attempts = (await this.#next(2)).map(({ run }) => run.attempt);
+    this.#schedule.cluster.expect(
+      "runs: a task that blocks runs once",
+      Math.max(...attempts) === 1,
+      attempts,
+    );
+  }
+
   #declare(host: Host): void {
     const task: Task = () => {
       if (this.#failsInWorkers && host !== this.#host) throw new Error("The disk is full");
+      if (this.#blocksOnce) programOf(host).process.spend(BLOCKED_MS);
+      this.#blocksOnce = false;
     };
     this.#schedule.declare(host, { everyMs: EVERY_MS }, task, { ttlMs: 5000, retryMs: 50 });
     this.#sharing.reconnect();
