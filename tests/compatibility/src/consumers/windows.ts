@@ -1,6 +1,6 @@
 /**
  * The README's examples on Node for Windows, under Wine. Wine lets two servers listen on the same
- * named pipe, so this says nothing about the directory lock, and each process has its own directory.
+ * named pipe, so this says nothing about the directory lock. Each process has its own directory.
  */
 
 import assert from "node:assert/strict";
