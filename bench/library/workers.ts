@@ -153,7 +153,7 @@ await inScratchDirectory(async (dir) => {
   const workers = { worker, ...redis, ...(await ofRelease()), connect };
   await measureCalls("the host", hosts, "target: put and get 1.5 times Redis");
   await measureCalls("a worker", workers, "target: 1.2 times connect");
-  for (const { child } of new Set([hosts, workers].flatMap(Object.values))) await child.stop();
+  for (const { child } of new Set([workers, hosts].flatMap(Object.values))) await child.stop();
   await databases.killAll();
   handOver(rows);
 });
