@@ -105,6 +105,25 @@ test("space-10 a write that a lagging member refuses gets one more try, at the s
     { isBehind: true },
   ));
 
+test("space-10 a write that waits for a move fails with its refusal before a later call", () =>
+  play(
+    [FULL, [1, "done", 5], FULL, [1, "done", 6], FULL],
+    async ({ client, commands, scheduler }) => {
+      const add = (options = {}) => client.application.run("add", 1, options);
+      const refused = (call: Promise<unknown>) => assert.rejects(call, { reason: "no-space" });
+      const later = (ms: number) => new Promise<void>((done) => scheduler.after(ms, done));
+      await Promise.all([refused(add()), add()]);
+      await Promise.all([refused(add()), later(500).then(() => add())]);
+      const stop = new AbortController();
+      await Promise.all([
+        refused(add({ signal: stop.signal })),
+        later(500).then(() => stop.abort()),
+      ]);
+      assert.equal(commands.length, 5);
+    },
+    { isBehind: true },
+  ));
+
 test("overload-4 a client stays with a member that got a second copy of a command", () =>
   play([[1, "later", "superseded", "Sent again"], NO, [1, "done", 5]], async (stage) => {
     const { client, dialed } = stage;

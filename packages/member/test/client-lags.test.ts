@@ -41,6 +41,7 @@ const totalIn = (answer: unknown) => Number(readAnswer(answer as Uint8Array));
 for (const [what, timeoutMs, lagMs] of [
   ["within its deadline", 10_000, 4000],
   ["after minutes", 600_000, 150_000],
+  ["to a call without a time limit", Number.POSITIVE_INFINITY, 90_000],
   ["to a call that timed out before the move", 200, 4000],
   ["to a call that timed out after the move", 3000, 9000],
 ] as const) {
@@ -82,7 +83,6 @@ scene(
 );
 
 for (const [what, withinMs, act] of [
-  ["the member stays behind", 65_000, () => {}],
   [
     "the member falls silent",
     20_000,
@@ -188,3 +188,13 @@ for (const [what, limits] of Object.entries({
     assert.equal(await add(client, limits), 3);
   });
 }
+
+scene(
+  "the wait for the outcome of a call ends if the member stays behind",
+  async (stage, start) => {
+    await strand(stage, start);
+    const beganAt = stage.clock.now();
+    await assert.rejects(dump(start.client, 3000).catch(outcomeOf), Unknown);
+    assert.ok(stage.clock.now() - beganAt <= 70_000);
+  },
+);

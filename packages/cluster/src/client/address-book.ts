@@ -2,7 +2,7 @@
 
 /** After this time without an answer, the next address is tried as well. */
 export const NEXT_MS = 300;
-/** With one ill member, one of this many other addresses leads to a healthy member. */
+/** The addresses to try before a load balancer. Two are enough if only one member is ill. */
 const DIRECT_FIRST = 2;
 
 export class AddressBook {

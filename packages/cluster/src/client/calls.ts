@@ -51,6 +51,10 @@ export class Calls {
   readonly #hedges: Hedges;
   readonly #formers: FormerMembers;
   readonly #record: ServiceRecord;
+  /** The newest call, except for hedged ones and the client's own, which keep no order. */
+  #lastOrderedId = 0;
+  /** A lagging member's answer to that call, while the call waits to be sent again. */
+  #heldRefusal: Packet | undefined;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
   /** The calls that may fill the connection, oldest first. */
@@ -102,8 +106,10 @@ export class Calls {
       if (signal?.aborted === true) throw new CallEnded("aborted", "Aborted before it began", 0);
       if (this.#single >= CALLS_MAX && !isNeeded) throw tooManyCalls();
       const id = ++this.#lastId;
+      if (hedgeMs === undefined && !isNeeded) this.#noteOrdered(id);
       const waiting = new Waiting(request, this.clock.now() + timeoutMs, resolve, reject);
       if (hedgeMs !== undefined) waiting.hedgeAt = this.#queuedSince + hedgeMs;
+      waiting.isNeeded = isNeeded;
       waiting.onPutOff = onPutOff;
       if (signal) this.#listen(id, waiting, signal);
       this.#single++;
@@ -230,6 +236,7 @@ export class Calls {
       waiting.failed(new CallEnded("too-large", message, waiting.tries, true));
       return;
     }
+    if (id === this.#heldRefusal?.[0]) [waiting.wasRefused, this.#heldRefusal] = [true, undefined];
     waiting.tries++;
     waiting.retryAt = 0;
     waiting.sentAt = now;
@@ -300,7 +307,9 @@ export class Calls {
     const open = sent.filter(([, { item, retryAt }]) => item === undefined && retryAt === 0);
     if (open.length === 0) return undefined;
     for (const [id, { item }] of sent) if (item) line.send(encodePacket(id, "cancel"));
-    return this.#formers.keep(line, new Map(open.map(([id, { deadline }]) => [id, deadline])));
+    // The client's own calls have no deadline, but no caller has chosen to wait that long.
+    const deadlines = open.map(([id, one]) => [id, one.isNeeded ? 0 : one.deadline] as const);
+    return this.#formers.keep(line, new Map(deadlines));
   }
 
   /** Another member answers now. */
@@ -319,27 +328,38 @@ export class Calls {
     }
     if (word === "item") waiting.item?.(first);
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
-    else if (this.#mayFitElsewhere(waiting, packet)) this.#awaitMove(id, waiting);
+    else if (this.#mayFitElsewhere(waiting, packet)) this.#hold(waiting, packet);
     else this.#finish(waiting, packet);
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
   }
 
   /** A member whose disk is stuck has no space, but the others go on without it (space-10). */
-  #mayFitElsewhere({ wasRefused, deadline }: Waiting, [, word, reason]: Packet): boolean {
+  #mayFitElsewhere({ wasRefused, deadline }: Waiting, [id, word, reason]: Packet): boolean {
     if (word !== "refused" || reason !== "no-space" || wasRefused) return false;
-    return this.link.behindMs > 0 && this.clock.now() + 2 * MOVE_WAIT_MS < deadline;
+    const hasTime = this.clock.now() + 2 * MOVE_WAIT_MS < deadline;
+    return id === this.#lastOrderedId && this.link.behindMs > 0 && hasTime;
   }
 
-  /**
-   * The call is sent again as soon as the client has moved, or else to the same member. It keeps
-   * its number in the session, so that later commands don't overtake it.
-   */
-  #awaitMove(id: number, waiting: Waiting): void {
-    waiting.wasRefused = true;
+  /** The call is sent again as soon as the client has moved, or else to the same member. */
+  #hold(waiting: Waiting, refusal: Packet): void {
+    this.#heldRefusal = refusal;
     waiting.retryAt = this.clock.now() + MOVE_WAIT_MS;
-    this.#large.take(id);
+    this.#large.take(refusal[0]);
     this.#alarm.by(waiting.retryAt);
+  }
+
+  /** A held write must not take effect after a later call, so it fails with its refusal instead. */
+  #noteOrdered(id: number): void {
+    this.#endHold();
+    this.#lastOrderedId = id;
+  }
+
+  #endHold(): void {
+    const refusal = this.#heldRefusal;
+    const waiting = refusal && this.#waiting.get(refusal[0]);
+    this.#heldRefusal = undefined;
+    if (refusal !== undefined && waiting !== undefined) this.#finish(waiting, refusal);
   }
 
   #finish(waiting: Waiting, packet: Packet): void {
@@ -405,6 +425,7 @@ export class Calls {
   }
 
   #giveUp(id: number, reason: string, message: string): void {
+    if (id === this.#heldRefusal?.[0]) this.#endHold();
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#drop(id);

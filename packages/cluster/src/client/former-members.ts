@@ -15,8 +15,8 @@ const CHECK_MS = 5000;
 /** After this many checks without any bytes, the member counts as dead. */
 const SILENT_CHECKS_MAX = 3;
 /**
- * A member may stay behind forever, and neither `Unknown.outcome` nor every call has a deadline. So
- * a connection lasts at most this much longer than the deadlines of its calls.
+ * A member may stay behind forever, and `Unknown.outcome` has no deadline. So a connection lasts
+ * at most this much longer than the deadlines of its calls.
  */
 const LINGER_MS = 60_000;
 
@@ -48,8 +48,8 @@ export class FormerMembers {
 
   /** Takes over the line, and returns its listener. `deadlines` has the open calls, by number. */
   keep(line: Line, deadlines: ReadonlyMap<number, number>): Omit<LineEvents, "opened"> {
-    const finite = [...deadlines.values()].filter(Number.isFinite);
-    const endsAt = finite.reduce((a, b) => Math.max(a, b), this.#clock.now()) + LINGER_MS;
+    const endsAt =
+      [...deadlines.values()].reduce((a, b) => Math.max(a, b), this.#clock.now()) + LINGER_MS;
     const former: Former = { line, ids: new Set(deadlines.keys()), endsAt, silentChecks: 0 };
     this.#formers.add(former);
     this.#checkLater(former);

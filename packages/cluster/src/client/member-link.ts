@@ -395,7 +395,7 @@ export class MemberLink {
     this.#options.observe?.({ kind: "connected", member: attempt.address });
   }
 
-  /** The member is about to be left, but it may only be slow, and still answer the open calls. */
+  /** Keeps the line open when the client leaves, as a slow member may still answer its calls. */
   #retire(): void {
     if (this.#current?.line) this.#current.listener = this.#events.retired(this.#current.line);
   }
@@ -428,7 +428,7 @@ export class MemberLink {
     attempt.behindSince =
       isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;
     if (attempt !== this.#current) return;
-    // A member that keeps losing its leader has news more often than a round takes.
+    // Only catching up ends the round. Frequent news would otherwise cut every round short.
     if (attempt.behindSince === undefined) this.#escapes.endRound();
     if (this.#events.isInUse()) this.#escapeIfBehind();
   }

@@ -13,7 +13,7 @@ const PAUSE_MS = 2000;
 const PAUSE_MS_MAX = 60_000;
 /** The backoff goes on growing if the client has to leave again within this time. */
 const CALM_MS = 600_000;
-/** A client that calls the leader more often than this would soon move there again. */
+/** A return waits until the client has made no call at the leader for this long. */
 const QUIET_MS = 5000;
 
 export class ReturnSchedule {

@@ -65,7 +65,9 @@ export class Waiting {
   retryAt = 0;
   /** How often a member couldn't do it yet. */
   delays = 0;
-  /** A member that was behind has refused it. `tries` includes that copy until the call ends. */
+  /** See `Calls.call`. */
+  isNeeded = false;
+  /** It was sent again after a lagging member had refused it. That copy still counts in `tries`. */
   wasRefused = false;
   /** It also goes to other members at this time; Infinity once it has, or if it never does. */
   hedgeAt: number = Number.POSITIVE_INFINITY;
