@@ -65,6 +65,7 @@ test("a guess is named in a terminal, and to a script only if there were two clu
   assert.match(await said(false, {}, [ofOther]), RegExp(`at ${ofOther}, not the member in`));
   assert.match(await said(false, etcd(ofOther)), /from ETCD_\*, not the member in/);
   assert.equal(await said(false, {}), "");
+  assert.equal(await said(false, etcd(`127.0.0.1:${await freePorts(1)}`), [ofData]), "");
   assert.equal(await said(false, etcd(ofData), [ofData]), "");
   assert.equal(await said(true, { HOLDFAST_DIR: "data" }), "");
   assert.equal(await said(true, {}, [ofOther], { dir: "data" }), "");

@@ -41,9 +41,9 @@ export const serve: Command = {
     const settings = withConfigFile(flags, SERVE_FLAGS, printLine);
     checkOwnStart(settings, process.env, printLine);
     const launch = serveOptions(settings);
-    // With etcd's settings this is refused. With our own, a server has always started there.
+    // This only warns, because earlier releases start in such a directory.
     const failedRestore = failedRestoreIn(launch.server.dir);
-    if (failedRestore !== undefined) printLine(`has restored nothing, because ${failedRestore}`);
+    if (failedRestore !== undefined) printLine(`starts without your backup: ${failedRestore}`);
     return await start(launch);
   },
   runForeign(argv) {

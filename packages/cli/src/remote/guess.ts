@@ -1,6 +1,6 @@
 /**
- * Finds the cluster for a command that wasn't given one. Each release has added a place to look
- * after the earlier ones, so that a script keeps reaching the same cluster.
+ * Finds the cluster for a command that wasn't given one. The places that newer releases have
+ * added are tried last, so that an old script reaches the same cluster.
  */
 
 import { connect } from "node:net";
@@ -78,7 +78,10 @@ async function usedDirectory(): Promise<Place | undefined> {
   }
 }
 
-/** Several places often lead to one cluster, as when a server in `./data` has the default ports. */
+/**
+ * Several places often lead to one cluster, as when a server in `./data` has the default ports. A
+ * place that doesn't tell its cluster's ID, such as a stale variable, proves nothing.
+ */
 async function otherCluster(
   chosen: Place,
   others: readonly Place[],
@@ -86,7 +89,7 @@ async function otherCluster(
 ): Promise<Place | undefined> {
   if (others.length === 0) return undefined;
   const [own, ...ids] = await Promise.all([chosen, ...others].map((one) => idOf(one, identify)));
-  return others.find((_, at) => own === undefined || ids[at] !== own);
+  return others.find((_, at) => own !== undefined && (ids[at] ?? own) !== own);
 }
 
 async function idOf(place: Place, identify: Identify): Promise<number | undefined> {

@@ -6,13 +6,15 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { isImage } from "@holdfast/replica/internal";
+import { identityIn } from "holdfast/internal";
 
 const COPY = "member/snap/db";
 const START_BYTES = 16;
 
 /** What has happened in `dir`, and the remedy. Undefined unless such a restore has failed there. */
 export function failedRestoreIn(dir: string): string | undefined {
-  if (!isImage(startOf(join(dir, COPY)))) return undefined;
+  // Once a member has run there, moving the directory away could cost its data.
+  if (!isImage(startOf(join(dir, COPY))) || identityIn(dir) !== undefined) return undefined;
   return (
     `${dir} has a backup of Holdfast in ${COPY}, which etcdctl and etcdutl can't restore: ` +
     `move that directory away, and run holdfast snapshot restore BACKUP_FILE ${dir}`

@@ -108,7 +108,7 @@ export class LockQueue {
     }
   }
 
-  /** The put, which comes after the revision `before`, has no answer. It may still be applied. */
+  /** The put has no answer, and may still be applied. `before` is the revision before the put. */
   async #leaveAfter(unknown: Unknown, key: Uint8Array, before: number): Promise<void> {
     const place = await unknown.outcome().then(
       (response) => placeIn(response as CommandResponse),
