@@ -20,6 +20,8 @@ test("a release folder is recognized by two signs", { skip }, (t) => {
     ["versions/7", "data", "versions/7", true],
     ["releases/7", "../../shared/data", "releases/7", false],
     ["releases/my-project", "data", undefined, false],
+    ["deployments/web3-api", "data", undefined, false],
+    ["deploys/s3-sync/app", "data", undefined, false],
     ["node1", "data", undefined, false],
     // pm2 deploys into one folder, and links to it.
     ["source", "data", "source", false],

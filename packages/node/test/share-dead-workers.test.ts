@@ -1,7 +1,7 @@
 /** A member that starts frees the names of workers that died while no member ran. */
 
 import assert from "node:assert/strict";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, missingOnWindows, type Program, tmpDir } from "@holdfast/testkit";
@@ -68,6 +68,39 @@ test("locks-18 each lease of a dead worker lasts for its own TTL", { skip }, asy
   assert.equal(filesIn(dir).length, 2);
   assert.deepEqual(await heldAfter(4), []);
   await eventually("its files are removed", () => filesIn(dir).length === 0);
+});
+
+test("locks-18 a member that closes leaves no socket, and the next one still frees names", {
+  skip: process.platform !== "linux" && "needs Linux",
+}, async (t) => {
+  const dir = tmpDir(t);
+  const member = await open({ dir, log: NO_LOG });
+  await kill((await worker(t, dir, `await cluster.lock("released", () => {})`)).child);
+  await kill((await worker(t, dir, `await cluster.lock("held", { ttlMs: ${HOUR_MS} })`)).child);
+  await member.close();
+  cpSync(dir, tmpDir(t), { recursive: true });
+
+  await using next = await open({ dir, log: NO_LOG });
+  const [steadyMs, systemMs] = KERNEL.uptimes();
+  const uptimes = () => [steadyMs + 2 * HOUR_MS, systemMs + 2 * HOUR_MS] as const;
+  assert.notEqual(await next.holder("held"), undefined);
+  await freeDeadWorkers(dir, RunningMember.partsOf(next)?.port ?? assert.fail(), true, {
+    ...KERNEL,
+    uptimes,
+  });
+  await eventually("the name is free", async () => (await next.holder("held")) === undefined);
+});
+
+test("locks-18 a note is renewed if either clock moves", { skip }, async (t) => {
+  const [dir, uptimes] = [tmpDir(t), [0, 1000]];
+  const kernel = { ...KERNEL, uptimes: () => [uptimes[0] ?? 0, uptimes[1] ?? 0] as const };
+  const note = new WorkerNote(dir, { holder: "h", firstLeaseId: 1n }, kernel);
+  t.after(() => note.close());
+  note.touch();
+  uptimes[1] = 9000;
+  note.touch();
+  const name = filesIn(dir).find((one) => one.endsWith(".txt")) ?? "";
+  assert.match(readFileSync(join(dir, name), "utf8"), /^0+ 0+9000 /);
 });
 
 test("locks-18 a suspended worker keeps its names and its files", { skip }, async (t) => {

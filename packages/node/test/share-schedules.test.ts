@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
 import { connect, open, share } from "holdfast";
+import { moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT, SharedDirectory } from "./share-scene.ts";
 
 const OFTEN = { everyMs: 300 };
@@ -44,6 +45,24 @@ test("schedules-8 a task that works only beside the member is handed back less a
   other.schedule("dump", OFTEN, fail, { retryMs: 0 });
   await eventually("the other worker has failed", () => ran.includes("other"));
   await runsIn(ran, "host");
+});
+
+test("schedules-8 a script that imports the service's schedules gets none of its runs", async (t) => {
+  const [dir, ran] = [tmpDir(t), [] as string[]];
+  await using service = await share({ dir, log: NO_LOG });
+  service.schedule("charge", OFTEN, () => void ran.push("service"));
+  await runsIn(ran, "service");
+  const script = start(`
+    const { share } = await import(${JSON.stringify(moduleUrl("index"))});
+    const cluster = await share({ dir: ${JSON.stringify(dir)} });
+    cluster.schedule("charge", { everyMs: 300 }, () => {});
+    await cluster.schedules.list();
+    console.log("declared");`);
+  t.after(() => script.child.kill("SIGKILL"));
+  await script.prints(/declared/);
+
+  await runsIn(ran, "service");
+  await runsIn(ran, "service");
 });
 
 function warningsOf(t: TestContext) {

@@ -47,9 +47,10 @@ export class Coworker {
     this.#report([...this.#buckets]);
   }
 
-  hear(offer: RunOffer): void {
+  /** Without `isWilling`, the worker declines. It still answers, to show that it is responsive. */
+  hear(offer: RunOffer, isWilling = true): void {
     if (this.#taker === undefined) return;
-    const answer = { id: offer.id, isAccepted: this.#taker.accepts(offer) };
+    const answer = { id: offer.id, isAccepted: isWilling && this.#taker.accepts(offer) };
     this.#parts.send({ runner: this.#taker.id, answer });
   }
 

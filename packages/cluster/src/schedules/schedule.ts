@@ -178,7 +178,7 @@ export class Schedule {
     // While the name is taken, only the passing of time can change that.
     if (platform.whenSettled !== undefined && this.#standbys === 0)
       return platform.whenSettled(rank > 0 ? moveUp : end);
-    // An offer may follow the pause, and both together must not take longer than a pause alone.
+    // The pause is shorter by the time that an offer may take after it.
     const spread = this.#mayOffer(this.copy.record) ? 1 : 2;
     return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw()), end);
   }

@@ -50,8 +50,9 @@ export function giveToOwner(path: string, dir: string = dirname(path)): void {
 }
 
 /**
- * Call it before a file is created in a locked directory. It makes an empty file for the owner of
- * the data in `dir`, which gets its name only then. So not even a crash leaves a file of root.
+ * Call it before a file is created in a locked directory. It makes an empty file under another
+ * name, gives it to the owner of the data in `dir`, and renames it. So not even a crash leaves a
+ * file of root.
  */
 export function createForOwner(path: string, dir: string = dirname(path)): void {
   const owner = otherOwnerOf(dir);

@@ -50,7 +50,7 @@ export interface DirectoryLock {
    * namespace) can take the directory while this one is suspended.
    */
   readonly spansContainers: boolean;
-  /** Reports that. Undefined if the lock can't be lost, and on Windows. */
+  /** Tells whether that has happened. Undefined if the lock can't be lost, and on Windows. */
   readonly fence?: Pick<Mark, "check" | "lost"> | undefined;
   /** Releases the lock. Further calls do nothing. */
   release(): Promise<void>;

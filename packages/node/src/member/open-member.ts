@@ -44,7 +44,7 @@ import { aheadBytes, logCommandsFor, quotaWarning, usableBytes } from "./memory.
 import { forgetOwners, succeedOwners } from "./owners-file.ts";
 import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
-import { freeDeadWorkers } from "./worker-notes.ts";
+import { freeDeadWorkers, tidyDeadWorkers } from "./worker-notes.ts";
 
 export interface MemberOptions<S, C, Q>
   extends Omit<NodeOptions<unknown>, "machine">,
@@ -166,6 +166,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
   await freeDeadWorkers(disk.dir, member, node.members.list().length === 1);
+  await waysIn.fronts.add(() => tidyDeadWorkers(disk.dir, member)).catch(() => {});
   return running;
 }
 

@@ -19,6 +19,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  writeFileSync,
   writeSync,
 } from "node:fs";
 import { createServer, type Server } from "node:net";
@@ -82,7 +83,7 @@ export class WorkerNote {
   #state: "unused" | "used" | "closed" = "unused";
   #server: Server | undefined;
   #file: { readonly fd: number; readonly rest: string } | undefined;
-  #writtenAt = Number.NEGATIVE_INFINITY;
+  #writtenAt: Uptimes | undefined;
 
   constructor(dir: string, owner: Partial<LeaseOwner>, kernel: Kernel = KERNEL) {
     this.#dir = dir;
@@ -100,8 +101,10 @@ export class WorkerNote {
     const { fd, rest } = this.#file;
     try {
       const uptimes = this.#kernel.uptimes();
-      if (Math.abs(uptimes[0] - this.#writtenAt) < REWRITE_MS) return;
-      this.#writtenAt = uptimes[0];
+      const isRecent = (ms: number, at: number): boolean =>
+        Math.abs(Number(uptimes[at]) - ms) < REWRITE_MS;
+      if (this.#writtenAt?.every(isRecent) === true) return;
+      this.#writtenAt = uptimes;
       writeSync(fd, `${uptimes.map((ms) => String(ms).padStart(15, "0")).join(" ")} ${rest}\n`, 0);
     } catch {
       // An outdated note would free the names early.
@@ -170,13 +173,42 @@ export async function freeDeadWorkers(
       dead.flatMap(({ owner }) => owner ?? []),
     );
   }
-  const sweep = (local: typeof store.local): void => {
-    for (const { name, owner } of dead) {
-      const owners = owner === undefined ? [] : [{ ...owner, goneMs: Number.POSITIVE_INFINITY }];
-      if (leasesOf(local, owners).length === 0) removeFiles(dir, name);
+  store.reads.look((local) => sweep(dir, dead, local), { signal: store.stopped }).catch(() => {});
+}
+
+/**
+ * For a member that closes. Tools such as `fs.cp` refuse to copy a socket, so none of a dead worker
+ * may stay. Never rejects.
+ */
+export async function tidyDeadWorkers(
+  dir: string,
+  { store }: Pick<Member, "store">,
+): Promise<void> {
+  try {
+    const kept = sweep(dir, await deadWorkersIn(dir, KERNEL), store.local);
+    // Linux refuses a connection to an empty file just like one to a dead socket.
+    for (const { name } of process.platform === "linux" ? kept : []) {
+      removeClaim(dir, name);
+      createForOwner(join(dir, name));
+      writeFileSync(join(dir, name), "", { mode: FILE_MODE });
     }
-  };
-  store.reads.look(sweep, { signal: store.stopped }).catch(() => {});
+  } catch {
+    // Without these files, the leases end by log time.
+  }
+}
+
+/** Removes the files of the workers that have no leases left, and returns the other workers. */
+function sweep(
+  dir: string,
+  dead: readonly DeadWorker[],
+  store: Member["store"]["local"],
+): readonly DeadWorker[] {
+  return dead.filter(({ name, owner }) => {
+    const owners = owner === undefined ? [] : [{ ...owner, goneMs: Number.POSITIVE_INFINITY }];
+    const hasLeases = leasesOf(store, owners).length > 0;
+    if (!hasLeases) removeFiles(dir, name);
+    return hasLeases;
+  });
 }
 
 async function deadWorkersIn(dir: string, kernel: Kernel): Promise<DeadWorker[]> {

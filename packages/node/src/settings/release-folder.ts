@@ -9,8 +9,8 @@ import { basename, dirname, isAbsolute, join, sep } from "node:path";
 import { shown } from "./written.ts";
 
 const OF_RELEASES = /^(releases?|deploy(ment)?s)$/i;
-/** A number, a date, a version or a commit. */
-const NUMBERED = /\d|^[a-f]{7,}$/;
+/** A word of the name is a number, a date, a version or a commit. `web3-api` has none. */
+const NUMBERED = /(^|[-_.@])(v?\d[\dTZ]*|[\da-f]{7,})($|[-_.+])/;
 
 /** The working directory, if `dir` depends on it. */
 export function baseOf(dir: string): string | undefined {

@@ -9,8 +9,8 @@ import { isHostWorker } from "./host-socket.ts";
 import type { MemberNotice } from "./notices.ts";
 
 const WORKERS_REMEDY =
-  "workers of share have the directory, and another one takes over if this one stops; call share " +
-  "instead of open here too, or stop them all and let them use connect";
+  "workers of share have the directory, and stopping one only passes it to the next; call share " +
+  "instead of open here too, or stop all workers and change them to connect";
 
 /** Lets workers and the command line find this member. Call it once its start can't fail. */
 export function announce<M extends object>(member: M): M {

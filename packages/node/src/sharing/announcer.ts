@@ -17,6 +17,7 @@ import {
   readMessages,
   writeMessage,
 } from "./notices.ts";
+import { PROGRAM } from "./side-program.ts";
 
 export interface Announced {
   readonly notice: () => MemberNotice;
@@ -100,7 +101,9 @@ export class Announcer {
   #add(socket: Socket): void {
     const listener: Listener = {};
     const { pid } = process;
-    const offers = this.offers.connect((offer) => writeMessage(socket, { pid, rank: 0, offer }));
+    const offers = this.offers.connect((offer) =>
+      writeMessage(socket, { pid, rank: 0, offer, program: PROGRAM }),
+    );
     socket.once("close", offers.close);
     const onHello = (hello: Hello): void => {
       if (hello.dial !== undefined && this.#passOn(socket, hello.dial, stopReading)) return;
@@ -143,7 +146,7 @@ export class Announcer {
     if (this.#listeners.size === 0 && this.#ownWorker === undefined) return;
     const { pid } = process;
     const member = this.#member?.notice();
-    const order = inOrderOfSuccession(candidates, member?.version ?? 0);
+    const order = inOrderOfSuccession(candidates, member?.version ?? 0, member?.hasBackup);
     const latest = candidates.length > 0 ? this.#latestMetrics() : "";
     for (const [socket, listener] of this.#listeners) {
       // Notices must not pile up for a frozen worker.
@@ -186,7 +189,10 @@ export class Announcer {
 export function inOrderOfSuccession(
   candidates: readonly Candidate[],
   runningVersion: number,
+  hostHasBackup = false,
 ): readonly Candidate[] {
+  // A worker of release 0.8 doesn't say. In a rollback, it has the options of the host.
+  const hasBackup = (one: Candidate): boolean => one.hasBackup ?? hostHasBackup;
   const isUnfit = (one: Candidate): boolean => one.hasFailed || one.version < runningVersion;
   return candidates.toSorted(
     (one, other) =>
@@ -194,7 +200,7 @@ export function inOrderOfSuccession(
       Number(one.isClosing) - Number(other.isClosing) ||
       Number(one.version === 0) - Number(other.version === 0) ||
       Number(one.isRoot === true) - Number(other.isRoot === true) ||
-      Number(other.hasBackup === true) - Number(one.hasBackup === true) ||
+      Number(hasBackup(other)) - Number(hasBackup(one)) ||
       other.since - one.since,
   );
 }

@@ -21,7 +21,7 @@ export interface HostEvents {
   readonly onFree?: (forMs: number) => Promise<boolean>;
   /** `isSilent` has become true. */
   readonly onSilent?: () => void;
-  readonly onOffer?: (offer: RunOffer) => void;
+  readonly onOffer?: (offer: RunOffer, hostsProgram: string | undefined) => void;
   /** This user may not read the directory. */
   readonly onDenied?: (error: Error) => void;
 }
@@ -112,7 +112,7 @@ export class HostWatch {
     if (socket === undefined) return false;
     let isHeard = false;
     readMessages<Notice>(socket, (notice) => {
-      if (notice.offer) return this.#events.onOffer?.(notice.offer);
+      if (notice.offer) return this.#events.onOffer?.(notice.offer, notice.program);
       isHeard = true;
       this.#heard();
       this.#events.onNotice(notice);

@@ -43,7 +43,7 @@ export class WorkerWarnings {
     this.#backupsDueAt = performance.now() + REPEAT_MS;
     const text =
       `gets no backups, because process ${pid} runs the member without the option backup: ` +
-      "give that program the option too, or restart it, so that this one takes over";
+      "give that program the option too, or restart that process, so that this worker takes over";
     this.#log.worker("backup-failed", text);
   }
 
@@ -51,6 +51,6 @@ export class WorkerWarnings {
   checkFailures(failures: FailureReport, { pid, member }: Notice): void {
     const text = this.#blocked.explain(failures, member?.blockedMs ?? 0);
     if (text !== undefined)
-      this.#log.worker("stalled", `has its member in process ${pid}, and that ${text}`);
+      this.#log.worker("stalled", `uses the member in process ${pid}, which ${text}`);
   }
 }

@@ -28,6 +28,7 @@ import { WorkerFailures } from "./failures.ts";
 import { HostWatch } from "./host-watch.ts";
 import type { Hello, MemberNotice, Notice } from "./notices.ts";
 import { Route } from "./route.ts";
+import { isService } from "./side-program.ts";
 import { Takeover } from "./takeover.ts";
 import { WorkerWarnings } from "./worker-warnings.ts";
 
@@ -93,7 +94,7 @@ export class Worker {
       onNotice: (notice) => this.#onNotice(notice),
       onFree: (forMs) => this.#takeover.onFree(forMs),
       onSilent: () => this.#useOthers(),
-      onOffer: (offer) => this.coworker.hear(offer),
+      onOffer: (offer, program) => this.coworker.hear(offer, this.#mayTakeRuns(program)),
       onDenied: (error) => this.#fail(error),
     });
   }
@@ -189,6 +190,12 @@ export class Worker {
     return { candidate: { since, version, isClosing, hasFailed, ...kind } };
   }
 
+  /** A task that ran as root could leave files that the service can't use. */
+  #mayTakeRuns(hostsProgram: string | undefined): boolean {
+    const ageMs = performance.timeOrigin + performance.now() - this.#since;
+    return isService(hostsProgram, ageMs) && otherOwnerOf(this.#settings.dir) === undefined;
+  }
+
   #onNotice(notice: Notice | undefined): void {
     const isNew = this.#notice?.member === undefined;
     if (this.#notice === undefined) this.coworker.greet();
@@ -211,7 +218,7 @@ export class Worker {
   }
 
   #onNewHost({ pid }: Notice): void {
-    // The data may have an owner only now, and a refused access has stopped counting.
+    // This worker greets again, because `isRoot` and `hasFailed` may have changed.
     this.#watch.greet();
     // The outage ends with this member. If it can't be reached either, the link says so again.
     if (this.route.address !== undefined) this.#warning?.cancel();
