@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { ASSUMPTIONS, EXEMPTIONS, type Exemption, UNSIMULATED_LIMITS } from "../src/exemptions.ts";
+import { ASSUMPTIONS, EXEMPTIONS, type Exemption } from "../src/exemptions.ts";
+import { UNSIMULATED_LIMITS } from "../src/unsimulated-limits.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
 const LISTED = Object.entries<Exemption>({ ...EXEMPTIONS, ...ASSUMPTIONS });

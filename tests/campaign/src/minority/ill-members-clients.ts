@@ -4,7 +4,7 @@
  * balancer. All must find a healthy member.
  */
 
-import type { Checker } from "../library/checks/checker.ts";
+import { type Checker, PATIENT } from "../library/checks/checker.ts";
 import { checkReport } from "./large-results.ts";
 import type { Connect } from "./testbed.ts";
 
@@ -16,12 +16,13 @@ const EVENT_MS = 3000;
 
 /**
  * Connects the clients. Call the result when the illness begins: it takes `settlingMs`, checks all
- * clients, and closes them.
+ * clients, and closes them. `staysBusy` tells whether the member is a busy leader that must stay.
  */
 export async function connectClients(
   connect: Connect,
   checker: Checker,
   expect: Expect,
+  staysBusy: () => boolean,
 ): Promise<(settlingMs: number) => Promise<void>> {
   const { clock } = checker;
   const [busy, idle, watcher] = [connect("busy"), connect("idle"), connect("watcher")];
@@ -31,6 +32,12 @@ export async function connectClients(
   const change = yieldsAny(watcher.kv.watch("idle client")).catch(String);
   await watcher.kv.get("idle client");
   const before = await busy.ask.count();
+  const put = ({ kv }: ReturnType<Connect>, key: string): Promise<unknown> =>
+    kv.put(key, "").catch((error: unknown) => {
+      const isLate = /answered in time/.test(String(error));
+      if (!checker.judge.excuses("busy-leader-stays", isLate && staysBusy())) throw error;
+      return kv.put(key, "", PATIENT);
+    });
 
   return async (settlingMs) => {
     const patient = busy.with({ timeoutMs: settlingMs });
@@ -46,9 +53,9 @@ export async function connectClients(
       await clock.sleep(CALL_GAP_MS);
     }
     const late = [
-      busy.kv.put("busy client", ""),
-      idle.kv.put("idle client", ""),
-      remote.kv.put("remote client", ""),
+      put(busy, "busy client"),
+      put(idle, "idle client"),
+      put(remote, "remote client"),
     ].map(failureOf);
     for (const failure of await Promise.all([...late, ...calls]))
       expect("minority: its clients are served", failure === undefined, failure);

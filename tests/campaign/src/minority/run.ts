@@ -60,8 +60,10 @@ export class MinorityRun {
     await this.#lead(this.#case.role === "leader" ? ill : first);
     await this.#beginLastingCalls();
     const heal = await this.#cutFollowers(first, second);
+    const staysBusy = (): boolean => heal !== undefined && this.#leadsBusy;
+    const expect = this.#expect.bind(this);
     const checkClients =
-      ill.connect && (await connectClients(ill.connect, this.#checker, this.#expect.bind(this)));
+      ill.connect && (await connectClients(ill.connect, this.#checker, expect, staysBusy));
 
     judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();
@@ -70,6 +72,9 @@ export class MinorityRun {
     if (heal !== undefined && this.#case.role === "leader" && this.#case.cut === "voters") {
       // Either successor would leave the other voter without a leader, so calls stay slow for now.
       await this.#checkPuts();
+      this.#locks = this.#locks.filter(
+        ({ signal }) => !(signal.aborted && judge.excuses("lease-at-busy-leader", staysBusy())),
+      );
       heal();
       await clock.sleep(SETTLING_MS);
     }
@@ -87,6 +92,11 @@ export class MinorityRun {
     this.#expect("minority: the quota stays", quotaBytes === VOLUME_BYTES / 10, quotaBytes);
     await this.#checkNewcomer(second);
     await this.#checkSpare(second, first);
+  }
+
+  get #leadsBusy(): boolean {
+    const leads = this.#ill.caller()?.member?.replica.coreStatus().role === "leader";
+    return leads && this.#case.illness === "busy event loop";
   }
 
   async #timeWithoutIll(leader: Machine): Promise<void> {

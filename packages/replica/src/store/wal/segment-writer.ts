@@ -46,7 +46,7 @@ export interface WalOptions {
   readonly pauseWhenFull?: () => Promise<void>;
   /** @internal A start that has no space to copy the newest batch may leave it in its segment. */
   readonly mayKeepInPlace?: boolean;
-  /** @internal Called if a start finds the disk full, and the log has all entries from the first. */
+  /** @internal Called if a start finds the disk full, and the log still has its first entry. */
   readonly onFullWithWholeLog?: () => Promise<void>;
 }
 
