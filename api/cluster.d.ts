@@ -206,10 +206,10 @@ export type NamedInput<C> = {
 
 export type NoCalls = Readonly<Record<never, never>>;
 
-export class NotDone<Caught = unknown> extends Error {
+export class NotDone<_Caught = unknown> extends Error {
     readonly code = "NOT_DONE";
     readonly statusCode = 503;
-    readonly reason: ReasonOf<Caught>;
+    readonly reason: string;
     constructor(reason: string, message: string, options?: {
         readonly cause: unknown;
     });
@@ -359,8 +359,6 @@ export function nextVersion<Old extends object, OldC, OldQ, S extends object = n
 export function simulated<S extends object, C extends object, Q extends object>(declared: Machine<S, C, Q>): SimulatedMachine<S, C>;
 
 // Used above, but not exported:
-
-const REASONS: readonly ["no-leader", "no-answer", "overloaded", "busy", "aborted", "closed", "failed", "superseded", "old-members", "unknown-name", "unknown-call", "no-machine", "malformed", "too-large", "no-space", "unreadable", "compacted", "lease-ended", "differs", "lost", "forbidden", "bad-file", "refused", "failed-call"];
 
 const UNSET: unique symbol;
 
@@ -526,8 +524,6 @@ type QueriesOf<C> = C extends {
     state(): unknown;
     readonly queries?: infer Q;
 } ? Q : NoCalls;
-
-type ReasonOf<Caught> = 0 extends 1 & Caught ? (typeof REASONS)[number] | (string & {}) : string;
 
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 

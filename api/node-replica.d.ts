@@ -78,6 +78,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     closeWaitMs: number;
     constructor(parts: NodeParts<R, M>, hosted?: HostedMember);
     get replica(): Replica<R>;
+    get recentStallMs(): number;
     closeOn(signal: AbortSignal | undefined): void;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
@@ -88,7 +89,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     explain(): readonly string[];
     events({ signal, }?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
+    }): AsyncIterableIterator<Readonly<NodeEvent>>;
     get logTimeMs(): number;
     get eventLog(): EventLog;
     onCommitted(listener: (committed: Committed) => void): void;
@@ -254,7 +255,7 @@ export interface NodeOptions<M> {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly Condition[];
+    readonly conditions?: readonly Readonly<Condition>[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -681,8 +682,6 @@ interface WorkProblem {
     readonly text: string;
 }
 
-type EventKind = MachineEvent["kind"] | "connected" | "disconnected" | "slow" | "trouble" | "certificate" | "became-leader" | "leader-known" | "became-follower" | "became-candidate" | "stepped-down" | "transfer-began" | "transfer-failed" | "members-changed" | "listening" | "truncated" | "snapshot-taken" | "snapshot-installed" | "recovered" | "progress" | "open-directory" | "build-output" | "data-lost" | "rejected" | "bad-frame" | "refused-message" | "dropped" | "stalled" | "failed" | "missed" | "host" | "started" | (string & {});
-
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
 type InputUse = "none" | "optional" | "required";
@@ -702,7 +701,3 @@ type MembersReason = (typeof MEMBERS_REASONS)[number];
 type Optional<T> = {
     [Name in keyof T]?: T[Name] | undefined;
 };
-
-type WithKnownKind<Event> = Event extends unknown ? Omit<Event, "kind"> & {
-    readonly kind: EventKind;
-} : never;

@@ -44,7 +44,7 @@ export interface Client<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     status(): ClientStatus;
     events(options?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<WithKnownKind<ClusterEvent>>;
+    }): AsyncIterableIterator<Readonly<ClusterEvent>>;
 }
 
 export interface ClientStatus {
@@ -131,11 +131,11 @@ export interface Logger {
 export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
     readonly peek: Peeks<Q>;
     readonly members: ClusterMembers;
-    status(): MemberStatus;
+    status(): Readonly<NodeStatus>;
     explain(): readonly string[];
     events(options?: {
         readonly signal?: AbortSignal | undefined;
-    }): AsyncIterableIterator<WithKnownKind<NodeEvent>>;
+    }): AsyncIterableIterator<Readonly<NodeEvent>>;
     metrics(): string;
 }
 
@@ -194,7 +194,7 @@ export interface NodeEvent extends ClusterEvent {
 }
 
 export interface NodeStatus extends ReplicaStatus {
-    readonly conditions?: readonly Condition[];
+    readonly conditions?: readonly Readonly<Condition>[];
     readonly address: string;
     readonly dir: string;
     readonly upMs: number;
@@ -302,6 +302,7 @@ export class CommandEncodingError extends Error {
 export interface DirectoryDisk extends Disk {
     readonly dir: string;
     readonly lockSpansContainers: boolean;
+    readonly lockLost?: Promise<Error> | undefined;
     close(): Promise<void>;
 }
 
@@ -375,6 +376,8 @@ export interface TcpNetwork extends Network {
     isLeaving?: boolean;
     setPeer(id: NodeId, addresses: readonly string[]): void;
     serveClients(port: PeerPort): void;
+    accept(socket: Socket): void;
+    dialInMemory(events: LineEvents): Line | undefined;
     call(address: string, request: OperatorRequest): Promise<unknown>;
     setCutOff(isCutOff: boolean): void;
     stats(): readonly PeerStats[];
@@ -452,15 +455,7 @@ interface TextLogger {
 
 type AnyLogger = Logger | TextLogger;
 
-type Conditions = readonly KnownCondition[];
-
-type EventKind = MachineEvent["kind"] | "connected" | "disconnected" | "slow" | "trouble" | "certificate" | "became-leader" | "leader-known" | "became-follower" | "became-candidate" | "stepped-down" | "transfer-began" | "transfer-failed" | "members-changed" | "listening" | "truncated" | "snapshot-taken" | "snapshot-installed" | "recovered" | "progress" | "open-directory" | "build-output" | "data-lost" | "rejected" | "bad-frame" | "refused-message" | "dropped" | "stalled" | "failed" | "missed" | "host" | "started" | (string & {});
-
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
-
-type MemberStatus = Omit<NodeStatus, "conditions"> & {
-    readonly conditions?: Conditions;
-};
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];
 
@@ -523,10 +518,6 @@ type Optional<T> = {
 
 type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
 
-type WithKnownKind<Event> = Event extends unknown ? Omit<Event, "kind"> & {
-    readonly kind: EventKind;
-} : never;
-
 type WorkerCalls = {
     status(): WorkerStatus;
     metrics(): string;
@@ -537,6 +528,6 @@ type WorkerStatus = ClientStatus & {
         readonly pid: number;
         readonly id: number;
         readonly role: NodeStatus["role"];
-        readonly conditions: NonNullable<ReturnType<Member["status"]>["conditions"]>;
+        readonly conditions: NonNullable<NodeStatus["conditions"]>;
     } | undefined;
 };

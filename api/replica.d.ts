@@ -778,6 +778,7 @@ export interface WalOptions {
     readonly clock?: Pick<Clock, "soon">;
     readonly pauseWhenFull?: () => Promise<void>;
     readonly mayKeepInPlace?: boolean;
+    readonly onFullWithWholeLog?: () => Promise<void>;
 }
 
 export interface WalRecord {
