@@ -376,8 +376,8 @@ export interface TcpNetwork extends Network {
     isLeaving?: boolean;
     setPeer(id: NodeId, addresses: readonly string[]): void;
     serveClients(port: PeerPort): void;
-    accept(socket: Socket): void;
-    dialInMemory(events: LineEvents): Line | undefined;
+    accept?(socket: Socket): void;
+    dialInMemory?(events: LineEvents): Line | undefined;
     call(address: string, request: OperatorRequest): Promise<unknown>;
     setCutOff(isCutOff: boolean): void;
     stats(): readonly PeerStats[];

@@ -59,9 +59,9 @@ export interface TcpNetwork extends Network {
   /** Serves clients and operators. Until then, their connections are closed. */
   serveClients(port: PeerPort): void;
   /** @internal Treats a connection from the data directory like one to the port. */
-  accept(socket: Socket): void;
+  accept?(socket: Socket): void;
   /** @internal Connects a client in this process. Undefined while clients aren't served. */
-  dialInMemory(events: LineEvents): Line | undefined;
+  dialInMemory?(events: LineEvents): Line | undefined;
   /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
   call(address: string, request: OperatorRequest): Promise<unknown>;
   /**

@@ -20,7 +20,7 @@ export function announce<M extends object>(member: M): M {
   parts.announcer.announce({
     notice: () => noticeOf(parts),
     metrics: () => parts.node.metrics(),
-    accept: (socket) => parts.network.accept(socket),
+    accept: (socket) => parts.network.accept?.(socket),
     count({ calls, leases }) {
       for (const [reason, count] of calls) parts.port.failedCalls.add(reason, count);
       for (const [id, name, holder] of leases)

@@ -33,7 +33,7 @@ export class DirectoryDialer {
       dial: (address, events) => {
         // With TLS, the member judges every worker by its certificate, which takes a handshake.
         const own = this.#memberAt(address)?.hasTls === false ? this.own : undefined;
-        return own?.dialInMemory(events) ?? sockets.dial(address, events);
+        return own?.dialInMemory?.(events) ?? sockets.dial(address, events);
       },
     };
   }
