@@ -13,13 +13,13 @@
 import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import { renewWhileBlocked } from "../coworkers/blocked-runner.ts";
 import type { RunOffer } from "../coworkers/run-offers.ts";
 import { readQueue } from "../recipes/queue.ts";
 import type { Read } from "../recipes/read-keys.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, type Latch, latch } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
+import { renewWhileBlocked } from "./blocked-runner.ts";
 import { FollowedRecord } from "./followed-record.ts";
 import { holderKey, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
