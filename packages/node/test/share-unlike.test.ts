@@ -179,7 +179,7 @@ describe("unlike workers", { concurrency: 3 }, () => {
     await assert.rejects(worker.kv.get("a", { timeoutMs: 100 }), { reason: "no-answer" });
     writeFileSync(gate, "");
 
-    const cause = `process ${host.pid}, and that was blocked or paused for [\\d.]+ s`;
+    const cause = `process ${host.pid}, (and that|which) was blocked or paused for [\\d.]+ s`;
     const said = new RegExp(`${cause}.* call open in a process of its own, and connect in the`);
     await eventually("both say it", () => said.test(host.stderr) && said.test(lines.join()));
   });
