@@ -105,7 +105,7 @@ test("application-19 application-20 deployments of changed code pass, and reach 
 });
 
 test("schedules pass and reach each of their checks, while rules change and processes close", async () => {
-  await reachesItsMarks({ recipe: "schedules", faults: ["close" as never] }, [8, 13]);
+  await reachesItsMarks({ recipe: "schedules", faults: ["close" as never] }, [8, 83]);
 });
 
 test("operators change the members, adopt a file, read large values and import keys", async () => {
