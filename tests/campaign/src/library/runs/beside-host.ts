@@ -131,8 +131,11 @@ class BesideHost {
   #declare(host: Host): void {
     const task: Task = () => {
       if (this.#failsInWorkers && host !== this.#host) throw new Error("The disk is full");
-      if (this.#blocksOnce) programOf(host).process.spend(BLOCKED_MS);
+      if (!this.#blocksOnce) return undefined;
       this.#blocksOnce = false;
+      programOf(host).process.spend(BLOCKED_MS);
+      // A simulated process blocks only after its current turn, so the task needs another one.
+      return programOf(host).sleep(1);
     };
     this.#schedule.declare(host, { everyMs: EVERY_MS }, task, { ttlMs: 5000, retryMs: 50 });
     this.#sharing.reconnect();
