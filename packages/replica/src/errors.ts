@@ -5,7 +5,7 @@
 
 import { type Index, InvariantError, type Term } from "@holdfast/raft";
 import { shareClasses } from "@holdfast/raft/internal";
-import type { Position } from "./machine/machine.ts";
+import type { Position } from "./basics/machine.ts";
 import { isError } from "./sandbox.ts";
 
 /**

@@ -5,10 +5,10 @@
 
 import type { Index, Raft, Term } from "@holdfast/raft";
 import { isMajority, receiversOf } from "@holdfast/raft/internal";
-import { listed } from "./identity/identity-errors.ts";
+import { listed } from "./basics/identity-errors.ts";
+import { numberOf } from "./basics/node-id.ts";
 import { isOutside } from "./identity/member-records.ts";
 import type { Neighborhood } from "./identity/neighborhood.ts";
-import { numberOf } from "./identity/node-id.ts";
 import type { Listing } from "./identity/waits.ts";
 import { replacementsIn, silenceMsOf } from "./identity/withdrawals.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";

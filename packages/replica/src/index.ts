@@ -1,6 +1,17 @@
 /** The public API of the replica. */
 
 export {
+  IdentityDamagedError,
+  LogDivergedError,
+  OldClusterAliveError,
+  RestoredTwiceError,
+  SecondClusterError,
+  StoreIdentityError,
+  StoreOutdatedError,
+} from "./basics/identity-errors.ts";
+export type { Machine, Moment, Position, ResultCodec, Signal } from "./basics/machine.ts";
+export type { Verdict } from "./basics/verdict.ts";
+export {
   BrokenInvariantError,
   DiskFailedError,
   MachineAheadError,
@@ -14,24 +25,12 @@ export {
   SnapshotFailedError,
   SnapshotRefusedError,
 } from "./errors.ts";
-export type { Founder, Founding } from "./identity/founding.ts";
-export {
-  IdentityDamagedError,
-  LogDivergedError,
-  OldClusterAliveError,
-  RestoredTwiceError,
-  SecondClusterError,
-  StoreIdentityError,
-  StoreOutdatedError,
-} from "./identity/identity-errors.ts";
-export type { Verdict } from "./identity/verdict.ts";
 export * from "./legacy/names.ts";
 export {
   type CombinedMachine,
   combineMachines,
   type VersionedMachine,
 } from "./machine/combine-machines.ts";
-export type { Machine, Moment, Position, ResultCodec, Signal } from "./machine/machine.ts";
 export { openReplica } from "./open-replica.ts";
 export type { ReplicaOptions } from "./options.ts";
 export {
@@ -58,6 +57,7 @@ export type {
   SnapshotProgress,
   TermRun,
 } from "./status.ts";
+export type { Founder, Founding } from "./store/founding.ts";
 export {
   SnapshotDamagedError,
   SnapshotMissingError,

@@ -1,20 +1,8 @@
 /** Parts of the replica for other packages of this repository. They may change in any release. */
 
 export { Backoff, backoffMs, pauseInRange } from "./backoff.ts";
-export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
-export { ByteReader, u32At } from "./bytes/byte-reader.ts";
-export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";
-export { bitsFromEnd, crc32, useNativeCrc32 } from "./bytes/crc32.ts";
-export { withData } from "./bytes/members.ts";
-export { messageOf } from "./errors.ts";
-export { FORMATS } from "./identity/formats.ts";
-export { founderIds, foundingMembers } from "./identity/founding.ts";
-export { MARK_LIMIT } from "./identity/founding-mark.ts";
-export type { Finder, Finding } from "./identity/founding-meeting.ts";
-export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./identity/identity.ts";
-export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
-export { listed } from "./identity/identity-errors.ts";
-export type { DiscoveringNode, Neighborhood } from "./identity/neighborhood.ts";
+export { FORMATS } from "./basics/formats.ts";
+export { listed } from "./basics/identity-errors.ts";
 export {
   isNumber,
   JOINED_ID_MIN,
@@ -24,14 +12,21 @@ export {
   nameOf,
   numberOf,
   numbersOf,
-} from "./identity/node-id.ts";
-export { acceptsInit } from "./identity/phase.ts";
+} from "./basics/node-id.ts";
+export { NOT_YET } from "./basics/verdict.ts";
+export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
+export { ByteReader, u32At } from "./bytes/byte-reader.ts";
+export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";
+export { bitsFromEnd, crc32, useNativeCrc32 } from "./bytes/crc32.ts";
+export { withData } from "./bytes/members.ts";
+export { messageOf } from "./errors.ts";
+export type { Finder, Finding } from "./identity/founding-meeting.ts";
+export type { DiscoveringNode, Neighborhood } from "./identity/neighborhood.ts";
+export { type Restoring, type RestoringNode, restoreInPlace } from "./identity/restore-in-place.ts";
 export type { RestoredNode } from "./identity/restored-founder.ts";
 export { areOtherNames, isSameAddress } from "./identity/same-address.ts";
-export { NOT_YET } from "./identity/verdict.ts";
 export { replacementsIn } from "./identity/withdrawals.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
-export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
 export {
   type EvolvingMachine,
   joinCommand,
@@ -64,7 +59,6 @@ export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
 export { withoutStack } from "./requests/without-stack.ts";
 export { isError, isFakeTimer } from "./sandbox.ts";
-export { decodeServiceCommand } from "./sessions/service-command.ts";
 export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";
 export type { CoreStatus } from "./status.ts";
@@ -78,6 +72,10 @@ export {
   type ReadableState,
   readableState,
 } from "./store/examine-store.ts";
+export { founderIds, foundingMembers } from "./store/founding.ts";
+export { MARK_LIMIT } from "./store/founding-mark.ts";
+export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./store/identity.ts";
+export { decodeIdentity, type IdentityContent } from "./store/identity-bytes.ts";
 export { LOST } from "./store/lost-store.ts";
 export {
   type ClusterState,
@@ -102,9 +100,9 @@ export {
 export { VERIFY_NAME } from "./store/packs/pack-reader.ts";
 export { decodeTable } from "./store/packs/pack-table.ts";
 export type { PatchPacks } from "./store/packs/patches.ts";
+export { acceptsInit } from "./store/phase.ts";
 export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";
 export { restoreHeaderBits } from "./store/restore-header-bits.ts";
-export { type Restoring, type RestoringNode, restoreInPlace } from "./store/restore-in-place.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {
@@ -126,6 +124,7 @@ export {
 } from "./store/snapshots/open-snapshots.ts";
 export { SNAPSHOTS_KEPT, SnapshotStore } from "./store/snapshots/snapshot-store.ts";
 export type { HeldSnapshot, Stored } from "./store/snapshots/stored.ts";
+export { type Translator, UnconvertedError } from "./store/unconverted.ts";
 export { openWal, type Recovered, readLog } from "./store/wal/open-wal.ts";
 export { type PlacedRecord, recordAt } from "./store/wal/placed-record.ts";
 export type { LogPoint, WalRecord } from "./store/wal/record.ts";
@@ -158,3 +157,4 @@ export {
   peekKind,
 } from "./wire/packet.ts";
 export type { ReadRequest, ReadResponse } from "./wire/read-packets.ts";
+export { decodeServiceCommand } from "./wire/service-command.ts";

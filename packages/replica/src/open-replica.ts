@@ -2,7 +2,6 @@
 
 import type { Index } from "@holdfast/raft";
 import { createState, receiversOf } from "@holdfast/raft/internal";
-import { foundingMembers } from "./identity/founding.ts";
 import { listeningMs } from "./identity/listening.ts";
 import { converting } from "./legacy/converting.ts";
 import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
@@ -17,6 +16,7 @@ import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
 import { FormatsFile } from "./store/formats-file.ts";
+import { foundingMembers } from "./store/founding.ts";
 import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 

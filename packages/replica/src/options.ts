@@ -7,13 +7,13 @@ import {
   type RaftConfig,
   type RaftEvent,
 } from "@holdfast/raft";
-import type { Founding } from "./identity/founding.ts";
+import type { Machine } from "./basics/machine.ts";
 import type { Neighborhood } from "./identity/neighborhood.ts";
-import type { Machine } from "./machine/machine.ts";
+import type { Restoring } from "./identity/restore-in-place.ts";
 import type { MachineHooks } from "./machine/machine-hooks.ts";
 import type { Clock, Disk, Network } from "./ports.ts";
 import type { Probe } from "./probe.ts";
-import type { Restoring } from "./store/restore-in-place.ts";
+import type { Founding } from "./store/founding.ts";
 import { SNAPSHOTS_KEPT } from "./store/snapshots/snapshot-store.ts";
 
 /** What a member passes to `openReplica` along with the options. They aren't public. */

@@ -6,7 +6,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import { shareClasses } from "@holdfast/raft/internal";
-import type { Verdict } from "./identity/verdict.ts";
+import type { Verdict } from "./basics/verdict.ts";
 
 /**
  * A flat directory that only this replica uses. A crash may undo everything that was not synced:

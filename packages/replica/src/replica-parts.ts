@@ -2,15 +2,16 @@
 
 import type { Index, Raft, SnapshotMeta } from "@holdfast/raft";
 import { isSendingSnapshot } from "@holdfast/raft/internal";
+import { ANNOUNCED_PACKS_FORMAT } from "./basics/formats.ts";
 import { Driver } from "./driver/driver.ts";
 import { PeerReceiver } from "./driver/peer-receiver.ts";
 import { checkSnapshot } from "./identity/committed-log.ts";
-import { ANNOUNCED_PACKS_FORMAT } from "./identity/formats.ts";
 import { Handshakes } from "./identity/handshakes.ts";
 import { ApplyPump } from "./machine/apply-pump.ts";
 import { LocalSnapshots } from "./machine/local-snapshots.ts";
 import { LocalState, type Recalled } from "./machine/local-state.ts";
 import { takesViews } from "./machine/restore-machine.ts";
+import { Ticks } from "./machine/tick.ts";
 import type { FilledOptions } from "./options.ts";
 import { AdmissionQueue } from "./requests/admission-queue.ts";
 import { ClientCommands } from "./requests/client-commands.ts";
@@ -18,25 +19,24 @@ import { CommitRequests } from "./requests/commit-requests.ts";
 import { LocalSession } from "./requests/local-session.ts";
 import { LoggedCommands } from "./requests/logged-commands.ts";
 import { Outcomes } from "./requests/outcomes.ts";
-import { Pauses } from "./requests/pauses.ts";
 import { Proposals } from "./requests/proposals.ts";
 import { Proposer } from "./requests/proposer.ts";
 import { ReadIndex } from "./requests/read-index.ts";
 import { Reads } from "./requests/reads.ts";
 import type { Sessions } from "./sessions/sessions.ts";
-import { Ticks } from "./sessions/tick.ts";
 import type { AppliedFile, IdleSpan } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
 import type { FormatsFile } from "./store/formats-file.ts";
 import type { OpenStore } from "./store/open-store.ts";
-import { Scrubber } from "./store/scrub/scrubber.ts";
-import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
-import { SnapshotChunks } from "./store/snapshots/chunks.ts";
-import { WINDOW_CHUNKS_MAX } from "./store/snapshots/outgoing-snapshot.ts";
-import { Housekeeper } from "./store/space/housekeeper.ts";
-import { LogRetention } from "./store/space/log-retention.ts";
-import { LogWindow } from "./store/space/log-window.ts";
-import { SnapshotReserve } from "./store/space/snapshot-reserve.ts";
+import { Pauses } from "./turn/pauses.ts";
+import { SnapshotChunks } from "./upkeep/chunks.ts";
+import { Housekeeper } from "./upkeep/housekeeper.ts";
+import { LogRetention } from "./upkeep/log-retention.ts";
+import { LogWindow } from "./upkeep/log-window.ts";
+import { WINDOW_CHUNKS_MAX } from "./upkeep/outgoing-snapshot.ts";
+import { Scrubber } from "./upkeep/scrubber.ts";
+import { SnapshotRepair } from "./upkeep/snapshot-repair.ts";
+import { SnapshotReserve } from "./upkeep/snapshot-reserve.ts";
 
 /**
  * Maximum received snapshot chunks that wait for the disk, counted in the size that this

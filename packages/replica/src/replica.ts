@@ -5,10 +5,9 @@
 
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
 import { NO_NODE } from "@holdfast/raft";
+import { LogDivergedError } from "./basics/identity-errors.ts";
 import { collectStatus } from "./collect-status.ts";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
-import type { Origin } from "./identity/founding.ts";
-import { LogDivergedError } from "./identity/identity-errors.ts";
 import type { RestoredNode, Rivals } from "./identity/restored-founder.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
@@ -32,6 +31,7 @@ import {
 } from "./status.ts";
 import type { AppliedFile } from "./store/applied-file.ts";
 import type { FormatsFile } from "./store/formats-file.ts";
+import type { Origin } from "./store/founding.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
 import type { HeldSnapshot } from "./store/snapshots/stored.ts";
 

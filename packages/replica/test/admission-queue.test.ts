@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AdmissionQueue } from "../src/requests/admission-queue.ts";
-import { decodeServiceCommand } from "../src/sessions/service-command.ts";
+import { decodeServiceCommand } from "../src/wire/service-command.ts";
 import { fakeCore } from "./fake-core.ts";
 
 const [PACED, URGENT] = [Uint8Array.of(0), Uint8Array.of(1)];

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Raft } from "@holdfast/raft";
-import type { Core } from "../src/driver/core.ts";
+import type { Core } from "../src/turn/core.ts";
 
 /** `raft` needs only the fields that the code under test reads. */
 export function fakeCore(raft: object, answers: Partial<Core>): Core {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FORMATS } from "../src/identity/formats.ts";
+import { FORMATS } from "../src/basics/formats.ts";
 import { DiskError } from "../src/ports.ts";
 import { FormatsFile } from "../src/store/formats-file.ts";
 import { type Cluster, inCluster } from "./cluster.ts";

@@ -10,11 +10,11 @@ import type { Clock, Founding } from "@holdfast/replica";
 import { openIdentity } from "@holdfast/replica/internal";
 import { foundedBy } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
-import { FORMATS, type Formats, lowestFormat } from "../src/identity/formats.ts";
-import { foundingMembers } from "../src/identity/founding.ts";
+import { FORMATS, type Formats, lowestFormat } from "../src/basics/formats.ts";
+import { VERDICTS, type Verdict } from "../src/basics/verdict.ts";
 import { Handshakes } from "../src/identity/handshakes.ts";
 import { decodeAnswer, decodeHello, encodeAnswer, encodeHello } from "../src/identity/hello.ts";
-import { VERDICTS, type Verdict } from "../src/identity/verdict.ts";
+import { foundingMembers } from "../src/store/founding.ts";
 import { makeDisk } from "./crashes.ts";
 import { fakeCore } from "./fake-core.ts";
 

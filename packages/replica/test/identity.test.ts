@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { IdentityDamagedError, openReplica, StoreOutdatedError } from "@holdfast/replica";
-import { decodeIdentity, encodeIdentity } from "../src/identity/identity-bytes.ts";
+import { decodeIdentity, encodeIdentity } from "../src/store/identity-bytes.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { allOutcomes, crashingCopy } from "./crashes.ts";
 import { bytes } from "./journal.ts";

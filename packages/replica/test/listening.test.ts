@@ -6,7 +6,7 @@ import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinedId } from "@holdfast/replica/internal";
 import { foundedBy } from "@holdfast/testkit";
-import { FORMATS } from "../src/identity/formats.ts";
+import { FORMATS } from "../src/basics/formats.ts";
 import { decodeHello, encodeHello } from "../src/identity/hello.ts";
 import { calleeOf } from "../src/identity/second-cluster.ts";
 import { type Cluster, inCluster } from "./cluster.ts";

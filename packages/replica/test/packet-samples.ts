@@ -4,7 +4,7 @@ import type { Entry, Members } from "@holdfast/raft";
 import { membersOf, sortedIds } from "@holdfast/raft/internal";
 import type { ForwardRequest, ForwardResponse, Packet } from "@holdfast/replica/internal";
 import fc from "fast-check";
-import type { ServiceCommand } from "../src/sessions/service-command.ts";
+import type { ServiceCommand } from "../src/wire/service-command.ts";
 
 export const FROM = 3;
 export const TO = 1;

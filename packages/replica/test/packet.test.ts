@@ -15,7 +15,7 @@ import {
 } from "@holdfast/replica/internal";
 import { golden, withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
-import type { ServiceCommand } from "../src/sessions/service-command.ts";
+import type { ServiceCommand } from "../src/wire/service-command.ts";
 import { FROM, packet, SAMPLES, TO } from "./packet-samples.ts";
 
 const GOLDEN = new URL("../../testdata/wire-packets.txt", import.meta.url);

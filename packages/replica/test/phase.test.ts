@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimDisk } from "@holdfast/virtual";
 import { Entrance } from "../src/identity/entrance.ts";
-import { foundingMembers } from "../src/identity/founding.ts";
-import { openIdentity } from "../src/identity/identity.ts";
+import { foundingMembers } from "../src/store/founding.ts";
+import { openIdentity } from "../src/store/identity.ts";
 import {
   type Facts,
   firstPhase,
@@ -16,7 +16,7 @@ import {
   nextMove,
   type Phase,
   TRANSITIONS,
-} from "../src/identity/phase.ts";
+} from "../src/store/phase.ts";
 import { fakeCore } from "./fake-core.ts";
 
 const FOUNDING = { clusterId: 7, founders: [{ id: 1, storeId: 2 ** 32, address: "" }] };

@@ -8,9 +8,9 @@ import { LocalSession } from "../src/requests/local-session.ts";
 import { Outcomes } from "../src/requests/outcomes.ts";
 import type { Applied, Proposal } from "../src/requests/proposal.ts";
 import { Proposals } from "../src/requests/proposals.ts";
-import type { CommandId } from "../src/sessions/service-command.ts";
 import type { Answer } from "../src/sessions/sessions.ts";
 import { TermStarts } from "../src/sessions/term-starts.ts";
+import type { CommandId } from "../src/wire/service-command.ts";
 import { bytes } from "./journal.ts";
 
 /** The sessions of a snapshot that nobody has used. */

@@ -2,8 +2,8 @@
 
 import type { Entry } from "@holdfast/raft";
 import type { ResultCodec } from "@holdfast/replica";
-import { encodeServiceCommand, type ServiceCommand } from "../src/sessions/service-command.ts";
 import { type Answer, Sessions } from "../src/sessions/sessions.ts";
+import { encodeServiceCommand, type ServiceCommand } from "../src/wire/service-command.ts";
 import { bytes, text } from "./journal.ts";
 
 export const TEXTS: ResultCodec<string> = { encode: bytes, decode: text };

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random } from "@holdfast/virtual";
-import type { CommandId } from "../src/sessions/service-command.ts";
+import type { CommandId } from "../src/wire/service-command.ts";
 import { bytes } from "./journal.ts";
 import { type Content, SessionLog, TTL_MS } from "./session-log.ts";
 

@@ -10,7 +10,7 @@ import {
   openIdentity,
   readIdentity,
   writeIdentity,
-} from "../src/identity/identity.ts";
+} from "../src/store/identity.ts";
 import { isDamage, setAside, setSecondClusterAside } from "../src/store/lost-store.ts";
 import { StoreGapError, StoreIncompleteError } from "../src/store/store-errors.ts";
 import { inCluster } from "./cluster.ts";

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { decideMaybe } from "@holdfast/replica/internal";
 import { DiskError } from "../src/ports.ts";
-import { type ChunkOptions, SnapshotChunks } from "../src/store/snapshots/chunks.ts";
+import { type ChunkOptions, SnapshotChunks } from "../src/upkeep/chunks.ts";
 import { makeDisk } from "./crashes.ts";
 import { fakeCore } from "./fake-core.ts";
 import { open, transferOf } from "./snapshot-scenes.ts";

@@ -7,7 +7,7 @@ import { openSnapshots, type Piece, packIdOf, packName } from "@holdfast/replica
 import { IDENTITY } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { snapshotName } from "../src/store/snapshots/file-names.ts";
-import { Housekeeper, type HousekeeperOptions } from "../src/store/space/housekeeper.ts";
+import { Housekeeper, type HousekeeperOptions } from "../src/upkeep/housekeeper.ts";
 import { makeDisk } from "./crashes.ts";
 import { CHUNK_BYTES, collect, state, transferOf } from "./snapshot-scenes.ts";
 import { snapshotMeta } from "./writes.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type MembersRequest, membersOf } from "@holdfast/raft/internal";
-import { joinedId } from "../src/identity/node-id.ts";
+import { joinedId } from "../src/basics/node-id.ts";
 import { Withdrawals } from "../src/identity/withdrawals.ts";
 
 const NEW = joinedId(3, 2 ** 40);

@@ -1,6 +1,6 @@
 /**
  * What a replica without a list says about itself, and what the answers of the others amount to.
- * `replica/src/identity/phase.ts` decides what follows from that.
+ * `replica/src/store/phase.ts` decides what follows from that.
  */
 
 import { receiversOf } from "@holdfast/raft/internal";

@@ -4,10 +4,10 @@
 
 import type { Message, NodeId, RaftEvent } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
+import type { Verdict } from "../basics/verdict.ts";
 import { checkMessage } from "../identity/committed-log.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import { senderOf } from "../identity/hello.ts";
-import type { Verdict } from "../identity/verdict.ts";
 import { maybe } from "../maybe.ts";
 import type { Greeting, Lane, Receiver, Sender } from "../ports.ts";
 import type { Probe } from "../probe.ts";
@@ -18,7 +18,7 @@ import { appendForwarded } from "../requests/peer-requests.ts";
 import type { Proposer } from "../requests/proposer.ts";
 import type { ReadIndex } from "../requests/read-index.ts";
 import type { Reads } from "../requests/reads.ts";
-import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
+import type { SnapshotChunks } from "../upkeep/chunks.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { decodePacket, type Packet } from "../wire/packet.ts";
 import type { Driver } from "./driver.ts";

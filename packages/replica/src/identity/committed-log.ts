@@ -5,13 +5,13 @@
  */
 
 import type { Entry, Index, Message, Raft, SnapshotMeta, Term } from "@holdfast/raft";
+import { LogDivergedError } from "../basics/identity-errors.ts";
 import { payloadOf } from "../bytes/members.ts";
-import type { Core } from "../driver/core.ts";
 import { DiskError } from "../ports.ts";
 import { readPart } from "../sessions/snapshot-part.ts";
 import { TermStarts } from "../sessions/term-starts.ts";
 import { isContentError } from "../store/snapshots/incoming-snapshot.ts";
-import { LogDivergedError } from "./identity-errors.ts";
+import type { Core } from "../turn/core.ts";
 
 type CheckedCore = Pick<Core, "raft" | "fail">;
 

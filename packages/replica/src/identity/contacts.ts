@@ -5,9 +5,9 @@
 
 import type { Members, NodeId } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
+import { isNumber, nameOf, numberOf } from "../basics/node-id.ts";
 import type { Network } from "../ports.ts";
-import type { Identity } from "./identity.ts";
-import { isNumber, nameOf, numberOf } from "./node-id.ts";
+import type { Identity } from "../store/identity.ts";
 
 export interface ContactOptions {
   readonly identity: Identity;

@@ -1,14 +1,12 @@
 /**
  * Stores the phase of a running node, asserts each transition, and alone writes its founding
- * record. The rules are in `phase.ts`. The code that talks to other nodes reports here what it has
- * found, and is never called back.
+ * record. The rules are in `store/phase.ts`. The code that talks to other nodes reports here what
+ * it has found, and is never called back.
  */
 
 import { assert, holdElectionUntil, receiversOf } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
-import { type Founding, foundingMembers, isFounder } from "./founding.ts";
-import { markedId } from "./founding-mark.ts";
-import { type Finding, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
+import { type Founding, foundingMembers, isFounder } from "../store/founding.ts";
+import { markedId } from "../store/founding-mark.ts";
 import {
   type Directory,
   firstPhase,
@@ -17,7 +15,9 @@ import {
   nextMove,
   type Phase,
   TRANSITIONS,
-} from "./phase.ts";
+} from "../store/phase.ts";
+import type { Core } from "../turn/core.ts";
+import { type Finding, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 
 type EntranceCore = Pick<Core, "raft" | "now" | "step" | "diskFailed" | "broken">;
 type Start = Pick<Directory, "hasDiscovery" | "mustListen">;

@@ -6,11 +6,11 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "../ports.ts";
-import type { Founder } from "./founding.ts";
+import type { Founder } from "../store/founding.ts";
+import type { Identity } from "../store/identity.ts";
+import type { Facts } from "../store/phase.ts";
 import type { Hello, Memory } from "./hello.ts";
-import type { Identity } from "./identity.ts";
 import type { Listening } from "./listening.ts";
-import type { Facts } from "./phase.ts";
 
 /**
  * A node counts as gone after this time without a hello. Nodes that can't connect repeat their

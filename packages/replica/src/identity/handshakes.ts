@@ -6,14 +6,17 @@
 
 import { type Message, NO_NODE, type NodeId } from "@holdfast/raft";
 import { isVoter } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import { FORMATS, type Formats, isCompatible } from "../basics/formats.ts";
+import { SecondClusterError, StoreOutdatedError } from "../basics/identity-errors.ts";
+import { nameOf, numberOf } from "../basics/node-id.ts";
+import type { Verdict } from "../basics/verdict.ts";
 import type { Greeting, Network, Receiver } from "../ports.ts";
+import { isFounder } from "../store/founding.ts";
+import { markedList } from "../store/founding-mark.ts";
+import type { Core } from "../turn/core.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { Entrance } from "./entrance.ts";
-import { FORMATS, type Formats, isCompatible } from "./formats.ts";
-import { isFounder } from "./founding.ts";
-import { markedList } from "./founding-mark.ts";
 import { FoundingMeeting } from "./founding-meeting.ts";
 import {
   type Answer,
@@ -23,17 +26,14 @@ import {
   encodeHello,
   type Hello,
 } from "./hello.ts";
-import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining, type JoiningOptions } from "./joining.ts";
 import { KnownPeers, type KnownPeersOptions, NO_START } from "./known-peers.ts";
 import { Listening } from "./listening.ts";
 import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
-import { nameOf, numberOf } from "./node-id.ts";
 import { RestoredFounder } from "./restored-founder.ts";
 import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
 import { Sightings } from "./sightings.ts";
-import type { Verdict } from "./verdict.ts";
 import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 

@@ -4,17 +4,17 @@
  */
 
 import { type Index, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
+import type { Formats } from "../basics/formats.ts";
+import { nameOf, numberOf } from "../basics/node-id.ts";
+import { VERDICTS, type Verdict } from "../basics/verdict.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { readText, writeText } from "../bytes/members.ts";
 import type { Sender } from "../ports.ts";
+import type { Founding } from "../store/founding.ts";
+import type { Start } from "../store/identity.ts";
+import { putFounding, readFounding } from "../store/identity-bytes.ts";
 import { CodecError } from "../wire/codec-error.ts";
-import type { Formats } from "./formats.ts";
-import type { Founding } from "./founding.ts";
-import type { Start } from "./identity.ts";
-import { putFounding, readFounding } from "./identity-bytes.ts";
-import { nameOf, numberOf } from "./node-id.ts";
-import { VERDICTS, type Verdict } from "./verdict.ts";
 import { isWait, type Listing, RECORDS } from "./waits.ts";
 
 /** What one node remembers of another. The other must be able to confirm it. */

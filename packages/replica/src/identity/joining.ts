@@ -9,20 +9,20 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { listed } from "../basics/identity-errors.ts";
+import { numberOf } from "../basics/node-id.ts";
+import type { Verdict } from "../basics/verdict.ts";
+import { type Founding, isFounder, isSameList } from "../store/founding.ts";
+import { markedId, markedList } from "../store/founding-mark.ts";
+import { isWilling } from "../store/phase.ts";
 import type { Contacts } from "./contacts.ts";
 import type { Entrance } from "./entrance.ts";
-import { type Founding, isFounder, isSameList } from "./founding.ts";
-import { markedId, markedList } from "./founding-mark.ts";
 import { type FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
-import { listed } from "./identity-errors.ts";
 import { FOUNDERS_MAX } from "./listening.ts";
 import type { Neighborhood } from "./neighborhood.ts";
-import { numberOf } from "./node-id.ts";
-import { isWilling } from "./phase.ts";
 import { isSameAddress } from "./same-address.ts";
 import { calleeOf } from "./second-cluster.ts";
-import type { Verdict } from "./verdict.ts";
 import { isWait, type Reply, waitText, weightiest } from "./waits.ts";
 
 export interface JoiningOptions extends MeetingOptions {

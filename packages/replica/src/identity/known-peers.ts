@@ -6,12 +6,12 @@
 
 import type { Index, Members, Message, NodeId, Term } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import { type Formats, lowestFormat } from "../basics/formats.ts";
 import type { FormatsFile } from "../store/formats-file.ts";
-import { type Formats, lowestFormat } from "./formats.ts";
+import type { Start } from "../store/identity.ts";
+import type { Core } from "../turn/core.ts";
 import type { FoundingMeeting, PeerProgram } from "./founding-meeting.ts";
 import type { Hello } from "./hello.ts";
-import type { Start } from "./identity.ts";
 import type { JoiningOptions } from "./joining.ts";
 
 export interface KnownPeersOptions {

@@ -5,7 +5,7 @@
 
 import type { NodeId, Restored } from "@holdfast/raft";
 import type { Clock, Network, Timer } from "../ports.ts";
-import type { Identity } from "./identity.ts";
+import type { Identity } from "../store/identity.ts";
 
 /**
  * Larger lists don't wait: they found a cluster only if all their disks are lost, which is a

@@ -6,10 +6,10 @@
 
 import { type Index, NO_NODE } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import { numberOf } from "../basics/node-id.ts";
+import type { Core } from "../turn/core.ts";
 import type { Hello } from "./hello.ts";
 import { isOutside } from "./member-records.ts";
-import { numberOf } from "./node-id.ts";
 import type { Listing } from "./waits.ts";
 
 export class Listings {

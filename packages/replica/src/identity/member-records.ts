@@ -5,13 +5,13 @@
 
 import { type Members, NO_NODE, type NodeId, type NodeRecord, type Raft } from "@holdfast/raft";
 import { receiversOf, sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import { joinedId } from "../basics/node-id.ts";
+import type { Verdict } from "../basics/verdict.ts";
 import type { Clock } from "../ports.ts";
+import type { Core } from "../turn/core.ts";
 import type { Contacts } from "./contacts.ts";
 import type { Hello } from "./hello.ts";
-import { joinedId } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
-import type { Verdict } from "./verdict.ts";
 import type { Withdrawals } from "./withdrawals.ts";
 
 type RecordsCore = Pick<Core, "raft" | "now" | "step">;

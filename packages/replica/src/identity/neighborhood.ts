@@ -4,10 +4,10 @@
  */
 
 import type { NodeId, Raft } from "@holdfast/raft";
+import type { Identity } from "../store/identity.ts";
 import type { Contacts } from "./contacts.ts";
 import type { Entrance } from "./entrance.ts";
 import type { Finder, FoundingMeeting } from "./founding-meeting.ts";
-import type { Identity } from "./identity.ts";
 import type { MemberRecords } from "./member-records.ts";
 
 export interface Neighborhood {

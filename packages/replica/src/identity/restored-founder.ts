@@ -8,14 +8,14 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Core } from "../driver/core.ts";
+import { RestoredTwiceError } from "../basics/identity-errors.ts";
+import { isNumber, joinedId, nameOf, numberOf } from "../basics/node-id.ts";
+import type { Identity } from "../store/identity.ts";
+import type { Core } from "../turn/core.ts";
 import type { Entrance } from "./entrance.ts";
 import type { FoundingMeeting } from "./founding-meeting.ts";
 import type { Answer, Hello } from "./hello.ts";
-import type { Identity } from "./identity.ts";
-import { RestoredTwiceError } from "./identity-errors.ts";
 import type { JoiningOptions } from "./joining.ts";
-import { isNumber, joinedId, nameOf, numberOf } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 
 type RestoredCore = Pick<Core, "raft" | "step" | "fail">;

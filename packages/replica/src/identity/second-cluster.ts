@@ -5,11 +5,11 @@
 
 import type { Members, NodeId, NodeRecord, Raft } from "@holdfast/raft";
 import { isNodeText, receiversOf, votersOf } from "@holdfast/raft/internal";
+import { NUMBER_LIMIT, numberOf } from "../basics/node-id.ts";
 import type { Clock } from "../ports.ts";
+import type { Identity } from "../store/identity.ts";
 import type { Hello, Place } from "./hello.ts";
-import type { Identity } from "./identity.ts";
 import { isOutside } from "./member-records.ts";
-import { NUMBER_LIMIT, numberOf } from "./node-id.ts";
 import { areOtherNames, isSameAddress } from "./same-address.ts";
 
 const NOWHERE: Place = { address: "", vacantMs: undefined };

@@ -4,7 +4,7 @@
  */
 
 import type { Index, NodeId } from "@holdfast/raft";
-import type { Verdict } from "./verdict.ts";
+import type { Verdict } from "../basics/verdict.ts";
 
 /** What members answer to a node that is new, the most important first. */
 const WAITS = ["name-in-use", "other-address", "unknown-name", "joining"] as const;

@@ -7,9 +7,9 @@
 import type { Members, NodeId, Raft } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { Backoff } from "../backoff.ts";
-import type { Core } from "../driver/core.ts";
+import { numberOf } from "../basics/node-id.ts";
 import type { Network } from "../ports.ts";
-import { numberOf } from "./node-id.ts";
+import type { Core } from "../turn/core.ts";
 
 /** A voter that is leaving, and the learner with the same number that will get its vote. */
 export interface Replacement {

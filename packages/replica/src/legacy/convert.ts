@@ -5,16 +5,16 @@
 
 import type { Entry, RaftConfig } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
-import { type Founding, foundingMembers } from "../identity/founding.ts";
-import { IDENTITY_NAME, writeIdentity } from "../identity/identity.ts";
-import { StoreIdentityError } from "../identity/identity-errors.ts";
+import { StoreIdentityError } from "../basics/identity-errors.ts";
 import type { HookedMachine } from "../machine/machine-hooks.ts";
 import type { Disk } from "../ports.ts";
 import { encodePart, withPart } from "../sessions/snapshot-part.ts";
+import { type Founding, foundingMembers } from "../store/founding.ts";
+import { IDENTITY_NAME, writeIdentity } from "../store/identity.ts";
 import { type NodeState, writeState } from "../store/new-cluster.ts";
+import { isData, STAGED, STORE_FILE, type Translator } from "../store/unconverted.ts";
 import { type OldState, readOldState } from "./format-1.ts";
 import { derivedFounding, derivedStoreId } from "./founding.ts";
-import { isData, STAGED, STORE_FILE, type Translator } from "./unconverted.ts";
 
 /** The ending under which the original files are kept. */
 const ORIGINAL = ".v1";

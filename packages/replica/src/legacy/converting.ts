@@ -1,11 +1,11 @@
 /** The ways into the conversion and the old readers. */
 
-import { IDENTITY_NAME } from "../identity/identity.ts";
 import type { Disk } from "../ports.ts";
+import { IDENTITY_NAME } from "../store/identity.ts";
+import { UnconvertedError } from "../store/unconverted.ts";
 import { HEADER_BYTES_MAX, sequenceOf } from "../store/wal/segment-header.ts";
 import { type ConvertOptions, convert } from "./convert.ts";
 import { readOldHeader } from "./format-1.ts";
-import { UnconvertedError } from "./unconverted.ts";
 
 /** Calls `open`. If it finds a directory of release fc882c7, converts it and calls it again. */
 export async function converting<T>(options: ConvertOptions, open: () => Promise<T>): Promise<T> {

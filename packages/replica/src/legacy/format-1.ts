@@ -4,9 +4,9 @@
  */
 
 import type { Entry, HardState, NodeId } from "@holdfast/raft";
+import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { crc32 } from "../bytes/crc32.ts";
-import { StoreIdentityError } from "../identity/identity-errors.ts";
 import { type Disk, DiskError } from "../ports.ts";
 import { snapshotIndexOf } from "../store/snapshots/file-names.ts";
 import { readPayload, SLICE_BYTES } from "../store/snapshots/image.ts";

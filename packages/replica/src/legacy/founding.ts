@@ -1,8 +1,8 @@
 /** Release fc882c7 had no founding: each node was given the id of its cluster, and its members. */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Founding } from "../identity/founding.ts";
-import { JOINED_ID_MIN } from "../identity/node-id.ts";
+import { JOINED_ID_MIN } from "../basics/node-id.ts";
+import type { Founding } from "../store/founding.ts";
 
 /** For the old cluster id 0, which means "no cluster" today. */
 const CLUSTER_0 = 2 ** 48 - 1;

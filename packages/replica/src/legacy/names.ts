@@ -1,6 +1,6 @@
 /** The names that release fc882c7 exported here. Those without a successor are internal parts. */
 
-import { FORMATS } from "../identity/formats.ts";
+import { FORMATS } from "../basics/formats.ts";
 
 export {
   /** @deprecated */

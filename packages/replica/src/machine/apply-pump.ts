@@ -6,7 +6,7 @@
 
 import type { Entry, Index, SnapshotMeta } from "@holdfast/raft";
 import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import type { Moment } from "../basics/machine.ts";
 import { BrokenInvariantError, machineFailure } from "../errors.ts";
 import { ENTRY_DELAY_MS, maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";
 import type { Clock, Timer } from "../ports.ts";
@@ -17,8 +17,8 @@ import type { Reads } from "../requests/reads.ts";
 import { isError } from "../sandbox.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import type { IdleSpan } from "../store/applied-file.ts";
+import type { Core } from "../turn/core.ts";
 import type { LocalSnapshots } from "./local-snapshots.ts";
-import type { Moment } from "./machine.ts";
 import type { HookedMachine } from "./machine-hooks.ts";
 import { restoreMachine } from "./restore-machine.ts";
 import { applySkip } from "./skip.ts";

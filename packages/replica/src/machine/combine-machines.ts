@@ -5,15 +5,15 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
+import type { Machine, Moment, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MachineVersionError } from "../errors.ts";
 import type { PackingMachine, Piece } from "../store/packs/pack.ts";
-import type { Machine, Moment, ResultCodec } from "./machine.ts";
+import { chunkOf, END, SectionReader } from "../store/snapshots/sections.ts";
 import type { MachineHooks, PartHook } from "./machine-hooks.ts";
 import { takesViews } from "./restore-machine.ts";
-import { chunkOf, END, SectionReader } from "./sections.ts";
 
 /** One of several state machines on a log. */
 export interface VersionedMachine<R>

@@ -5,7 +5,7 @@
 
 import type { Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import type { Moment, Position } from "../basics/machine.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
 import { maybe } from "../maybe.ts";
 import type { FilledOptions } from "../options.ts";
@@ -15,9 +15,9 @@ import { withPart } from "../sessions/snapshot-part.ts";
 import { keepDamaged } from "../store/packs/keep-damaged.ts";
 import type { PackFiles, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
-import type { LogRetention } from "../store/space/log-retention.ts";
-import type { LogWindow } from "../store/space/log-window.ts";
-import type { Moment, Position } from "./machine.ts";
+import type { Core } from "../turn/core.ts";
+import type { LogRetention } from "../upkeep/log-retention.ts";
+import type { LogWindow } from "../upkeep/log-window.ts";
 import type {
   HookedMachine,
   SnapshotReason,

@@ -5,12 +5,12 @@
 
 import type { Index, Raft } from "@holdfast/raft";
 import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
+import type { Position } from "../basics/machine.ts";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import type { Clock } from "../ports.ts";
 import { Alarm } from "../requests/alarm.ts";
 import type { AppliedFile, AppliedNote } from "../store/applied-file.ts";
-import type { Position } from "./machine.ts";
 
 const NOWHERE: Position = { index: 0, term: 0 };
 /** Notes are rate-limited: one per batch costs a single caller a tenth of its throughput. */

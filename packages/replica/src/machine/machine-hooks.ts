@@ -4,10 +4,10 @@
  */
 
 import type { Index, Raft } from "@holdfast/raft";
-import type { Translator } from "../legacy/unconverted.ts";
+import type { Machine, Moment } from "../basics/machine.ts";
 import type { Disk } from "../ports.ts";
 import type { PackingMachine } from "../store/packs/pack.ts";
-import type { Machine, Moment } from "./machine.ts";
+import type { Translator } from "../store/unconverted.ts";
 
 export type HookedMachine<R> = Machine<R> & MachineHooks;
 

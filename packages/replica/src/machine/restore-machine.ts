@@ -1,7 +1,7 @@
 /** Restores the state machine from a snapshot, at the start and while the replica runs. */
 
+import type { Machine, Moment } from "../basics/machine.ts";
 import { machineFailure } from "../errors.ts";
-import type { Machine, Moment } from "./machine.ts";
 import type { MachineHooks } from "./machine-hooks.ts";
 
 export function takesViews(machine: MachineHooks): boolean {

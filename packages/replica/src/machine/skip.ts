@@ -4,24 +4,13 @@
  */
 
 import type { Entry } from "@holdfast/raft";
-import { decodeServiceCommand, encodeServiceCommand } from "../sessions/service-command.ts";
-import type { Moment } from "./machine.ts";
+import { decodeServiceCommand } from "../wire/service-command.ts";
 import type { MachineHooks } from "./machine-hooks.ts";
 
 /** A counter that has passed the floor, because some clock was wrong, is raised by this much. */
 const FALLBACK_STEP = 1e12;
 
-/** The entry that follows `last`, and raises all counters to `floor`. */
-export function skipEntry(
-  { index, term, time }: Moment,
-  floor: number,
-  unconfirmed: number,
-): Entry {
-  const data = encodeServiceCommand({ kind: "skip", floor, unconfirmed });
-  return { index: index + 1, term, time, kind: "service", data };
-}
-
-/** Does nothing unless this is a {@link skipEntry}. */
+/** Does nothing unless this is an entry that `skipEntry` has made. */
 export function applySkip(machine: MachineHooks, entry: Entry): void {
   const command = entry.kind === "service" ? decodeServiceCommand(entry.data) : undefined;
   if (command?.kind !== "skip") return;

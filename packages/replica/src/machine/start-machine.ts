@@ -2,10 +2,10 @@
 
 import type { Index, Raft, SnapshotMeta } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
+import type { Machine, Position } from "../basics/machine.ts";
 import { MachineAheadError, machineFailure } from "../errors.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import type { IdleSpan } from "../store/applied-file.ts";
-import type { Machine, Position } from "./machine.ts";
 import { restoreMachine } from "./restore-machine.ts";
 
 /**

@@ -9,12 +9,12 @@
  */
 
 import { type Index, NO_NODE, type NodeId, type StepResult, type Term } from "@holdfast/raft";
-import type { Core } from "../driver/core.ts";
+import type { Core } from "../turn/core.ts";
 import {
   type CommandPlace,
   encodeServiceCommand,
   type ServiceCommand,
-} from "../sessions/service-command.ts";
+} from "../wire/service-command.ts";
 
 /** The CPU time that the leader may need for the entries that it has yet to apply. */
 const BACKLOG_MS_MAX = 500;

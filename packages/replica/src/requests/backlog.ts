@@ -5,8 +5,8 @@
 
 import type { Entry, Index, Input, Raft, StepResult } from "@holdfast/raft";
 import { LARGE_BYTES } from "@holdfast/raft/internal";
-import type { Moment } from "../machine/machine.ts";
-import { encodeServiceCommand } from "../sessions/service-command.ts";
+import type { Moment } from "../basics/machine.ts";
+import { encodeServiceCommand } from "../wire/service-command.ts";
 import type { ReadIndex } from "./read-index.ts";
 
 interface BacklogParts {

@@ -1,7 +1,7 @@
 /** How long callers wait for commands and reads. */
 
 import { ConfigError } from "@holdfast/raft";
-import type { Signal } from "../machine/machine.ts";
+import type { Signal } from "../basics/machine.ts";
 
 export interface CallOptions {
   /**

@@ -6,15 +6,15 @@
 
 import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
 import { isCount } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
+import type { Signal } from "../basics/machine.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
-import type { Signal } from "../machine/machine.ts";
 import { Chain, Link } from "../pending/chain.ts";
 import { PairMap } from "../pending/pair-map.ts";
 import type { Clock } from "../ports.ts";
-import type { CommandId, ServiceCommand } from "../sessions/service-command.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";
+import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
+import type { CommandId, ServiceCommand } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";

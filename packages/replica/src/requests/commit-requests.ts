@@ -4,8 +4,8 @@
  */
 
 import { leaderOf, NO_NODE, type Term } from "@holdfast/raft";
-import type { Core } from "../driver/core.ts";
 import type { MachineHooks } from "../machine/machine-hooks.ts";
+import type { Core } from "../turn/core.ts";
 
 export class CommitRequests {
   readonly #core: Core;

@@ -6,8 +6,8 @@
 import type { Index } from "@holdfast/raft";
 import { maybe } from "../maybe.ts";
 import { SerialMap } from "../pending/serial-map.ts";
-import type { CommandPlace, ServiceCommand } from "../sessions/service-command.ts";
 import { type OpenCommand, SESSION_WINDOW } from "../sessions/sessions.ts";
+import type { CommandPlace, ServiceCommand } from "../wire/service-command.ts";
 import type { Proposal } from "./proposal.ts";
 
 /** More than a process can use: each lasts at least for a moment. */

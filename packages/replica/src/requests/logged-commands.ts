@@ -8,8 +8,8 @@ import type { Index, NodeId, Raft, Term } from "@holdfast/raft";
 import { maybe } from "../maybe.ts";
 import { Chain, Link } from "../pending/chain.ts";
 import { PairMap } from "../pending/pair-map.ts";
-import { decodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
 import type { Sessions } from "../sessions/sessions.ts";
+import { decodeServiceCommand, type ServiceCommand } from "../wire/service-command.ts";
 
 /** Members that read this format find the answer to a repeated command in its session. */
 const FINDS_ANSWERS_FORMAT = 5;

@@ -6,10 +6,10 @@
 
 import type { Entry, Index, Term } from "@holdfast/raft";
 import { assert, sometimes, unreachable } from "@holdfast/raft/internal";
+import type { Position } from "../basics/machine.ts";
 import { NotCommittedError, ResultLostError } from "../errors.ts";
-import type { Position } from "../machine/machine.ts";
-import type { CommandId } from "../sessions/service-command.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";
+import type { CommandId } from "../wire/service-command.ts";
 import type { ClientCommands } from "./client-commands.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";

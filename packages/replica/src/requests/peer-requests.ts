@@ -1,9 +1,9 @@
 /** Appends commands that other nodes forward to this one because it leads (thesis §6.2). */
 
 import { sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
-import type { ServiceCommand } from "../sessions/service-command.ts";
+import type { Core } from "../turn/core.ts";
 import type { ForwardRefusal, ForwardRequest } from "../wire/forward-packets.ts";
+import type { ServiceCommand } from "../wire/service-command.ts";
 import type { AdmissionQueue } from "./admission-queue.ts";
 import type { LoggedCommands } from "./logged-commands.ts";
 

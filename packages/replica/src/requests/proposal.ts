@@ -1,8 +1,8 @@
 /** One pending command of a caller: its progress and its result. */
 
 import type { Index, Term } from "@holdfast/raft";
+import type { Position, Signal } from "../basics/machine.ts";
 import type { NotCommittedError } from "../errors.ts";
-import type { Position, Signal } from "../machine/machine.ts";
 import { Link } from "../pending/chain.ts";
 
 /** The result of a successful `propose`. */

@@ -4,13 +4,13 @@
  */
 
 import { EMPTY, sometimes } from "@holdfast/raft/internal";
+import type { Position, Signal } from "../basics/machine.ts";
 import {
   NotCommittedError,
   type NotCommittedReason,
   OutcomeUnknownError,
   type OutcomeUnknownReason,
 } from "../errors.ts";
-import type { Position, Signal } from "../machine/machine.ts";
 import { Chain } from "../pending/chain.ts";
 import type { LocalSession } from "./local-session.ts";
 import { type Applied, Proposal } from "./proposal.ts";

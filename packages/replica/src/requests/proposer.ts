@@ -6,11 +6,11 @@
 
 import { leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
 import { NotCommittedError } from "../errors.ts";
 import type { Clock } from "../ports.ts";
-import type { ServiceCommand } from "../sessions/service-command.ts";
+import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
+import type { ServiceCommand } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import type { Applied, Proposal } from "./proposal.ts";

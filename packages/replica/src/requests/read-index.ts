@@ -4,7 +4,7 @@
  */
 
 import type { Effects, Index, NodeId } from "@holdfast/raft";
-import type { Core } from "../driver/core.ts";
+import type { Core } from "../turn/core.ts";
 import type { ReadRequest } from "../wire/read-packets.ts";
 
 /** Called once: with the index, or with 0 if this node can't confirm the read. */

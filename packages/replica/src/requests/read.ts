@@ -1,7 +1,7 @@
 /** One pending read of a caller. */
 
 import type { Index } from "@holdfast/raft";
-import type { Signal } from "../machine/machine.ts";
+import type { Signal } from "../basics/machine.ts";
 import { Link } from "../pending/chain.ts";
 
 export class Read<T = unknown> {

@@ -6,10 +6,10 @@
 
 import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import { Chain } from "../pending/chain.ts";
 import type { Clock } from "../ports.ts";
+import type { Core } from "../turn/core.ts";
 import type { ReadResponse } from "../wire/read-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";

@@ -4,8 +4,8 @@ import type { NodeId } from "@holdfast/raft";
 import { LARGE_BYTES } from "@holdfast/raft/internal";
 import { backoffMs } from "../backoff.ts";
 import { transitMsMax } from "../driver/congestion.ts";
-import type { Core } from "../driver/core.ts";
-import type { ServiceCommand } from "../sessions/service-command.ts";
+import type { Core } from "../turn/core.ts";
+import type { ServiceCommand } from "../wire/service-command.ts";
 import type { AdmissionQueue } from "./admission-queue.ts";
 import type { LoggedCommands } from "./logged-commands.ts";
 

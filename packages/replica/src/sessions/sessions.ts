@@ -5,16 +5,16 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
+import type { Position, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
 import { SnapshotRefusedError } from "../errors.ts";
-import type { Position, ResultCodec } from "../machine/machine.ts";
 import { SerialMap } from "../pending/serial-map.ts";
 import {
   type CommandId,
   type CommandPlace,
   decodeServiceCommand,
   type ServiceCommand,
-} from "./service-command.ts";
+} from "../wire/service-command.ts";
 import type { Kept, Session } from "./session.ts";
 import { encodePart, readPart } from "./snapshot-part.ts";
 import { TermStarts } from "./term-starts.ts";

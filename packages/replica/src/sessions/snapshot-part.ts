@@ -5,9 +5,9 @@
 
 import type { Index } from "@holdfast/raft";
 import { assert, EMPTY } from "@holdfast/raft/internal";
+import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
-import type { Position } from "../machine/machine.ts";
 import { SerialMap } from "../pending/serial-map.ts";
 import { SLICE_BYTES } from "../store/snapshots/image.ts";
 import type { Kept, Session } from "./session.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index, Term } from "@holdfast/raft";
-import type { Position } from "../machine/machine.ts";
+import type { Position } from "../basics/machine.ts";
 
 /** More terms than a cluster has while a caller waits for a command. */
 const TERMS_MAX = 1000;

@@ -6,10 +6,10 @@
 
 import type { Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
+import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { crc32 } from "../bytes/crc32.ts";
-import type { Position } from "../machine/machine.ts";
 import { type Disk, DiskError, type DiskFile } from "../ports.ts";
 
 export const APPLIED_NAME = "applied.dat";

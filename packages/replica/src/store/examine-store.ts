@@ -4,12 +4,12 @@
  */
 
 import { createRaft, type Index, makeConfig, type Raft, type SnapshotMeta } from "@holdfast/raft";
-import { foundingMembers } from "../identity/founding.ts";
-import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
-import type { IdentityContent } from "../identity/identity-bytes.ts";
 import type { Disk } from "../ports.ts";
 import { AppliedFile, type AppliedNote } from "./applied-file.ts";
 import { isDataFile } from "./data-files.ts";
+import { foundingMembers } from "./founding.ts";
+import { directoryOf, IDENTITY_NAME, readIdentity } from "./identity.ts";
+import type { IdentityContent } from "./identity-bytes.ts";
 import { canSetAside, isDamage } from "./lost-store.ts";
 import { closeStore, openStore } from "./open-store.ts";
 import type { PatchPacks } from "./packs/patches.ts";

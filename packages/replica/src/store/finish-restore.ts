@@ -4,10 +4,10 @@
  */
 
 import type { Restored } from "@holdfast/raft";
-import type { Origin } from "../identity/founding.ts";
-import type { Identity } from "../identity/identity.ts";
-import { skipEntry } from "../machine/skip.ts";
 import type { Disk } from "../ports.ts";
+import type { Origin } from "./founding.ts";
+import type { Identity } from "./identity.ts";
+import { skipEntry } from "./skip-entry.ts";
 import { snapshotName } from "./snapshots/file-names.ts";
 import { StoreGapError } from "./store-errors.ts";
 

@@ -5,16 +5,10 @@
  */
 
 import { sometimes } from "@holdfast/raft/internal";
-import {
-  IDENTITY_NAME,
-  JOINING_NAME,
-  joinOnly,
-  readIdentity,
-  writeIdentity,
-} from "../identity/identity.ts";
-import { SecondClusterError } from "../identity/identity-errors.ts";
+import { SecondClusterError } from "../basics/identity-errors.ts";
 import { type Disk, DiskError } from "../ports.ts";
 import { isDataFile } from "./data-files.ts";
+import { IDENTITY_NAME, JOINING_NAME, joinOnly, readIdentity, writeIdentity } from "./identity.ts";
 import { StoreGapError, StoreIncompleteError, WalDamagedError } from "./store-errors.ts";
 
 /** The ending of the names under which lost files are kept. */

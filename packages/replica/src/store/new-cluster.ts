@@ -11,13 +11,13 @@ import {
   type SnapshotMeta,
 } from "@holdfast/raft";
 import { assert, EMPTY } from "@holdfast/raft/internal";
-import { type Founder, type Founding, foundingMembers, type Origin } from "../identity/founding.ts";
-import { MARK_LIMIT, markedId } from "../identity/founding-mark.ts";
-import { drawId, writeIdentity } from "../identity/identity.ts";
-import type { Moment } from "../machine/machine.ts";
-import { skipEntry } from "../machine/skip.ts";
+import type { Moment } from "../basics/machine.ts";
 import type { Disk } from "../ports.ts";
+import { type Founder, type Founding, foundingMembers, type Origin } from "./founding.ts";
+import { MARK_LIMIT, markedId } from "./founding-mark.ts";
+import { drawId, writeIdentity } from "./identity.ts";
 import { writeOf } from "./open-store.ts";
+import { skipEntry } from "./skip-entry.ts";
 import type { ClusterIdentity } from "./snapshots/image.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import { openWal } from "./wal/open-wal.ts";

@@ -1,9 +1,9 @@
 /** What the directories of a lost cluster still have, and which of them a new one begins with. */
 
 import type { Members, NodeId } from "@holdfast/raft";
-import { foundingMembers } from "../identity/founding.ts";
-import { nodeIdOf } from "../identity/identity.ts";
 import { type ExaminedStore, type ReadableState, readableState } from "./examine-store.ts";
+import { foundingMembers } from "./founding.ts";
+import { nodeIdOf } from "./identity.ts";
 import type { LogPoint } from "./wal/record.ts";
 
 /** What is left of one node. */

@@ -3,9 +3,9 @@
  * can be read. Both are short, so other damage passes for one bit at most once in 100,000 times.
  */
 
-import { IDENTITY_NAME } from "../identity/identity.ts";
-import { decodeIdentity } from "../identity/identity-bytes.ts";
 import type { Disk } from "../ports.ts";
+import { IDENTITY_NAME } from "./identity.ts";
+import { decodeIdentity } from "./identity-bytes.ts";
 import { flip } from "./wal/flipped-bit.ts";
 import { HEADER_BYTES_MAX, readHeader, sequenceOf } from "./wal/segment-header.ts";
 

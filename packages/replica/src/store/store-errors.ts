@@ -2,8 +2,8 @@
 
 import type { Index } from "@holdfast/raft";
 import { shareClasses } from "@holdfast/raft/internal";
+import { IdentityDamagedError } from "../basics/identity-errors.ts";
 import { messageOf } from "../errors.ts";
-import { IdentityDamagedError } from "../identity/identity-errors.ts";
 import type { DiskErrorCode } from "../ports.ts";
 
 /**

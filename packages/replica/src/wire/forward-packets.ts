@@ -1,12 +1,8 @@
 /** Packets that bring commands to the leader, and its refusals (thesis §6.2). */
 
 import type { Index, NodeId, Refusal } from "@holdfast/raft";
-import {
-  readServiceCommand,
-  type ServiceCommand,
-  writeServiceCommand,
-} from "../sessions/service-command.ts";
 import type { PacketCodec } from "./packet-codec.ts";
+import { readServiceCommand, type ServiceCommand, writeServiceCommand } from "./service-command.ts";
 
 /**
  * Asks the leader to append commands. There is no answer if it does, because the sender recognizes

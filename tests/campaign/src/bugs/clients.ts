@@ -94,7 +94,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["G13"],
     changes: [
       {
-        file: "replica/sessions/service-command.js",
+        file: "replica/wire/service-command.js",
         find: "const [client, nth, ttlMs] = [reader.count(), reader.count(), reader.count()];",
         put: "const [client, nth, ttlMs] = [reader.count() >>> 0, reader.count(), reader.count()];",
       },

@@ -3,7 +3,7 @@
 import type { Disaster } from "../discovery/restore-plan.ts";
 import type { Change, PlantedBug } from "./bug.ts";
 
-const PHASE = "replica/identity/phase.js";
+const PHASE = "replica/store/phase.js";
 const TWICE = "member/origin/rival-rule.js";
 const OWNER = "member/backups/backup-owner.js";
 const SECOND = "founding: no second cluster";

@@ -67,7 +67,7 @@ const ENTRIES: readonly Entry[] = [
     title: "Any numbered replica accepts holdfast init",
     expect: ["founding: init works only"],
     recipe: "roll",
-    changes: [["replica/identity/phase.js", "isFirst || !isNumbered", "true"]],
+    changes: [["replica/store/phase.js", "isFirst || !isNumbered", "true"]],
   },
   {
     name: "any-address-is-neighbor",

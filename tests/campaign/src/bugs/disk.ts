@@ -281,7 +281,7 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     cites: ["C17", "fault:directory-swapped"],
     changes: [
       {
-        file: "replica/identity/identity.js",
+        file: "replica/store/identity.js",
         find: "if (content.number !== number) {",
         put: "if (false) {",
       },

@@ -5,7 +5,7 @@ import { STORE, STUCK, WRONG } from "./checks.ts";
 
 const HANDSHAKES = "replica/identity/handshakes.js";
 const PEERS = "replica/identity/known-peers.js";
-const IDENTITY = "replica/identity/identity.js";
+const IDENTITY = "replica/store/identity.js";
 const RECORDS = "replica/identity/member-records.js";
 const MEETING = "replica/identity/founding-meeting.js";
 const LISTENING = "replica/identity/listening.js";

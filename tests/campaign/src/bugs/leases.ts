@@ -84,7 +84,7 @@ export const LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["log-time-4"],
     changes: [
       {
-        file: "replica/sessions/tick.js",
+        file: "replica/machine/tick.js",
         find: "const deadline = this.#machine.deadline ?? NEVER;",
         put: "const deadline = NEVER;",
       },

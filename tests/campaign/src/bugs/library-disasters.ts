@@ -19,7 +19,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     cites: ["fault:restore"],
     changes: [
       {
-        file: "replica/machine/skip.js",
+        file: "replica/store/skip-entry.js",
         find: "index: index + 1, term, time,",
         put: "index: index + 1, term, time: time + 3_600_000,",
       },

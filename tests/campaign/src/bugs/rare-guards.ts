@@ -13,7 +13,7 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     cites: ["space-7"],
     changes: [
       {
-        file: "replica/store/space/entry-loader.js",
+        file: "replica/upkeep/entry-loader.js",
         find: " && log.matches(last.index, last.term)",
         put: "",
       },

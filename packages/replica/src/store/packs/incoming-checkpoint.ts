@@ -9,10 +9,10 @@
 import type { SnapshotMeta } from "@holdfast/raft";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
-import { SectionReader } from "../../machine/sections.ts";
 import type { Disk, DiskFile } from "../../ports.ts";
 import { incomingPackName } from "../snapshots/file-names.ts";
 import { type ClusterIdentity, type ImageHeader, writeImage } from "../snapshots/image.ts";
+import { SectionReader } from "../snapshots/sections.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
 import type { Piece } from "./pack.ts";
 import { fillPack, type PackStore } from "./pack-store.ts";

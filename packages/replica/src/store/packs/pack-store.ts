@@ -8,7 +8,7 @@ import { AlignedWrites } from "../snapshots/aligned-writes.ts";
 import { snapshotIndexOf } from "../snapshots/file-names.ts";
 import { GradualSync } from "../snapshots/gradual-sync.ts";
 import { SLICE_BYTES } from "../snapshots/image.ts";
-import type { SpaceMeter, WritableFile } from "../space/space-meter.ts";
+import type { SpaceMeter, WritableFile } from "../snapshots/space-meter.ts";
 import { type Pack, packIdOf, packName } from "./pack.ts";
 
 /** A pack that is being taken from a snapshot. A start removes it like any unfinished snapshot. */

@@ -4,11 +4,11 @@
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";
+import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
 import { crc32 } from "../../bytes/crc32.ts";
 import { decodeMembers, encodeMembers } from "../../bytes/members.ts";
-import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import type { DiskFile, ReadableFile } from "../../ports.ts";
 import { isPack, type Pieces } from "../packs/pack.ts";
 import { encodeTable, type PackTable, PayloadTally } from "../packs/pack-table.ts";

@@ -2,7 +2,7 @@
 
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { StoreIdentityError } from "../../identity/identity-errors.ts";
+import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import type { DiskFile } from "../../ports.ts";
 import {
   type CheckpointTarget,

@@ -1,7 +1,7 @@
 /** Opens the snapshots on disk: checks them, and removes unfinished ones. */
 
 import { assert, sometimes } from "@holdfast/raft/internal";
-import { StoreIdentityError } from "../../identity/identity-errors.ts";
+import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { verifyPack } from "../packs/checkpoint.ts";
 import { DamagedImage } from "../packs/damaged-image.ts";

@@ -13,7 +13,6 @@ import { type Pack, type PackUser, type Pieces, packName } from "../packs/pack.t
 import { PackReader } from "../packs/pack-reader.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
 import type { PatchPacks } from "../packs/patches.ts";
-import { SpaceMeter } from "../space/space-meter.ts";
 import { SnapshotDamagedError, SnapshotMissingError } from "../store-errors.ts";
 import {
   incomingName,
@@ -26,6 +25,7 @@ import { type ClusterIdentity, readImageHeader, writeImage } from "./image.ts";
 import type { IncomingSnapshot } from "./incoming-snapshot.ts";
 import { type Chunk, readChunk } from "./read-chunk.ts";
 import { ReceivedSnapshots } from "./received-snapshots.ts";
+import { SpaceMeter } from "./space-meter.ts";
 import type { DamagedSnapshot, HeldSnapshot, Stored } from "./stored.ts";
 
 /** Default number of snapshots to keep. With two, one of them may get damaged. */

@@ -5,7 +5,7 @@
  */
 
 import { sometimes } from "@holdfast/raft/internal";
-import { StoreIdentityError } from "../../identity/identity-errors.ts";
+import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import type { Disk } from "../../ports.ts";
 import { damagedName } from "../damaged-file.ts";
 import { StoreVersionError, WalDamagedError } from "../store-errors.ts";

@@ -4,10 +4,10 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import type { ByteWriter } from "../../bytes/byte-writer.ts";
 import { crc32 } from "../../bytes/crc32.ts";
-import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import { StoreVersionError, WalDamagedError } from "../store-errors.ts";
 
 const MAGIC = "HFWL";

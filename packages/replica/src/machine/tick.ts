@@ -5,10 +5,10 @@
 
 import { type Index, leaderOf, NO_NODE, type Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
-import type { HookedMachine, Leadership } from "../machine/machine-hooks.ts";
-import { encodeServiceCommand } from "./service-command.ts";
-import type { Sessions } from "./sessions.ts";
+import type { Sessions } from "../sessions/sessions.ts";
+import type { Core } from "../turn/core.ts";
+import { encodeServiceCommand } from "../wire/service-command.ts";
+import type { HookedMachine, Leadership } from "./machine-hooks.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -1,6 +1,6 @@
 /** The pauses of callers between two tries. None outlasts its call or the replica. */
 
-import type { Signal } from "../machine/machine.ts";
+import type { Signal } from "../basics/machine.ts";
 import type { Clock } from "../ports.ts";
 
 export class Pauses {

@@ -1,9 +1,9 @@
 /** Reads a file to check it, at a pace that the caller sets. */
 
-import { IdentityDamagedError } from "../../identity/identity-errors.ts";
-import { type Disk, DiskError, type ReadableFile } from "../../ports.ts";
-import { isContentError } from "../snapshots/incoming-snapshot.ts";
-import { WalDamagedError } from "../store-errors.ts";
+import { IdentityDamagedError } from "../basics/identity-errors.ts";
+import { type Disk, DiskError, type ReadableFile } from "../ports.ts";
+import { isContentError } from "../store/snapshots/incoming-snapshot.ts";
+import { WalDamagedError } from "../store/store-errors.ts";
 
 /** Called with the size of each read. Resolves when the next may follow; false ends the check. */
 export type Pace = (bytes: number) => Promise<boolean>;

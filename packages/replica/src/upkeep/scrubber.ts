@@ -4,13 +4,13 @@
  */
 
 import { sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../../driver/core.ts";
-import { IDENTITY_NAME } from "../../identity/identity.ts";
-import { decodeIdentity } from "../../identity/identity-bytes.ts";
-import { type Clock, type Disk, isFull } from "../../ports.ts";
-import { Pauses } from "../../requests/pauses.ts";
-import type { OpenStore } from "../open-store.ts";
-import type { Segment } from "../wal/segments.ts";
+import { type Clock, type Disk, isFull } from "../ports.ts";
+import { IDENTITY_NAME } from "../store/identity.ts";
+import { decodeIdentity } from "../store/identity-bytes.ts";
+import type { OpenStore } from "../store/open-store.ts";
+import type { Segment } from "../store/wal/segments.ts";
+import type { Core } from "../turn/core.ts";
+import { Pauses } from "../turn/pauses.ts";
 import { damageIn, type Pace } from "./paced-file.ts";
 import type { SnapshotRepair } from "./snapshot-repair.ts";
 import { verifySegment } from "./verify-segment.ts";

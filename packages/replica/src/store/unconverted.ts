@@ -1,9 +1,9 @@
 /** Recognizes the directories of release fc882c7: format 1, and no identity file. */
 
 import type { Disk } from "../ports.ts";
-import { snapshotIndexOf } from "../store/snapshots/file-names.ts";
-import { StoreVersionError } from "../store/store-errors.ts";
-import { sequenceOf } from "../store/wal/segment-header.ts";
+import { snapshotIndexOf } from "./snapshots/file-names.ts";
+import { StoreVersionError } from "./store-errors.ts";
+import { sequenceOf } from "./wal/segment-header.ts";
 
 /** The ending of converted files until all of them are durable. */
 export const STAGED = ".next";

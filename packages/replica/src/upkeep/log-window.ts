@@ -9,7 +9,7 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { ENTRY_MEMORY_BYTES } from "../wal/kept-entries.ts";
+import { ENTRY_MEMORY_BYTES } from "../store/wal/kept-entries.ts";
 import { EntryLoader, type LoaderOptions } from "./entry-loader.ts";
 
 /** The window moves in this many steps, so that its bookkeeping is small. */

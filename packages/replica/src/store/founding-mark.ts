@@ -3,7 +3,7 @@
  * id, so an empty directory also recognizes a cluster that was founded with another one.
  */
 
-import { NUMBER_LIMIT } from "./node-id.ts";
+import { NUMBER_LIMIT } from "../basics/node-id.ts";
 
 /** Marks are below this. */
 export const MARK_LIMIT: number = 2 ** 16;

@@ -5,16 +5,16 @@
 
 import type { Index, NodeId, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { type ChunkRequest, sometimes } from "@holdfast/raft/internal";
-import { Backoff } from "../../backoff.ts";
-import type { Core } from "../../driver/core.ts";
-import { maybe, SNAPSHOT_DELAY_MS } from "../../maybe.ts";
-import { type Clock, isFull } from "../../ports.ts";
-import { Pauses } from "../../requests/pauses.ts";
-import { announcedBytes, isPreamble } from "../packs/incoming-checkpoint.ts";
-import { needsSpace } from "../space/space-meter.ts";
-import { imageBytesIn } from "./image.ts";
+import { Backoff } from "../backoff.ts";
+import { maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";
+import { type Clock, isFull } from "../ports.ts";
+import { announcedBytes, isPreamble } from "../store/packs/incoming-checkpoint.ts";
+import { imageBytesIn } from "../store/snapshots/image.ts";
+import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
+import { needsSpace } from "../store/snapshots/space-meter.ts";
+import type { Core } from "../turn/core.ts";
+import { Pauses } from "../turn/pauses.ts";
 import { OutgoingSnapshot } from "./outgoing-snapshot.ts";
-import type { SnapshotStore } from "./snapshot-store.ts";
 
 /**
  * The longest pause after a transfer that failed, in election timeouts. It is short because it also

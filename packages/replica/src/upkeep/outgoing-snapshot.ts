@@ -4,8 +4,8 @@
  */
 
 import { type ChunkRequest, EMPTY, LARGE_BYTES, sometimes } from "@holdfast/raft/internal";
-import type { Core } from "../../driver/core.ts";
-import type { Chunk } from "./read-chunk.ts";
+import type { Chunk } from "../store/snapshots/read-chunk.ts";
+import type { Core } from "../turn/core.ts";
 
 /** Chunks in flight to one peer. At the default size, enough for 1 Gbit/s at a 60 ms round trip. */
 export const WINDOW_CHUNKS_MAX = 32;

@@ -4,9 +4,9 @@
  */
 
 import { assert, EMPTY } from "@holdfast/raft/internal";
-import { ByteReader } from "../bytes/byte-reader.ts";
-import { ByteWriter } from "../bytes/byte-writer.ts";
-import type { Piece } from "../store/packs/pack.ts";
+import { ByteReader } from "../../bytes/byte-reader.ts";
+import { ByteWriter } from "../../bytes/byte-writer.ts";
+import type { Piece } from "../packs/pack.ts";
 
 const LENGTH_BYTES = 4;
 

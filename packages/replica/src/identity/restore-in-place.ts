@@ -6,18 +6,18 @@
 
 import type { SnapshotMeta } from "@holdfast/raft";
 import { assert, beginFromSnapshot } from "@holdfast/raft/internal";
-import type { Core } from "../driver/core.ts";
-import type { Entrance } from "../identity/entrance.ts";
-import { type Founding, foundingMembers } from "../identity/founding.ts";
-import { markedId } from "../identity/founding-mark.ts";
-import type { Finder } from "../identity/founding-meeting.ts";
-import { mayFound } from "../identity/phase.ts";
 import type { Disk } from "../ports.ts";
 import type { Probe } from "../probe.ts";
-import { RESTORING_NAME } from "./finish-restore.ts";
-import { restoredFounding } from "./new-cluster.ts";
-import { type OpenStore, reconcile } from "./open-store.ts";
-import { writeImage } from "./snapshots/image.ts";
+import { RESTORING_NAME } from "../store/finish-restore.ts";
+import { type Founding, foundingMembers } from "../store/founding.ts";
+import { markedId } from "../store/founding-mark.ts";
+import { restoredFounding } from "../store/new-cluster.ts";
+import { type OpenStore, reconcile } from "../store/open-store.ts";
+import { mayFound } from "../store/phase.ts";
+import { writeImage } from "../store/snapshots/image.ts";
+import type { Core } from "../turn/core.ts";
+import type { Entrance } from "./entrance.ts";
+import type { Finder } from "./founding-meeting.ts";
 
 /** The code that decides whether a founder restores a backup. It is in `member/src/backups`. */
 export interface Restoring {

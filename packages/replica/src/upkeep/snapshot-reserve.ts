@@ -10,10 +10,10 @@
  * the state must still get through.
  */
 
-import type { Core } from "../../driver/core.ts";
-import type { LocalSnapshots } from "../../machine/local-snapshots.ts";
-import type { Disk } from "../../ports.ts";
-import type { OpenStore } from "../open-store.ts";
+import type { LocalSnapshots } from "../machine/local-snapshots.ts";
+import type { Disk } from "../ports.ts";
+import type { OpenStore } from "../store/open-store.ts";
+import type { Core } from "../turn/core.ts";
 
 /** Other programs write to the volume too, so a measurement of its free space expires. */
 const MEASUREMENT_MS = 1000;

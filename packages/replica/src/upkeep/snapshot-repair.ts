@@ -5,15 +5,15 @@
 
 import type { Index } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
-import { Backoff } from "../../backoff.ts";
-import type { Core } from "../../driver/core.ts";
-import type { Clock, Disk } from "../../ports.ts";
-import { Pauses } from "../../requests/pauses.ts";
-import { verifyPack } from "../packs/checkpoint.ts";
-import { type Pack, packName } from "../packs/pack.ts";
-import { type ClusterIdentity, SLICE_BYTES, verifyImage } from "../snapshots/image.ts";
-import type { SnapshotStore } from "../snapshots/snapshot-store.ts";
-import type { Stored } from "../snapshots/stored.ts";
+import { Backoff } from "../backoff.ts";
+import type { Clock, Disk } from "../ports.ts";
+import { verifyPack } from "../store/packs/checkpoint.ts";
+import { type Pack, packName } from "../store/packs/pack.ts";
+import { type ClusterIdentity, SLICE_BYTES, verifyImage } from "../store/snapshots/image.ts";
+import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
+import type { Stored } from "../store/snapshots/stored.ts";
+import type { Core } from "../turn/core.ts";
+import { Pauses } from "../turn/pauses.ts";
 import { damageIn, type Pace } from "./paced-file.ts";
 
 /** The longest pause between two new snapshots, in election timeouts. */

@@ -6,15 +6,15 @@
 
 import type { NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { refuseUnconverted } from "../legacy/unconverted.ts";
+import { StoreIdentityError } from "../basics/identity-errors.ts";
+import { joinedId } from "../basics/node-id.ts";
 import type { Disk } from "../ports.ts";
-import { isDataFile } from "../store/data-files.ts";
-import { StoreIncompleteError } from "../store/store-errors.ts";
-import type { StoreIdentity } from "../store/wal/segment-header.ts";
+import { isDataFile } from "./data-files.ts";
 import { type Founding, isFounder } from "./founding.ts";
 import { decodeIdentity, encodeIdentity, type IdentityContent } from "./identity-bytes.ts";
-import { StoreIdentityError } from "./identity-errors.ts";
-import { joinedId } from "./node-id.ts";
+import { StoreIncompleteError } from "./store-errors.ts";
+import { refuseUnconverted } from "./unconverted.ts";
+import type { StoreIdentity } from "./wal/segment-header.ts";
 
 export const IDENTITY_NAME = "identity.dat";
 /** The identity that the next start gives to this directory: see `Identity.leaveFor`. */

@@ -5,7 +5,7 @@
 
 import type { Members, NodeId } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { nameOf } from "./node-id.ts";
+import { nameOf } from "../basics/node-id.ts";
 
 /** A node of the new cluster. */
 export interface Founder {

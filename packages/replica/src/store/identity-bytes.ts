@@ -3,13 +3,13 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { IdentityDamagedError } from "../basics/identity-errors.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { crc32 } from "../bytes/crc32.ts";
 import { readText, writeText } from "../bytes/members.ts";
-import { StoreVersionError } from "../store/store-errors.ts";
 import type { Founder, Founding, Origin } from "./founding.ts";
-import { IdentityDamagedError } from "./identity-errors.ts";
+import { StoreVersionError } from "./store-errors.ts";
 
 const MAGIC = "HFID";
 const VERSION = 2;

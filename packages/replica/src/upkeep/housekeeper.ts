@@ -9,15 +9,15 @@
 
 import type { Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
-import { Backoff } from "../../backoff.ts";
-import type { Core } from "../../driver/core.ts";
-import type { LocalSnapshots } from "../../machine/local-snapshots.ts";
-import { type Clock, DiskError, isFull } from "../../ports.ts";
-import { Pauses } from "../../requests/pauses.ts";
-import type { OpenStore } from "../open-store.ts";
-import type { SnapshotRepair } from "../scrub/snapshot-repair.ts";
-import type { SnapshotChunks } from "../snapshots/chunks.ts";
-import { isContentError } from "../snapshots/incoming-snapshot.ts";
+import { Backoff } from "../backoff.ts";
+import type { LocalSnapshots } from "../machine/local-snapshots.ts";
+import { type Clock, DiskError, isFull } from "../ports.ts";
+import type { OpenStore } from "../store/open-store.ts";
+import { isContentError } from "../store/snapshots/incoming-snapshot.ts";
+import type { Core } from "../turn/core.ts";
+import { Pauses } from "../turn/pauses.ts";
+import type { SnapshotChunks } from "./chunks.ts";
+import type { SnapshotRepair } from "./snapshot-repair.ts";
 
 /** The longest pause between two attempts, in election timeouts. */
 const BACKOFF_MAX = 16;

@@ -6,16 +6,16 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
-import { Backoff } from "../../backoff.ts";
-import type { Core } from "../../driver/core.ts";
-import { type Clock, DiskError } from "../../ports.ts";
-import { Pauses } from "../../requests/pauses.ts";
-import { describeDamage } from "../store-errors.ts";
-import { type EntrySource, readEntries, readEntry } from "../wal/read-entries.ts";
-import type { LogFiles } from "../wal/recovery.ts";
-import { isSegmentError } from "../wal/salvage.ts";
-import type { Segment } from "../wal/segments.ts";
-import type { Wal } from "../wal/wal.ts";
+import { Backoff } from "../backoff.ts";
+import { type Clock, DiskError } from "../ports.ts";
+import { describeDamage } from "../store/store-errors.ts";
+import { type EntrySource, readEntries, readEntry } from "../store/wal/read-entries.ts";
+import type { LogFiles } from "../store/wal/recovery.ts";
+import { isSegmentError } from "../store/wal/salvage.ts";
+import type { Segment } from "../store/wal/segments.ts";
+import type { Wal } from "../store/wal/wal.ts";
+import type { Core } from "../turn/core.ts";
+import { Pauses } from "../turn/pauses.ts";
 
 /** The longest pause after a failed read, in heartbeat intervals. */
 const BACKOFF_MAX = 32;

@@ -1,8 +1,8 @@
 /** Checks the records of a segment in small reads, without decoding them. */
 
-import type { ReadableFile } from "../../ports.ts";
-import { readFrames } from "../wal/read-entries.ts";
-import { HEADER_BYTES_MAX, readHeader, type StoreIdentity } from "../wal/segment-header.ts";
+import type { ReadableFile } from "../ports.ts";
+import { readFrames } from "../store/wal/read-entries.ts";
+import { HEADER_BYTES_MAX, readHeader, type StoreIdentity } from "../store/wal/segment-header.ts";
 
 /**
  * Checks the first `usedBytes` of a segment, which must be durable. Rejects with `WalDamagedError`,

@@ -12,9 +12,9 @@
 
 import type { Index, Raft, Write } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import type { Core } from "../../driver/core.ts";
-import type { Moment } from "../../machine/machine.ts";
-import { type OpenStore, writeOf } from "../open-store.ts";
+import type { Moment } from "../basics/machine.ts";
+import { type OpenStore, writeOf } from "../store/open-store.ts";
+import type { Core } from "../turn/core.ts";
 
 type Peer = Extract<Raft["role"], { kind: "leader" }>["peers"][number];
 
