@@ -7,7 +7,6 @@ import type { HardState, NodeId, RaftConfig, Restored, SnapshotMeta, Write } fro
 import { NO_NODE } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
-import type { Neighborhood } from "../identity/neighborhood.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";
 import type { Founding } from "./founding.ts";
@@ -31,7 +30,8 @@ export interface StoreOptions {
   readonly addresses: Readonly<Record<NodeId, string>>;
   readonly founding?: Founding;
   readonly foundingMark?: number | undefined;
-  readonly neighborhood?: Neighborhood | undefined;
+  /** Present if the others are found by DNS. Nothing in it matters to the files. */
+  readonly neighborhood?: object | undefined;
   readonly restoring?: { readonly firstVeto: string | undefined } | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
