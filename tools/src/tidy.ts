@@ -4,6 +4,7 @@ import { isCode, lineAt, type Project, type ProjectFile, readProject } from "./p
 import type { Step } from "./steps.ts";
 import { citedIds } from "./tidy/citation-rules.ts";
 import { coreState } from "./tidy/core-state-rule.ts";
+import { floorRules } from "./tidy/floor-rules.ts";
 import { links } from "./tidy/link-rules.ts";
 import { packageRules } from "./tidy/package-rules.ts";
 import { removals } from "./tidy/removal-rule.ts";
@@ -12,6 +13,7 @@ import { textRules } from "./tidy/text-rules.ts";
 
 export const RULES: readonly Rule[] = [
   ...packageRules,
+  ...floorRules,
   ...textRules,
   citedIds,
   links,

@@ -8,13 +8,19 @@ const HEADER = "/** What this file is for. */\n";
 const CORE = "packages/raft/src/log.ts";
 const NODE = "packages/node/src/disk.ts";
 const TEST = "packages/raft/test/log.test.ts";
+const ASSEMBLY = "packages/member/src/create-member.ts";
+const ATTACH = "  machine.attach({\n    replica,\n    wake: () =>\n      upkeep.wake(),\n  });\n";
+const LINK = "  health.backups = backups;\n";
 
 /** A small project without problems. */
 const CLEAN: Readonly<Record<string, string>> = {
   "tools/layers.json": `{
     "mayDependOn": { "@x/raft": [], "x": ["@x/raft", "ws"] },
     "raftLayers": [["entry"], ["log"]],
-    "memberFloors": [["state"], ["calls", "store"]],
+    "replicaFloors": [["ports.ts", "store"], ["driver"]],
+    "replicaUpwardImports": { "ports.ts -> store/wal.ts": "A reason." },
+    "memberUpwardLinks": { "health.backups -> a.ts": "A reason.", "machine.attach.wake -> b.ts": "A reason." },
+    "memberFloors": [["state"], ["calls", "store", "create-member.ts"]],
     "memberUpwardImports": { "state/part.ts -> store/quota.ts": "A reason." }
   }`,
   "docs/internals/bug-catalogue.md": "| id | bug |\n| --- | --- |\n| A1 | ... |\n| A2 | ... |\n",
@@ -26,6 +32,8 @@ const CLEAN: Readonly<Record<string, string>> = {
   "packages/node/package.json": `{ "name": "x", "dependencies": { "@x/raft": "1", "ws": "1" } }`,
   [NODE]: HEADER,
   "packages/member/src/state/part.ts": `${HEADER}import { a } from "../store/quota.ts";\n`,
+  "packages/replica/src/ports.ts": `${HEADER}import type { A } from "./store/wal.ts";\n`,
+  [ASSEMBLY]: HEADER + ATTACH + LINK,
   "packages/node/test/disk.test.ts": HEADER,
 };
 
@@ -65,8 +73,8 @@ describe("tidy", () => {
   });
 
   test("tidy fails if there are too few source files, or none for a rule", () => {
-    assert.deepEqual(check({}, 6), []);
-    assert.deepEqual(check({}, 7), ["found 6 source files, expected at least 7"]);
+    assert.deepEqual(check({}, 8), []);
+    assert.deepEqual(check({}, 9), ["found 8 source files, expected at least 9"]);
     const noCore = { "packages/raft/src/entry.ts": undefined, [CORE]: undefined };
     assert.deepEqual(check(noCore), ["core-layers covers no file"]);
   });
@@ -110,6 +118,23 @@ describe("tidy", () => {
     const layers = JSON.parse(CLEAN["tools/layers.json"] ?? "");
     for (let nth = 0; nth < 10; nth++) layers.memberUpwardImports[nth] = "A reason.";
     breaks("member-exceptions", "tools/layers.json", JSON.stringify(layers), 1);
+  });
+
+  test("member-links: what the assembly hands to a finished part is listed, and nothing else", () => {
+    breaks("member-links", ASSEMBLY, `${HEADER}  health.votes = votes;\n${ATTACH}${LINK}`);
+    breaks("member-links", ASSEMBLY, HEADER + ATTACH.replace("replica", "votes") + LINK);
+    breaks("member-links", ASSEMBLY, HEADER + ATTACH, 1);
+  });
+
+  test("replica-floors: the store can't import the running core, not even its types", () => {
+    const importing = (path: string) => `${HEADER}import type { A } from "${path}";\n`;
+    breaks("replica-floors", "packages/replica/src/store/a.ts", importing("../driver/a.ts"));
+    breaks("replica-floors", "packages/replica/src/extra.ts", HEADER, 1);
+    passes("packages/replica/src/driver/a.ts", importing("../store/a.ts"));
+  });
+
+  test("replica-exceptions: the list has no import that is gone", () => {
+    assert.match(check({ "packages/replica/src/ports.ts": HEADER }).join(), /is no upward import$/);
   });
 
   test("property-seeds: each run of fast-check has a seed of its own", () => {

@@ -1,28 +1,10 @@
 /** Rules for packages and their dependencies. */
 
-import { posix } from "node:path";
-import type { Project, ProjectFile } from "../project.ts";
+import type { ProjectFile } from "../project.ts";
+import { layersOf } from "./layers.ts";
 import type { Problem, Rule } from "./rule.ts";
 
-/** `tools/layers.json`. */
-interface Layers {
-  /** By npm name: the packages that a package may depend on at run time. */
-  readonly mayDependOn: Readonly<Record<string, readonly string[]>>;
-  /** Modules of `packages/raft/src`. Each may import only from the layers before its own. */
-  readonly raftLayers: readonly (readonly string[])[];
-  /** Folders and files of `packages/member/src`. Each may import only from those before it. */
-  readonly memberFloors: readonly (readonly string[])[];
-  /** The exceptions, as "importer -> imported", with their reasons. */
-  readonly memberUpwardImports: Readonly<Record<string, string>>;
-}
-
 const CORE = "packages/raft/src/";
-const MEMBER = "packages/member/src/";
-const UPWARD_IMPORTS_MAX = 10;
-
-function layersOf(project: Project): Layers {
-  return JSON.parse(project.find(({ path }) => path === "tools/layers.json")?.text ?? "{}");
-}
 
 function isManifest(file: ProjectFile): boolean {
   return /^(packages|tests|learn)\/[^/]+\/package\.json$/.test(file.path);
@@ -76,56 +58,4 @@ const coreLayers: Rule = {
   },
 };
 
-/** The imports of a file of the member that point upward, named as in the list of exceptions. */
-function upwardImportsOf({ path, text }: ProjectFile, order: readonly string[]) {
-  const file = path.slice(MEMBER.length);
-  const rankOf = (name: string): number => order.indexOf(name.split("/")[0] ?? "");
-  return [...text.matchAll(/\b(?:from |import[ (])"(\.[^"]+)"/g)]
-    .map(({ 1: relative = "", index }) => ({ to: posix.join(file, "..", relative), offset: index }))
-    .filter(({ to }) => rankOf(to) > rankOf(file))
-    .map(({ to, offset }) => ({ name: `${file} -> ${to}`, offset }));
-}
-
-const memberFloors: Rule = {
-  id: "member-floors",
-  covers: ({ path }) => path.startsWith(MEMBER),
-  check(file, project): readonly Problem[] {
-    const layers = layersOf(project);
-    const order = layers.memberFloors.flat();
-    if (!order.some((name) => `${file.path}/`.startsWith(`${MEMBER}${name}/`))) {
-      return [{ offset: 0, message: "has no floor in tools/layers.json" }];
-    }
-    return upwardImportsOf(file, order)
-      .filter(({ name }) => !layers.memberUpwardImports[name])
-      .map(({ name, offset }) => ({
-        offset,
-        message: `${name} points upward: see packages/member/README.md`,
-      }));
-  },
-};
-
-const memberExceptions: Rule = {
-  id: "member-exceptions",
-  covers: ({ path }) => path === "tools/layers.json",
-  check({ text }, project): readonly Problem[] {
-    const layers = layersOf(project);
-    const listed = Object.keys(layers.memberUpwardImports);
-    if (listed.length > UPWARD_IMPORTS_MAX) {
-      return [{ offset: 0, message: `lists more than ${UPWARD_IMPORTS_MAX} upward imports` }];
-    }
-    const found = project
-      .filter(memberFloors.covers)
-      .flatMap((file) => upwardImportsOf(file, layers.memberFloors.flat()));
-    return listed
-      .filter((name) => !found.some((one) => one.name === name))
-      .map((name) => ({ offset: text.indexOf(name), message: `${name} is no upward import` }));
-  },
-};
-
-export const packageRules: readonly Rule[] = [
-  packageDependencies,
-  packageTests,
-  coreLayers,
-  memberFloors,
-  memberExceptions,
-];
+export const packageRules: readonly Rule[] = [packageDependencies, packageTests, coreLayers];
