@@ -40,6 +40,7 @@ export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-opti
 export type { MapChange } from "./recipes/map-changes.ts";
 export type { NameHolder } from "./recipes/recipes.ts";
 export type { SharedMap } from "./recipes/shared-map.ts";
+export type { PastRun } from "./schedules/history.ts";
 export type { Schedules } from "./schedules/operations.ts";
 export type { ScheduledRun, ScheduleOptions } from "./schedules/schedule-options.ts";
 export type { ScheduleStatus } from "./schedules/status.ts";

@@ -25,8 +25,8 @@ import { PLAIN_TCP, type Transport } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import {
   type AnyLogger,
-  debugLog,
   type Logger,
+  routineLog,
   standardErrorLog,
   writeLog,
 } from "./observing/logger.ts";
@@ -152,7 +152,7 @@ export async function openClientParts<S extends object, C extends object, Q exte
   const platform = {
     ...systemPlatform(),
     observe,
-    debug: debugLog(log, {}),
+    ...routineLog(log, {}),
     openStandIn: settings.openStandIn,
   };
   const port: ClientPort = new ClientPort({

@@ -41,6 +41,8 @@ export interface Platform {
   readonly failures?: FailedCalls;
   /** Logs a routine event at the level `debug`. Never throws. */
   readonly debug?: (event: string, text: string) => void;
+  /** The same at the level `info`. */
+  readonly info?: (event: string, text: string) => void;
   /** Calls `run` outside of the caller's asynchronous context. Default: it stays there. */
   readonly detach?: <T>(run: () => T) => T;
   /**

@@ -1,67 +1,93 @@
 /** How the record of a schedule changes when an attempt begins or ends. */
 
 import { pauseInRange } from "@holdfast/replica/internal";
-import { bytesOf } from "../recipes/keys.ts";
-import type { Run, RunStop, ScheduleRecord } from "./record.ts";
+import { lastRunIn, pastRunOf, runWrite, stretchWrite } from "./history.ts";
+import type { EndedRun, Run, RunStop, ScheduleRecord } from "./record.ts";
+import { shortened, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
 export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt">;
+
+/** How an attempt has ended. With a message, it has failed. */
+export interface Ending {
+  readonly now: number;
+  readonly message?: string | undefined;
+  readonly stoppedBy?: RunStop | undefined;
+}
 
 /** A task that ends its process must not do so to one process after the other, forever. */
 export const INTERRUPTIONS_MAX = 10;
 /** A record of more than 1024 bytes couldn't be written to a full store. */
 const MESSAGE_BYTES_MAX = 300;
 
-/** Any run that begins fulfills the request of an operator. */
+/** Any run that begins, except for a retry, fulfills the request of an operator. */
 export function begun(record: ScheduleRecord, dueAt: number, holder: Holder): ScheduleRecord {
-  const run = { id: holder.token, dueAt, attempts: 1, failures: 0, ...holder };
-  return { ...record, run, isRequested: undefined };
+  return { ...record, run: firstAttempt(dueAt, holder), isRequested: undefined };
+}
+
+/** The run for a time of the rule stores the times that were left out before it. */
+export function begunOnTime(record: ScheduleRecord, dueAt: number, holder: Holder): Update {
+  const rows = record.skipped === undefined ? [] : [stretchWrite(record, record.skipped)];
+  const next = begun(record, dueAt, holder);
+  return { record: { ...next, skipped: undefined, resumedAt: undefined }, rows };
+}
+
+/** Undefined if no retry is waiting. */
+export function retryBegun(record: ScheduleRecord, holder: Holder): ScheduleRecord | undefined {
+  const [dueAt, ...rest] = record.retries ?? [];
+  if (dueAt === undefined) return undefined;
+  const run = { ...firstAttempt(dueAt, holder), isRetry: true } as const;
+  return { ...record, run, retries: rest.length > 0 ? rest : undefined };
 }
 
 /** The next attempt, after a failure or an interruption. */
 export function resumed(record: ScheduleRecord, run: Run, holder: Holder): ScheduleRecord {
-  const next = { ...run, ...holder, attempts: run.attempts + 1, retryAt: undefined };
+  const { attempts, firstBeganAt = run.beganAt } = run;
+  const next = { ...run, ...holder, attempts: attempts + 1, firstBeganAt, retryAt: undefined };
   return { ...record, run: next, isRequested: undefined };
 }
 
-export function isHopeless({ attempts, failures }: Run): boolean {
-  return attempts - failures >= INTERRUPTIONS_MAX;
+/** How many attempts of a run have been interrupted, given that none is running. */
+export function interruptionsOf({ attempts, failures }: Run): number {
+  return attempts - failures;
 }
 
-/** With a message, the run has failed. */
-export function ended(
-  record: ScheduleRecord,
-  { dueAt, attempts, holder }: Run,
-  now: number,
-  message?: string,
-): ScheduleRecord {
+export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update {
+  const { dueAt, attempts, holder, isRetry, firstBeganAt: beganAt = run.beganAt } = run;
+  const { now: endedAt, message, stoppedBy } = ending;
   const hasFailed = message !== undefined;
-  return {
+  const nth = record.runs + 1;
+  const own: EndedRun = { dueAt, beganAt, endedAt, attempts, hasFailed, nth, stoppedBy };
+  const before = record.last && { nth: record.runs, ...record.last };
+  const isOlder = isRetry === true && before !== undefined && before.dueAt !== dueAt;
+  const next: ScheduleRecord = {
     ...record,
     run: undefined,
-    last: { dueAt, endedAt: now, attempts, hasFailed, ...(hasFailed && { holder }) },
-    error: hasFailed ? errorOf(message, now) : record.error,
-    runs: record.runs + 1,
+    last: isOlder ? before : { ...own, holder: hasFailed ? holder : undefined },
+    error: hasFailed ? errorOf(message, endedAt) : record.error,
+    runs: nth,
     failedRuns: record.failedRuns + Number(hasFailed),
+    ...(isRetry === true && !hasFailed && { goodRetries: (record.goodRetries ?? 0) + 1 }),
   };
-}
-
-/** Notes what has stopped the run that has just ended. A run that goes on stays as it is. */
-export function stopped(record: ScheduleRecord, stoppedBy: RunStop | undefined): ScheduleRecord {
-  const { run, last } = record;
-  return stoppedBy && last && !run ? { ...record, last: { ...last, stoppedBy } } : record;
+  const error = hasFailed || run.failures > 0 ? next.error?.message : undefined;
+  const row = pastRunOf({ ...own, outcome: hasFailed ? "failed" : "ok", holder, error, isRetry });
+  // A process of version 0.8 has ended the run before, and has written no row for it.
+  const missing = record.last?.nth === undefined ? lastRunIn(record) : undefined;
+  const rows = [...(missing === undefined ? [] : [runWrite(record, missing)]), runWrite(next, row)];
+  return { record: next, rows };
 }
 
 /** The run pauses until its next attempt. Without `pauseMs` it has failed. */
 export function threw(
   record: ScheduleRecord,
   run: Run,
-  { now, message }: { readonly now: number; readonly message: string },
+  failure: Ending & { readonly message: string },
   pauseMs: number | undefined,
-): ScheduleRecord {
-  if (pauseMs === undefined) return ended(record, run, now, message);
+): Update {
+  if (pauseMs === undefined) return ended(record, run, failure);
+  const { now, message } = failure;
   const paused = { ...run, failures: run.failures + 1, retryAt: now + pauseMs };
-  return { ...record, run: paused, error: errorOf(message, now) };
+  return { record: { ...record, run: paused, error: errorOf(message, now) } };
 }
 
 /** The pause if the running attempt throws, in ms; undefined if it is the last. */
@@ -76,12 +102,10 @@ export function pauseAfter(
   return Math.min(pauseMs, RETRY_MS_MAX);
 }
 
+function firstAttempt(dueAt: number, holder: Holder): Run {
+  return { id: holder.token, dueAt, attempts: 1, failures: 0, ...holder };
+}
+
 function errorOf(whole: string, at: number): ScheduleRecord["error"] {
-  const characters = Array.from(whole.slice(0, MESSAGE_BYTES_MAX));
-  let message = whole.slice(0, MESSAGE_BYTES_MAX + 1);
-  while (bytesOf(JSON.stringify(message)).length > MESSAGE_BYTES_MAX) {
-    characters.pop();
-    message = `${characters.join("")}…`;
-  }
-  return { at, message };
+  return { at, message: shortened(whole, MESSAGE_BYTES_MAX) };
 }

@@ -7,3 +7,8 @@ export type CalendarDate = Date;
 export function dateOf(ms: number): Date {
   return new Date(ms);
 }
+
+/** In ISO 8601, or as a number if no date has this time. */
+export function utc(ms: number): string {
+  return dateOf(ms).toJSON() ?? String(ms);
+}

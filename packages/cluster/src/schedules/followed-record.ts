@@ -4,10 +4,11 @@ import type { Compare } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { Platform } from "../recipes/platform.ts";
 import { retry } from "../waiting/retry.ts";
-import { readRecord, type ScheduleRecord, type Stored, storedIn, swapRecord } from "./record.ts";
+import { readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
+import { swapRecord, type Update } from "./record-swap.ts";
 
-/** Returns the record that is to replace the given one; undefined to leave it as it is. */
-export type Change = (record: ScheduleRecord) => ScheduleRecord | undefined;
+/** Returns what is to replace the given record; undefined to leave it as it is. */
+export type Change = (record: ScheduleRecord) => Update | undefined;
 
 /** Its calls wait through any outage, until their signal fires. */
 export class FollowedRecord {
@@ -40,9 +41,9 @@ export class FollowedRecord {
   }
 
   /** Writes the record if the copy is current and `guard` holds. Resolves with whether it has. */
-  async swap(record: ScheduleRecord, signal: Signal, guard?: Compare): Promise<boolean> {
+  async swap({ record, rows }: Update, signal: Signal, guard?: Compare): Promise<boolean> {
     const { clock, store } = this.#platform;
-    const swap = { name: this.#name, version: this.#stored.version, record, guard };
+    const swap = { name: this.#name, before: this.#stored, record, rows, guard };
     const now = await retry(clock, signal, (options) => swapRecord(store, swap, options));
     this.take(now);
     return now.isWritten;
@@ -55,8 +56,8 @@ export class FollowedRecord {
   async update(change: Change, signal: Signal, guard?: Compare): Promise<void> {
     for (let tried = -1; tried !== this.#stored.version; ) {
       tried = this.#stored.version;
-      const record = this.record && change(this.record);
-      if (record === undefined || (await this.swap(record, signal, guard))) return;
+      const update = this.record && change(this.record);
+      if (update === undefined || (await this.swap(update, signal, guard))) return;
     }
   }
 }

@@ -12,17 +12,18 @@ import { readKeys } from "../recipes/read-keys.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
 import type { Change } from "./followed-record.ts";
+import { type PastRun, readHistory } from "./history.ts";
+import { holderKey, readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
+import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "./record-keys.ts";
+import { dueAtOf, type RetryOptions, requestRetry } from "./retries.ts";
 import {
-  holderKey,
-  RECORD_KEYS,
-  REMOVED_KEYS,
-  readRecord,
-  type ScheduleRecord,
-  type Stored,
-  scheduleName,
-  storedIn,
-} from "./record.ts";
-import { cancelRun, removeRecord, requestRun, updateRecord } from "./run-control.ts";
+  cancelRun,
+  noSuchSchedule,
+  removeRecord,
+  requestRun,
+  setPaused,
+  updateRecord,
+} from "./run-control.ts";
 import type { Schedule } from "./schedule.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
@@ -38,7 +39,8 @@ interface Scan {
 
 /**
  * The schedules of all processes, as the cluster has stored them. The calls reject with `NotDone`,
- * and those that write also with `Unknown`. It is safe to repeat `remove` and `repair`.
+ * and those that write also with `Unknown`. It is safe to repeat `pause`, `resume`, `remove` and
+ * `repair`, and `retry` with a `dueAt`.
  */
 export class Schedules {
   readonly #platform: Platform;
@@ -76,6 +78,72 @@ export class Schedules {
   }
 
   /**
+   * The runs that have ended and the times that were left out, newest first: up to 30 rows, and 10
+   * failures before those. Rejects with `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * for (const { dueAt, outcome, error } of await cluster.schedules.history("backup")) {
+   *   console.log(new Date(dueAt), outcome, error);
+   * }
+   * ```
+   */
+  history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]> {
+    return this.#callOn("schedules.history", args, async (name, limits) => {
+      const { record, rows } = await readHistory(this.#platform.store, name, limits);
+      if (record === undefined) throw noSuchSchedule(name);
+      return rows;
+    });
+  }
+
+  /**
+   * Runs the last failed time again, with its own `dueAt` and fresh attempts, after the run that is
+   * in progress. Doesn't wait for it, and resolves with that time. Rejects with `Refused` if there
+   * is no such schedule, or no failure to retry.
+   *
+   * @example
+   * ```ts
+   * console.log("Retrying", new Date(await cluster.schedules.retry("backup")));
+   * ```
+   */
+  retry(...args: [name: string, options?: RetryOptions]): Promise<number> {
+    const retry = (name: string, limits: Deadline): Promise<number> =>
+      requestRetry(this.#platform, name, dueAtOf(args[1]), limits);
+    return this.#callOn("schedules.retry", args, retry, "dueAt");
+  }
+
+  /**
+   * Keeps due times from running until `resume`, also after a restart. The current run goes on, and
+   * `run` and `retry` still work. Resolves with false if it was paused already. Rejects with
+   * `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.pause("backup");
+   * ```
+   */
+  pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
+    return this.#callOn("schedules.pause", args, (name, limits) =>
+      setPaused(this.#platform, name, true, limits),
+    );
+  }
+
+  /**
+   * Ends a pause. The option `missed` decides which of its times still run. Resolves with false if
+   * it wasn't paused. Rejects with `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.resume("backup");
+   * ```
+   */
+  resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
+    return this.#callOn("schedules.resume", args, (name, limits) =>
+      setPaused(this.#platform, name, false, limits),
+    );
+  }
+
+  /**
    * Asks for a run now, or after the one that is running, and doesn't wait for it. A run that waits
    * for its next attempt makes that now instead. Resolves with false if there is no such schedule.
    *
@@ -85,12 +153,9 @@ export class Schedules {
    * ```
    */
   run(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
-    return this.#publisher.call("schedules.run", args[0], async () => {
-      const [name, options = {}] = knownArguments("schedules.run", args, 2);
-      checkName(name);
-      const limits = await this.#begin(options, this.#scheduler.named(name));
-      return requestRun(this.#platform.store, name, limits);
-    });
+    return this.#callOn("schedules.run", args, (name, limits) =>
+      requestRun(this.#platform.store, name, limits),
+    );
   }
 
   /**
@@ -111,7 +176,7 @@ export class Schedules {
   }
 
   /**
-   * Deletes what is stored of a schedule. A process that still has it starts it as a new one, so
+   * Deletes a schedule with its history. A process that still has it starts it as a new one, so
    * first abort the `signal` in its options. A task that is running stays in `list` until it ends
    * or is canceled. Resolves with false if there is no such schedule.
    *
@@ -121,10 +186,7 @@ export class Schedules {
    * ```
    */
   remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
-    return this.#publisher.call("schedules.remove", args[0], async () => {
-      const [name, options = {}] = knownArguments("schedules.remove", args, 2);
-      checkName(name);
-      const limits = await this.#begin(options, this.#scheduler.named(name));
+    return this.#callOn("schedules.remove", args, async (name, limits) => {
       const isRemoved = await removeRecord(this.#platform.store, name, limits);
       if (this.#scheduler.named(name).length > 0) this.#scheduler.log.removedButKept(name);
       return isRemoved;
@@ -143,7 +205,10 @@ export class Schedules {
   repair(...args: [options?: KvCallOptions]): Promise<string[]> {
     return this.#publisher.call("schedules.repair", "", async () => {
       const [options = {}] = knownArguments("schedules.repair", args, 1);
-      const repair: Change = (record) => repaired(record, this.#platform.date());
+      const repair: Change = (before) => {
+        const record = repaired(before, this.#platform.date());
+        return record && { record };
+      };
       return this.#mapAll(await this.#beginScan(options), async (name, stored, limits) => {
         const outcome = await updateRecord(this.#platform.store, name, stored, repair, limits);
         return outcome === "changed" ? name : undefined;
@@ -151,9 +216,27 @@ export class Schedules {
     });
   }
 
+  /** A call about one schedule. `others` are its options besides `timeoutMs` and `signal`. */
+  #callOn<T>(
+    operation: string,
+    args: [name: string, options?: KvCallOptions],
+    call: (name: string, limits: Deadline) => Promise<T>,
+    ...others: string[]
+  ): Promise<T> {
+    return this.#publisher.call(operation, args[0], async () => {
+      const [name, options = {}] = knownArguments(operation, args, 2);
+      checkName(name);
+      return call(name, await this.#begin(options, this.#scheduler.named(name), ...others));
+    });
+  }
+
   /** `schedule` returns before its record is stored, and a call that follows should find it. */
-  async #begin(options: CallOptions, own: readonly Schedule[]): Promise<Deadline> {
-    checkCallOptions(options);
+  async #begin(
+    options: CallOptions,
+    own: readonly Schedule[],
+    ...others: string[]
+  ): Promise<Deadline> {
+    checkCallOptions(options, ...others);
     const limits = this.#limits(options);
     const stored = Promise.all(own.map((one) => one.stored.opened));
     const half = { signal: options.signal, timeoutMs: limits.timeoutMs / 2 };
@@ -225,5 +308,5 @@ function repaired(record: ScheduleRecord, now: number): ScheduleRecord | undefin
   const run = record.run?.retryAt === undefined ? record.run : { ...record.run, retryAt: now };
   // Moving back repeats runs, which isn't worth it if only the pause was far ahead.
   if (aheadMs({ ...record, run }, now) === 0) return { ...record, run };
-  return { ...record, run, after: now, next: now, plans: undefined };
+  return { ...record, run, after: now, next: now, plans: undefined, skipped: undefined };
 }

@@ -11,6 +11,7 @@
  * planned time pass without a run.
  */
 
+import { notedStretch } from "./history.ts";
 import type { Plan, ScheduleRecord } from "./record.ts";
 import type { Policy } from "./schedule-options.ts";
 import { SKEW_MS } from "./status.ts";
@@ -33,6 +34,8 @@ export class Planner {
   #seenAfter: number | undefined;
   /** The `after` of the last record that had the plan of this process. */
   #plannedAfter: number | undefined;
+  /** The `resumedAt` of the record, and that time as far as this process's clock can confirm it. */
+  #resumed: { readonly stored?: number | undefined; readonly at: number } = { at: -NEVER };
 
   constructor(timetable: Timetable, policy: Policy, now: number) {
     this.#timetable = timetable;
@@ -44,6 +47,9 @@ export class Planner {
   see(record: ScheduleRecord | undefined, now: number): void {
     const isReset = (record?.after ?? -NEVER) < (this.#seenAfter ?? -NEVER);
     this.#seenAfter = record?.after;
+    const stored = record?.resumedAt;
+    if (stored !== this.#resumed.stored || this.#resumed.at > now)
+      this.#resumed = { stored, at: Math.min(stored ?? -NEVER, now) };
     if (!isReset && this.#from <= now) return;
     this.#from = now;
     this.#plannedAfter = undefined;
@@ -53,17 +59,13 @@ export class Planner {
   upcoming(record: ScheduleRecord, now: number): number {
     // A wrong clock has moved the record ahead, perhaps further than the rule can answer.
     if (record.after > now + SKEW_MS) return record.after;
-    const own = this.#timetable.next(this.#since(record, now)) ?? NEVER;
-    if (this.#policy.missed === "none") return own;
-    // A changed rule may share a time with the rule that has planned it.
-    const isMissed = (at: number): boolean =>
-      at <= this.#from && at < own && this.#timetable.next(at - 1) === at;
-    const planned = plansOf(record).map(({ next }) => next);
-    return Math.min(own, ...planned.filter(isMissed));
+    if (this.#policy.missed !== "none") return this.#firstOwed(record);
+    return this.#timetable.next(this.#since(record, now)) ?? NEVER;
   }
 
   /** The time for which a new run should begin now, if any. */
   due(record: ScheduleRecord, now: number): number | undefined {
+    if (record.pausedAt !== undefined) return undefined;
     const first = this.upcoming(record, now);
     if (first > now) return undefined;
     const own = this.#timetable.next(this.#since(record, now)) ?? NEVER;
@@ -72,11 +74,12 @@ export class Planner {
 
   /**
    * The record in which no time up to `dueAt` begins any more. It drops the plans of other rules,
-   * and the processes that still have those store them again.
+   * and the processes that still have those store them again. It notes the times that are left out.
    */
   past(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord {
     const since = Math.max(dueAt, this.#since(record, now));
-    return this.#withPlan({ ...record, after: dueAt, next: null, plans: undefined }, since);
+    const noted = this.#withSkipped(record, dueAt - 1) ?? { ...record, skipped: undefined };
+    return this.#withPlan({ ...noted, after: dueAt, next: null, plans: undefined }, since);
   }
 
   /** Asks the rule all that the start of a run would ask, and throws what it throws. */
@@ -111,7 +114,11 @@ export class Planner {
   planned(record: ScheduleRecord | undefined, now: number): ScheduleRecord {
     if (record !== undefined) {
       const plans = this.#plansToKeep(record, now);
-      return this.#withPlan({ ...record, next: null, plans }, this.#since(record, now));
+      const since = this.#since(record, now);
+      // The new plan may hide that a time has passed, so the record notes it for the history.
+      const isSkipping = this.#policy.missed === "none" && since <= now;
+      const noted = (isSkipping && this.#withSkipped(record, since)) || record;
+      return this.#withPlan({ ...noted, next: null, plans }, since);
     }
     const [createdAt, after] = [this.#from, this.#from];
     const first = { createdAt, after, next: null, rules: [], runs: 0, failedRuns: 0 };
@@ -146,12 +153,36 @@ export class Planner {
     return { ...record, next, plans: isImplied ? undefined : plans.slice(-PLANS_MAX) };
   }
 
+  /** Notes that the times up to `end` are left out. Undefined if there are none. */
+  #withSkipped(record: ScheduleRecord, end: number): ScheduleRecord | undefined {
+    const noted = notedStretch(record);
+    const from = Math.min(noted?.from ?? NEVER, this.#firstOwed(record));
+    if (from > end) return undefined;
+    const skipped = { from, to: this.#timetable.latest(from, end) };
+    return { ...record, skipped, skips: (record.skips ?? 0) + Number(noted === undefined) };
+  }
+
+  /** The first time that would run if none were left out. May be Infinity. */
+  #firstOwed(record: ScheduleRecord): number {
+    const own = this.#timetable.next(this.#owedSince(record)) ?? NEVER;
+    // A changed rule may share a time with the rule that has planned it.
+    const isMissed = (at: number): boolean =>
+      at <= this.#from && at < own && this.#timetable.next(at - 1) === at;
+    const planned = plansOf(record).map(({ next }) => next);
+    return Math.min(own, ...planned.filter(isMissed));
+  }
+
   /** The times of this rule after the result are due. */
   #since(record: ScheduleRecord, now: number): number {
     const { missed, ttlMs } = this.#policy;
+    if (missed !== "none") return this.#owedSince(record);
+    // What "none" skips doesn't move `after`, as another process may be about to run it.
+    const tooLate = now - ttlMs - SLACK_MS - this.queuedMs;
+    return Math.max(record.after, this.#from, this.#resumed.at, tooLate);
+  }
+
+  #owedSince(record: ScheduleRecord): number {
     const from = Math.max(record.after, this.#from);
-    // What "none" skips isn't stored, as another process may be about to run it.
-    if (missed === "none") return Math.max(from, now - ttlMs - SLACK_MS - this.queuedMs);
     const earlier = plansOf(record).filter((plan) => plan.since < from && this.#continues(plan));
     return Math.min(from, ...earlier.map(({ since }) => since));
   }

@@ -5,23 +5,18 @@
  */
 
 import type { Compare, KeyValue, Operation } from "@holdfast/kv";
+import { Refused } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/platform.ts";
 import { answerOf } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { ended, stopped } from "./attempts.ts";
+import { ended } from "./attempts.ts";
 import type { Change } from "./followed-record.ts";
-import {
-  decodeRecord,
-  holderKey,
-  type Run,
-  readRecord,
-  recordKey,
-  removedKey,
-  type Stored,
-  swapRecord,
-} from "./record.ts";
+import { decodeRecord, holderKey, type Run, readRecord, type Stored } from "./record.ts";
+import { historyKeys, recordKey, removedKey } from "./record-keys.ts";
+import { swapRecord } from "./record-swap.ts";
 
 const CANCELED = "The run was canceled by an operator";
 
@@ -34,10 +29,9 @@ export async function updateRecord(
   limits: CallOptions,
 ): Promise<"changed" | "unchanged" | undefined> {
   for (let stored = first; stored.record !== undefined; ) {
-    const record = change(stored.record);
-    if (record === undefined) return "unchanged";
-    const swap = { name, version: stored.version, record };
-    const now = await swapRecord(store, swap, limits);
+    const update = change(stored.record);
+    if (update === undefined) return "unchanged";
+    const now = await swapRecord(store, { name, before: stored, ...update }, limits);
     if (now.isWritten) return "changed";
     stored = now;
   }
@@ -52,8 +46,30 @@ export async function requestRun(
 ): Promise<boolean> {
   const stored = await readRecord(store, name, limits);
   const request: Change = (record) =>
-    record.isRequested === true ? undefined : { ...record, isRequested: true };
+    record.isRequested === true ? undefined : { record: { ...record, isRequested: true } };
   return (await updateRecord(store, name, stored, request, limits)) !== undefined;
+}
+
+/** See `Schedules.pause` and `Schedules.resume`. */
+export async function setPaused(
+  { store, date }: Pick<Platform, "store" | "date">,
+  name: string,
+  isPaused: boolean,
+  limits: CallOptions,
+): Promise<boolean> {
+  const change: Change = (record) => {
+    if (isPaused === (record.pausedAt !== undefined)) return undefined;
+    const [pausedAt, resumedAt] = isPaused ? [date(), undefined] : [undefined, date()];
+    return { record: { ...record, pausedAt, resumedAt } };
+  };
+  const stored = await readRecord(store, name, limits);
+  const outcome = await updateRecord(store, name, stored, change, limits);
+  if (outcome === undefined) throw noSuchSchedule(name);
+  return outcome === "changed";
+}
+
+export function noSuchSchedule(name: string): Refused {
+  return new Refused(`There is no schedule ${shown(name)}: holdfast jobs lists the names`);
 }
 
 /** See `Schedules.cancel`. The holder needn't take part, so it may be paused or of any version. */
@@ -63,15 +79,16 @@ export async function cancelRun(
   limits: CallOptions,
 ): Promise<boolean> {
   const unlock = (run: Run) => ({ kind: "delete-range", key: holderKey(name, run) }) as const;
-  let { record, version } = await readRecord(store, name, limits);
-  while (record?.run !== undefined) {
-    const canceled = stopped(ended(record, record.run, date(), CANCELED), "cancel");
+  let before = await readRecord(store, name, limits);
+  for (let { record } = before; record?.run !== undefined; { record } = before) {
+    const ending = { now: date(), message: CANCELED, stoppedBy: "cancel" } as const;
+    const { record: canceled, rows } = ended(record, record.run, ending);
     // Without a runner, all processes stand by, which gives the task a moment to stop.
     const next = { ...canceled, runner: undefined };
-    const swap = { name, version, record: next, also: [unlock(record.run)] };
+    const swap = { name, before, record: next, rows, also: [unlock(record.run)] };
     const now = await swapRecord(store, swap, limits);
     if (now.isWritten) return true;
-    ({ record, version } = now);
+    before = now;
   }
   const removed = await get(store, removedKey(name), limits);
   const run = removed && decodeRecord(removed.value)?.run;
@@ -87,10 +104,11 @@ export async function removeRecord(
 ): Promise<boolean> {
   const key = recordKey(name);
   for (;;) {
-    const { record, version } = await readRecord(store, name, limits);
+    const { record, version, id } = await readRecord(store, name, limits);
     if (version === 0) return false;
     const compare: Compare[] = [{ key, target: "mod", result: "equal", operand: version }];
     const success: Operation[] = [{ kind: "delete-range", key }];
+    success.push({ kind: "delete-range", ...historyKeys(id) });
     const held = record?.run && (await get(store, holderKey(name, record.run), limits));
     if (held !== undefined) {
       const value = bytesOf(JSON.stringify({ ...record, next: null }));

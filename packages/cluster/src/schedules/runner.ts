@@ -13,19 +13,22 @@ import { errorText, isAbort } from "../recipes/task-errors.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import {
   begun,
+  begunOnTime,
   ended,
   type Holder,
   INTERRUPTIONS_MAX,
-  isHopeless,
+  interruptionsOf,
   pauseAfter,
   resumed,
-  stopped,
+  retryBegun,
   threw,
 } from "./attempts.ts";
 import { dateOf } from "./dates.ts";
 import type { Change, FollowedRecord } from "./followed-record.ts";
+import type { HistoryBudget } from "./history-budget.ts";
 import type { Planner } from "./planner.ts";
-import type { Run, RunStop, ScheduleRecord } from "./record.ts";
+import type { Run, RunStop, ScheduleRecord, Stretch } from "./record.ts";
+import type { Update } from "./record-swap.ts";
 import { Rotation } from "./rotation.ts";
 import type { ScheduleLog } from "./schedule-log.ts";
 import type { Policy, ScheduledRun } from "./schedule-options.ts";
@@ -36,6 +39,7 @@ export interface RunnerHost {
   readonly platform: Platform;
   readonly leases: OwnedLeases;
   readonly log: ScheduleLog;
+  readonly budget: HistoryBudget;
   /** Names this process in `ScheduleRecord.runner`. */
   readonly id: string;
   /** A random number from 0 to 1. */
@@ -52,6 +56,12 @@ export interface ScheduleParts {
   readonly signal: Signal | undefined;
   /** Fires when the schedule ends in this process, by that signal or by `close`. */
   readonly unwanted: Signal;
+}
+
+/** The first write of a turn. */
+interface Beginning extends Update {
+  /** The times that it leaves out. */
+  readonly skipped?: Stretch | undefined;
 }
 
 /** A task or a wait for the name that lasts longer lets the next schedule start. */
@@ -148,33 +158,53 @@ export class Runner {
     const { platform, id: runner } = this.#host;
     const beganAt = platform.date();
     const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt };
+    let report = (): void => {};
     const begin: Change = (record) => {
       const next = this.#begin(record, holder);
-      return next && { ...next, runner };
+      if (next === undefined) return undefined;
+      report = () => this.#reportStart(record, next);
+      return { record: { ...next.record, runner }, rows: next.rows };
     };
     await this.#copy.update(begin, signal, guard);
     const run = this.#copy.record?.run;
+    if (run?.token === token) report();
     // Reads the signal again, because that looks at the clocks.
     if (run?.token === token && !lease.fired.aborted) await this.#attempt(lease, run);
   }
 
   /** What the holder of the name writes first. No other process can be running the task. */
-  #begin(record: ScheduleRecord, holder: Holder): ScheduleRecord | undefined {
+  #begin(record: ScheduleRecord, holder: Holder): Beginning | undefined {
     const { name, planner } = this.#parts;
     const { run, isRequested } = record;
     const now = this.#host.platform.date();
     planner.see(record, now);
-    if (run === undefined) {
-      const dueAt = planner.due(record, now);
-      if (dueAt !== undefined) return begun(planner.past(record, dueAt, now), dueAt, holder);
-      return isRequested === true ? begun(record, now, holder) : undefined;
-    }
+    if (run === undefined) return this.#beginRun(record, holder, now);
     if (run.token === holder.token) return undefined;
-    if (this.hasReturned(record)) return ended(record, run, now);
+    if (this.hasReturned(record)) return ended(record, { ...run, holder: holder.holder }, { now });
     if (isRequested !== true && (run.retryAt ?? now) > now) return undefined;
-    if (!isHopeless(run)) return resumed(record, run, holder);
+    if (interruptionsOf(run) < INTERRUPTIONS_MAX) return { record: resumed(record, run, holder) };
     this.#host.log.failed(name, run, undefined, HOPELESS);
-    return ended(record, run, now, HOPELESS);
+    return ended(record, run, { now, message: HOPELESS });
+  }
+
+  /** Retries come first, as a schedule that is always late would never get to them. */
+  #beginRun(record: ScheduleRecord, holder: Holder, now: number): Beginning | undefined {
+    const { planner } = this.#parts;
+    const retry = retryBegun(record, holder);
+    if (retry !== undefined) return { record: retry };
+    const dueAt = planner.due(record, now);
+    if (dueAt === undefined)
+      return record.isRequested === true ? { record: begun(record, now, holder) } : undefined;
+    const past = planner.past(record, dueAt, now);
+    return { ...begunOnTime(past, dueAt, holder), skipped: past.skipped };
+  }
+
+  #reportStart({ run, skipped }: ScheduleRecord, next: Beginning): void {
+    const { log, budget } = this.#host;
+    const { name } = this.#parts;
+    budget.noteRun();
+    log.checkSkipped(name, skipped, next.skipped);
+    if (run !== undefined && run.retryAt === undefined) log.checkInterruptions(name, run);
   }
 
   async #attempt(lease: HeldLease, run: Run): Promise<void> {
@@ -195,7 +225,9 @@ export class Runner {
       },
       onPoll: () => {
         const lateBefore = lateMs;
-        lateMs = platform.date() - Math.max(this.#copy.record?.next ?? NEVER, run.beganAt);
+        const { next, pausedAt, resumedAt = 0 } = this.#copy.record ?? {};
+        const nextAt = pausedAt === undefined ? (next ?? NEVER) : NEVER;
+        lateMs = platform.date() - Math.max(nextAt, resumedAt, run.beganAt);
         if (lateBefore < this.#overrunMs && lateMs >= this.#overrunMs) log.overruns(name, run);
       },
       // A task that has only lost its lease may still finish its run (schedules-2).
@@ -231,9 +263,10 @@ export class Runner {
     const stoppedBy = reason === undefined ? undefined : stop;
     this.#returned = run.id;
     this.rotation.attempted(run, false);
-    await this.#end(lease, (record) => stopped(ended(record, run, now), stoppedBy));
+    await this.#end(lease, (record) => ended(record, run, { now, stoppedBy }));
     const record = this.#copy.record;
-    const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
+    const last = run.isRetry && record?.last?.dueAt !== run.dueAt ? undefined : record?.last;
+    const isTakenOver = record?.run?.id === run.id || (last?.attempts ?? 0) > run.attempts;
     if (isTakenOver && lease.signal.aborted) log.ranElsewhere(name, run);
     else log.returned(name, run, reason);
   }
@@ -253,10 +286,11 @@ export class Runner {
     const pauseMs = pauseAfter(run, policy, jitter);
     log.failed(name, run, pauseMs, error);
     this.rotation.attempted(run, true);
-    const failure = { now: platform.date(), message: errorText(error) };
-    await this.#end(lease, (record) =>
-      this.rotation.failed(stopped(threw(record, run, failure, pauseMs), stop), failure.now),
-    );
+    const failure = { now: platform.date(), message: errorText(error), stoppedBy: stop };
+    await this.#end(lease, (before) => {
+      const { record, rows } = threw(before, run, failure, pauseMs);
+      return { record: this.rotation.failed(record, failure.now), rows };
+    });
   }
 
   /**

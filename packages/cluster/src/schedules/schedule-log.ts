@@ -1,12 +1,13 @@
-/** The warnings of a process's schedules. They have no caller left to throw to, so they log. */
+/** What the schedules of a process report. They have no caller left to throw to, so they log. */
 
 import { shown } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
 import type { Platform } from "../recipes/platform.ts";
 import { errorText } from "../recipes/task-errors.ts";
 import { isPassing, type WorkLog } from "../recipes/work-log.ts";
-import { dateOf } from "./dates.ts";
-import type { Run } from "./record.ts";
+import { INTERRUPTIONS_MAX, interruptionsOf } from "./attempts.ts";
+import { utc } from "./dates.ts";
+import type { Run, Stretch } from "./record.ts";
 import { STARTING_MAX } from "./start-queue.ts";
 
 const REPEAT_MS = 60_000;
@@ -16,12 +17,16 @@ const QUEUED_MS = 10_000;
 const BURST_NAMES_MAX = 10;
 const BURST_GAP_MS = 1000;
 const BURST_CAUSES_MAX = 1000;
+/** In each minute, this many schedules may have one line about skipped times. */
+const SKIPPING_MAX = 10;
 
 export class ScheduleLog {
   readonly #platform: Platform;
   readonly #batches: WorkLog;
   /** The causes that were logged in this minute. Thousands of schedules may have the same. */
   readonly #causes = new Set<string>();
+  /** The schedules whose skipped times were logged in this minute. */
+  readonly #skipping = new Set<string>();
   readonly #burst = {
     byCause: new Map<string, Set<string>>(),
     firstAt: 0,
@@ -137,6 +142,32 @@ export class ScheduleLog {
     this.#warn(name, `${late}, as it starts only ${STARTING_MAX} runs at once: ${remedy}`);
   }
 
+  /** `noted` is what the record had before, which some process has logged then. */
+  checkSkipped(name: string, noted: Stretch | undefined, skipped: Stretch | undefined): void {
+    if (skipped === undefined || skipped.to <= (noted?.to ?? Number.NEGATIVE_INFINITY)) return;
+    this.#forgetOldCauses();
+    if (this.#skipping.has(name) || this.#skipping.size >= SKIPPING_MAX) return;
+    this.#skipping.add(name);
+    const { from, to } = skipped;
+    const times = from === to ? `time ${utc(to)}` : `times from ${utc(from)} to ${utc(to)}`;
+    const rest = this.#skipping.size < SKIPPING_MAX ? "" : "; others aren't logged for a minute";
+    const text = `leaves out the missed ${times} of ${title(name)}, as its option missed says`;
+    this.#platform.info?.("run-skipped", text + rest);
+  }
+
+  /** Call it before the next attempt of a run whose newest attempt was interrupted. */
+  checkInterruptions(name: string, run: Run): void {
+    const count = interruptionsOf(run);
+    if (count < 2) return;
+    const problem = `finds ${title(name, run)} interrupted ${count} times, last on ${shown(run.holder)}`;
+    const remedy =
+      "if its task crashes or blocks its process, run holdfast jobs pause and holdfast jobs cancel";
+    const sequel = `it begins again, up to ${INTERRUPTIONS_MAX} times`;
+    this.#batches.advise("interrupted again", name, `${problem}; ${sequel}: ${remedy}`);
+    // The task may end this process too, before the line has left its batch.
+    this.#batches.flush();
+  }
+
   /** Each failure has its own line and stack, unless many schedules have just had the same one. */
   #warnOfRun(cause: string, name: string, text: string, thrown?: unknown): void {
     const now = this.#platform.clock.now();
@@ -155,14 +186,18 @@ export class ScheduleLog {
   }
 
   #isNew(cause: string): boolean {
-    const now = this.#platform.clock.now();
-    if (now >= this.#forgetAt) {
-      this.#causes.clear();
-      this.#forgetAt = now + REPEAT_MS;
-    }
+    this.#forgetOldCauses();
     const isNew = !this.#causes.has(cause);
     this.#causes.add(cause);
     return isNew;
+  }
+
+  #forgetOldCauses(): void {
+    const now = this.#platform.clock.now();
+    if (now < this.#forgetAt) return;
+    this.#causes.clear();
+    this.#skipping.clear();
+    this.#forgetAt = now + REPEAT_MS;
   }
 
   #warn(subject: string, text: string, thrown?: unknown): void {
@@ -171,6 +206,6 @@ export class ScheduleLog {
 }
 
 function title(name: string, run?: Run): string {
-  const which = run && ` (due ${dateOf(run.dueAt).toISOString()}, attempt ${run.attempts})`;
+  const which = run && ` (due ${utc(run.dueAt)}, attempt ${run.attempts})`;
   return `schedule ${shown(name)}${which ?? ""}`;
 }

@@ -21,7 +21,7 @@ import { JoinedSignal, type Latch, latch } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
 import { renewWhileBlocked } from "./blocked-runner.ts";
 import { FollowedRecord } from "./followed-record.ts";
-import { holderKey, type Run, type ScheduleRecord } from "./record.ts";
+import { hasRetries, holderKey, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
 import type { StartQueue } from "./start-queue.ts";
 import { aheadMs } from "./status.ts";
@@ -241,13 +241,18 @@ export class Schedule {
       if (this.#holder === undefined) return { kind: "check-holder", waitMs: 0 };
       if (this.#holder.watch !== undefined) return { kind: "check-holder", waitMs: NEVER };
     }
-    const at = run === undefined ? this.#parts.planner.upcoming(record, now) : (run.retryAt ?? now);
+    const at = run === undefined ? this.#nextRunAt(record, now) : (run.retryAt ?? now);
     const waitMs = isRequested === true ? 0 : at - now;
     // A member that falls behind amid a run would keep the others from the name for a whole TTL.
     if (waitMs <= 0 && this.#host.platform.store.isDiskStalled)
       return { kind: "run", waitMs: STALLED_MS };
     if (!isBackup) return { kind: "run", waitMs };
     return { kind: "step-in", waitMs, isBackup: !this.#hasRunnerLeft(record) };
+  }
+
+  #nextRunAt(record: ScheduleRecord, now: number): number {
+    if (hasRetries(record)) return now;
+    return record.pausedAt === undefined ? this.#parts.planner.upcoming(record, now) : NEVER;
   }
 
   /** The host of `share` needn't stand by for a worker that has ended, unless the name is taken. */
@@ -280,10 +285,12 @@ export class Schedule {
   }
 
   async #plan(record: ScheduleRecord | undefined): Promise<void> {
-    const { planner, unwanted } = this.#parts;
+    const { name, planner, unwanted } = this.#parts;
     const planned = planner.planned(record, this.#host.date());
     const next = record === undefined ? { ...planned, runner: this.#host.id } : planned;
-    if (await this.copy.swap(next, unwanted)) planner.stored(next);
+    if (!(await this.copy.swap({ record: next }, unwanted))) return;
+    planner.stored(next);
+    this.#host.log.checkSkipped(name, record?.skipped, next.skipped);
   }
 
   /**
@@ -302,12 +309,12 @@ export class Schedule {
   /** Resolves with false if this process should go on with its step. */
   async #offer(record: ScheduleRecord): Promise<boolean> {
     const { name, unwanted } = this.#parts;
-    const isTimed = record.run === undefined && record.isRequested !== true;
+    const isTimed = record.run === undefined && record.isRequested !== true && !hasRetries(record);
     const runner = await this.#host.platform.coworker?.offers?.offer(name, isTimed);
     if (this.copy.record !== record) return true;
     if (runner !== undefined && runner !== record.runner) {
       // If another process has changed the record first, the attempt is offered again.
-      if (!(await this.copy.swap({ ...record, runner }, unwanted))) return true;
+      if (!(await this.copy.swap({ record: { ...record, runner } }, unwanted))) return true;
     }
     this.#offered = nextAttemptIn(record);
     this.#leftTo = runner;
@@ -321,7 +328,7 @@ export class Schedule {
     const queue = await readQueue(this.#range, name, { end: "oldest", count: 1, keysOnly: true });
     if (this.copy.record !== record) return;
     if (queue.kvs.length > 0 && this.#standbys++ < STANDBYS_MAX) this.#hasStoodBy = false;
-    else await this.copy.swap({ ...record, runner: this.#host.id }, unwanted);
+    else await this.copy.swap({ record: { ...record, runner: this.#host.id } }, unwanted);
   }
 
   async #checkHolder(run: Run): Promise<void> {

@@ -14,8 +14,10 @@ import type { StoreEvents } from "../store-port.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
+import { HistoryBudget } from "./history-budget.ts";
 import { Planner } from "./planner.ts";
-import { RECORD_KEYS, scheduleName, storedIn } from "./record.ts";
+import { storedIn } from "./record.ts";
+import { RECORD_KEYS, scheduleName } from "./record-keys.ts";
 import { Schedule, type ScheduleHost } from "./schedule.ts";
 import { ScheduleLog } from "./schedule-log.ts";
 import { policyOf, type ScheduledRun, type ScheduleOptions } from "./schedule-options.ts";
@@ -31,6 +33,7 @@ export class Scheduler implements ScheduleHost {
   readonly platform: Platform;
   readonly leases: OwnedLeases;
   readonly log: ScheduleLog;
+  readonly budget: HistoryBudget;
   readonly turns: Turns;
   readonly starts: StartQueue;
   /** Empty until there is a schedule. */
@@ -49,6 +52,7 @@ export class Scheduler implements ScheduleHost {
     this.platform = platform;
     this.leases = leases;
     this.log = new ScheduleLog(platform, leases.log);
+    this.budget = new HistoryBudget(platform.store, leases.closing);
     this.turns = new Turns(platform.clock);
     this.starts = new StartQueue(platform.clock, this.draw);
   }

@@ -1,6 +1,6 @@
 /** How a schedule is doing: for `schedules.list`, the live page and the metrics. */
 
-import { RUN_STOPS, type ScheduleRecord } from "./record.ts";
+import { hasRetries, RUN_STOPS, type ScheduleRecord } from "./record.ts";
 
 /** An item of `schedules.list()`. Times are in ms since 1970. */
 export interface ScheduleStatus {
@@ -10,7 +10,7 @@ export interface ScheduleStatus {
    * - `stuck`: a wrong clock has moved it into the future. See `Schedules.repair`.
    * - `overdue`: a run or an attempt is due, and no process has begun it.
    * - `retrying`: an attempt has thrown, and the next one isn't due yet.
-   * - `requested`: an operator has asked for a run.
+   * - `requested`: an operator has asked for a run or a retry.
    * - `failed`, `ok`: how the last run has ended. `new`: there was none.
    */
   readonly state:
@@ -37,7 +37,7 @@ export interface ScheduleStatus {
     readonly holder: string;
     readonly retryAt: number | null;
   } | null;
-  /** The last run that has ended. */
+  /** The last run that has ended, not counting retries of earlier times. */
   readonly last: {
     readonly dueAt: number;
     readonly endedAt: number;
@@ -54,6 +54,10 @@ export interface ScheduleStatus {
   /** Runs that have ended, and those of them that have failed. */
   readonly runs: number;
   readonly failedRuns: number;
+  /** Present while it is paused. Then it is never overdue, and `nextAt` may have passed. */
+  readonly pausedAt?: number;
+  /** The due times whose retry hasn't begun, if there are any. */
+  readonly retries?: readonly number[];
 }
 
 export interface NamedRecord {
@@ -70,8 +74,8 @@ const GRACE_MS = 5000;
 
 export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus {
   const { name, record, isRunning } = named;
-  const { next, run, last, error, runs, failedRuns } = record;
-  const lateMs = (at: number | null): number => (at !== null && now - at > GRACE_MS ? now - at : 0);
+  const { next, run, last, error, runs, failedRuns, pausedAt, retries = [] } = record;
+  const lateMs = (at: number | null): number => lateMsOf(record, at, now);
   const awaitedAt = run === undefined ? next : (run.retryAt ?? (isRunning ? next : run.dueAt));
   const stoppedBy = RUN_STOPS.find((one) => one === last?.stoppedBy);
   // Clients of etcd can write anything to the key, and `decodeRecord` checks only what it needs.
@@ -102,6 +106,8 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
     error: error ? { at: asNumber(error.at), message: asText(error.message) } : null,
     runs,
     failedRuns,
+    ...(pausedAt !== undefined && { pausedAt }),
+    ...(retries.length > 0 && { retries }),
   };
 }
 
@@ -112,6 +118,17 @@ export function aheadMs({ after, run, error }: ScheduleRecord, now: number): num
   return ms > SKEW_MS ? ms : 0;
 }
 
+/** The time of a pause doesn't count, unless the operator's clock was wrong. */
+function lateMsOf(
+  { pausedAt, resumedAt = 0 }: ScheduleRecord,
+  at: number | null,
+  now: number,
+): number {
+  if (at === null || pausedAt !== undefined) return 0;
+  const ms = now - Math.max(at, resumedAt > now + SKEW_MS ? at : resumedAt);
+  return ms > GRACE_MS ? ms : 0;
+}
+
 function stateOf(named: NamedRecord, now: number, isLate: boolean): ScheduleStatus["state"] {
   const { record, isRunning } = named;
   const { run, last, isRequested } = record;
@@ -120,6 +137,7 @@ function stateOf(named: NamedRecord, now: number, isLate: boolean): ScheduleStat
   if (isLate) return "overdue";
   if (isRequested === true) return "requested";
   if (run !== undefined) return "retrying";
+  if (hasRetries(record)) return "requested";
   if (last === undefined) return "new";
   return last.hasFailed === true ? "failed" : "ok";
 }

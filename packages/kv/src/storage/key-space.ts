@@ -21,6 +21,8 @@ export interface KeySpaceOptions {
   readonly slabBytes?: number | undefined;
   /** @internal Chooses the keys with a lease that `lockBytes` counts. */
   readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
+  /** @internal Chooses those of them that `optionalBytes` counts too. */
+  readonly isOptionalKey?: (key: Uint8Array) => boolean;
 }
 
 /** A part of the history. */
@@ -68,7 +70,10 @@ export class KeySpace {
   keyCount = 0;
   /** The part of `dataBytes` for which `isLockKey` is true. */
   lockBytes = 0;
+  /** The part of `lockBytes` for which `isOptionalKey` is true. */
+  optionalBytes = 0;
   readonly #isLockKey: KeySpaceOptions["isLockKey"];
+  readonly #isOptionalKey: KeySpaceOptions["isOptionalKey"];
   /** Older revisions can't be read. */
   compactedTo: number = NONE;
   /** Space is freed up to here. Below `compactedTo` while watches of this node need the rest. */
@@ -95,8 +100,10 @@ export class KeySpace {
   /** Entries at the start of the log whose older versions are already removed. */
   #cleaned = 0;
 
-  constructor({ hashSeed = 0, slabBytes, isLockKey }: KeySpaceOptions = {}, cache?: ValueCache) {
-    this.#isLockKey = isLockKey;
+  constructor(options: KeySpaceOptions = {}, cache?: ValueCache) {
+    const { hashSeed = 0, slabBytes } = options;
+    this.#isLockKey = options.isLockKey;
+    this.#isOptionalKey = options.isOptionalKey;
     this.cache = cache;
     this.versions = new Versions(this.#newest, new Addresses(cache), slabBytes);
     this.#table = new KeyTable(this.versions, hashSeed);
@@ -453,13 +460,18 @@ export class KeySpace {
     this.dataBytes += (isDeletion ? 0 : bytes) - replaced;
     this.keyCount += Number(!isDeletion) - Number(isReplacing);
     this.obsolete.add(fields.modRevision, (isDeletion ? bytes : 0) + replaced);
-    if (isReplacing && this.lockBytes > 0) this.lockBytes -= this.lockBytesOf(older, key);
+    if (isReplacing && this.lockBytes > 0) this.#countLock(key, -this.lockBytesOf(older, key));
     const version = versions.add(keyNumber, older, fields, key, value, address);
     if (keyNumber < this.#countedKeys) this.#recount(isReplacing ? older : NONE, version);
-    if (fields.lease !== 0n) this.lockBytes += this.lockBytesOf(version, key);
+    if (fields.lease !== 0n) this.#countLock(key, this.lockBytesOf(version, key));
     this.#newest.set(keyNumber, version);
     this.log.push(version);
     this.layout?.add(version, key.length + value.length, fields.modRevision);
+  }
+
+  #countLock(key: Uint8Array, bytes: number): void {
+    this.lockBytes += bytes;
+    if (bytes !== 0 && this.#isOptionalKey?.(key)) this.optionalBytes += bytes;
   }
 
   #recount(replaced: number, version: number): void {

@@ -158,6 +158,11 @@ export class Store {
     return this.#keys.lockBytes;
   }
 
+  /** @internal The part of {@link lockBytes} for which the option `isOptionalKey` is true. */
+  get optionalBytes(): number {
+    return this.#keys.optionalBytes;
+  }
+
   /** @internal What one key adds to {@link lockBytes}. */
   lockBytesOf(key: Uint8Array): number {
     const version = this.lockBytes > 0 ? this.#keys.find(key) : NONE;

@@ -1,6 +1,6 @@
 /** What a command may add to the memory of a member, as the quota counts it. */
 
-import { isOfRecipe } from "@holdfast/cluster/internal";
+import { isHistoryKey, isOfRecipe } from "@holdfast/cluster/internal";
 import type { AuthCommand, Command, Operation, PutRequest, Store } from "@holdfast/kv";
 import { accountBytesAddedBy, ROOT, versionBytes } from "@holdfast/kv/internal";
 
@@ -21,6 +21,11 @@ export interface Growth {
 
 /** The key of a lock is a name, and its value names a process. Larger ones are data. */
 const LOCK_PART_BYTES_MAX = 1024;
+/**
+ * This much of the histories of schedules doesn't count, so they never make a write fail. Their
+ * writers keep them well below it, and delete them if a write is refused all the same.
+ */
+const HISTORY_BYTES_MAX = 2.5e6;
 /** On the heap, with its copy in a snapshot. An alarm counts as much. */
 const LEASE_BYTES = 1000;
 /** A user with a name, or a hash of a password, of the usual size. */
@@ -33,10 +38,10 @@ export function isLockKey(key: Uint8Array, valueBytes: number, lease: bigint): b
 
 /** What the store holds of each kind, in bytes. */
 export function bytesByKind(store: Store): Readonly<Record<Kind, number>> {
-  const { dataBytes, lockBytes, leaseCount, auth, alarms } = store;
+  const { dataBytes, lockBytes, optionalBytes, leaseCount, auth, alarms } = store;
   return {
     data: dataBytes - lockBytes,
-    locks: lockBytes,
+    locks: lockBytes - Math.min(optionalBytes, HISTORY_BYTES_MAX),
     leases: leaseCount * LEASE_BYTES,
     access: auth.bytes + alarms.length * LEASE_BYTES,
   };
@@ -113,6 +118,7 @@ function bytesAddedByPut(put: PutRequest, store: Store, growth: Growth): number 
   // A key that changes its kind is new there. Otherwise locks could be turned into data forever.
   const bytes = empty + valueBytes - (isLock ? lockBefore : before - lockBefore);
   if (bytes <= 0) return 0;
+  if (isLock && isHistoryKey(key) && store.optionalBytes + bytes <= HISTORY_BYTES_MAX) return 0;
   if (!isLock) growth.kind = "data";
   growth.grown.push(key);
   return bytes;

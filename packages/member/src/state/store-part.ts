@@ -1,6 +1,11 @@
 /** The store as a machine on a member's log, with the limits on its data, history and log. */
 
-import { compacted, compactedPastDamage, type Observe } from "@holdfast/cluster/internal";
+import {
+  compacted,
+  compactedPastDamage,
+  isHistoryKey,
+  type Observe,
+} from "@holdfast/cluster/internal";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { historyBytesFor, historyBytesWithin } from "../basics/budget.ts";
@@ -68,6 +73,7 @@ export class StorePart {
       responseBytesMax: () =>
         Math.max(RESPONSE_BYTES_MIN, Math.min(this.quota.memoryBytes, responseBytesMax)),
       isLockKey,
+      isOptionalKey: isHistoryKey,
       packing: packingOf(
         options.packSizes ?? packSizesFor(options, quotaBytes),
         () => runtime()?.replica,

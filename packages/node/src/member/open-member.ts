@@ -27,7 +27,7 @@ import { openStandIn } from "../clients/stand-in.ts";
 import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import type { TcpNetwork } from "../network/network.ts";
-import { debugLog, standardErrorLog, writeLog } from "../observing/logger.ts";
+import { routineLog, standardErrorLog, writeLog } from "../observing/logger.ts";
 import { openParts } from "../open-node.ts";
 import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
@@ -155,10 +155,10 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const waysIn = { fronts: new Fronts(), announcer, network: parts.network };
   const { disk } = parts;
   const keepNames = (): ReturnType<typeof openStandIn> => standInFor(node, disk, tls);
-  const debug = debugLog(log, { node: options.id });
+  const routine = routineLog(log, { node: options.id });
   running = new RunningMember(
     { node, port: member, inspector, ...waysIn, peers, log, tls },
-    { platform: { ...platform, observe, debug, openStandIn: keepNames }, machine: declared },
+    { platform: { ...platform, observe, ...routine, openStandIn: keepNames }, machine: declared },
   );
   if (earlyFailure !== undefined) {
     await running.close().catch(() => {});

@@ -58,15 +58,18 @@ export function writeLog(
   });
 }
 
-/** For `Platform.debug`. Such lines are too many for `events()`, so only the logger gets them. */
-export function debugLog(log: AnyLogger, fields: object): (event: string, text: string) => void {
-  return (event, text) => {
+type RoutineLog = (event: string, text: string) => void;
+
+/** For `Platform`. Routine lines are too many for `events()`, so only the logger gets them. */
+export function routineLog(log: AnyLogger, fields: object): Record<"debug" | "info", RoutineLog> {
+  const write = (level: "debug" | "info", event: string, text: string): void => {
     try {
-      writeLog(log, "debug", { event, ...fields }, text);
+      writeLog(log, level, { event, ...fields }, text);
     } catch {
       // The user's logger has failed, and there is no other.
     }
   };
+  return { debug: write.bind(undefined, "debug"), info: write.bind(undefined, "info") };
 }
 
 /** Writes warnings and errors to standard error. For programs without a logger. */

@@ -28,7 +28,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-trusts-its-copy",
     "A process writes the record of a schedule without checking that its copy is current",
-    ["schedules/record", "[isSame, guard]", "[guard]"],
+    ["schedules/record-swap", "[isSame, guard]", "[guard]"],
     "schedule:",
   ),
   bug(
@@ -36,8 +36,8 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A process whose clock is behind takes a due time that has run for a new one",
     [
       "schedules/planner",
-      "Math.max(record.after, this.#from)",
-      "Math.min(record.after, now - 3000)",
+      "Math.max(record.after, this.#from);",
+      "record.after - 3000;",
     ],
     AGAIN,
     MISSED,
@@ -94,7 +94,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     [
       "schedules/runner",
       "if (!(isObeying && isExplained))\n                log.interrupted",
-      "await this.#end(lease, (record) => ended(record, run, 0)); log.interrupted",
+      "await this.#end(lease, (record) => ended(record, run, { now: 0 })); log.interrupted",
     ],
     "schedule: a task that returns is done",
   ),

@@ -1,0 +1,200 @@
+/**
+ * What became of the due times of a schedule (schedules-9). Each row is a key of its own, which is
+ * written together with the record, so it needs no log entry and no read.
+ *
+ * A row takes the slot of an older one: there is a ring of slots for each kind of row, and a
+ * counter in the record says which is next. Failures have their own ring, so successes can't
+ * displace them.
+ */
+
+import type { KeyValue } from "@holdfast/kv";
+import { textOf } from "../recipes/keys.ts";
+import type { StorePort } from "../store-port.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
+import { RUN_STOPS, readRecord, type ScheduleRecord, type Stored, type Stretch } from "./record.ts";
+import { historyKeys } from "./record-keys.ts";
+import type { SlotWrite } from "./record-swap.ts";
+
+/** An item of `schedules.history()`. Times are in ms since 1970. */
+export interface PastRun {
+  /** Of skipped times, the first. */
+  readonly dueAt: number;
+  /** `skipped` stands for a stretch of times that were left out. A canceled run has failed. */
+  readonly outcome: "ok" | "failed" | "skipped";
+  /** When its first attempt began. Null for skipped times, and if it wasn't recorded. */
+  readonly beganAt: number | null;
+  /** Null for skipped times. */
+  readonly endedAt: number | null;
+  readonly attempts: number;
+  /** The machine and process of its last attempt. Null like `beganAt`. */
+  readonly holder: string | null;
+  /** Of its last attempt that has failed, also if a later one has succeeded. */
+  readonly error: string | null;
+  /** The last of the skipped times. */
+  readonly lastDueAt?: number;
+  /** See `ScheduleStatus.last`. */
+  readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+  /** An operator has asked for this run with `retry`. */
+  readonly isRetry?: boolean;
+  /** When a later run for the time of this failure has succeeded. */
+  readonly succeededAt?: number;
+}
+
+/** A row as it is stored. The n-th run has the place 2n, and a stretch before it 2n - 1. */
+interface Row extends PastRun {
+  readonly place: number;
+}
+
+/** The newest rows are shown whatever their outcome, and of the older ones only failures. */
+export const NEWEST_ROWS = 30;
+export const OLDER_FAILURES = 10;
+
+/** A slot is the letter of its ring and a number. */
+const RINGS = {
+  o: NEWEST_ROWS,
+  s: NEWEST_ROWS,
+  f: NEWEST_ROWS + OLDER_FAILURES,
+  // A successful retry must outlast the failure that it answers, or that time could run again.
+  // While a failure is kept, as many earlier and as many later ones can be retried.
+  r: 2 * (NEWEST_ROWS + OLDER_FAILURES),
+} as const;
+
+/** Whether the row in a slot is a failure, or a retry that must be kept for as long. */
+export function isOfFailure(slot: string): boolean {
+  return slot.startsWith("f") || slot.startsWith("r");
+}
+
+/** Stores a run that has ended. The counters of `record` include it. */
+export function runWrite(record: ScheduleRecord, run: PastRun): SlotWrite {
+  const { runs, failedRuns, goodRetries = 0 } = record;
+  const row = { place: 2 * runs, ...run };
+  if (run.outcome === "failed") return writeOf("f", failedRuns, row);
+  if (run.isRetry === true) return writeOf("r", goodRetries, row);
+  return writeOf("o", runs - failedRuns - goodRetries, row);
+}
+
+/** Stores the times that were left out before the run that begins. */
+export function stretchWrite(record: ScheduleRecord, stretch: Stretch): SlotWrite {
+  return writeOf("s", record.skips ?? 0, stretchRow(record, stretch));
+}
+
+/** The last run, as far as the record itself tells. */
+export function lastRunIn({ last, error }: ScheduleRecord): PastRun | undefined {
+  if (last === undefined) return undefined;
+  const { dueAt, beganAt, endedAt, attempts, holder, hasFailed, stoppedBy } = last;
+  const message = hasFailed && error?.at === endedAt ? error.message : undefined;
+  const outcome = hasFailed ? "failed" : "ok";
+  return pastRunOf({
+    dueAt,
+    outcome,
+    beganAt,
+    endedAt,
+    attempts,
+    holder,
+    error: message,
+    stoppedBy,
+  });
+}
+
+/** Times that were left out, and wait in the record for the next run that is due. */
+export function notedStretch({ skipped, after }: ScheduleRecord): Stretch | undefined {
+  // A process of version 0.8 leaves the note as it is when it begins a run.
+  return skipped !== undefined && skipped.from > after ? skipped : undefined;
+}
+
+/** Has no rows if there is no such schedule. Rejects like `StorePort.range`. */
+export async function readHistory(
+  store: StorePort,
+  name: string,
+  limits: CallOptions,
+): Promise<Stored & { readonly rows: PastRun[] }> {
+  const stored = await readRecord(store, name, limits);
+  if (stored.record === undefined) return { ...stored, rows: [] };
+  const limit = Object.values(RINGS).reduce((sum, slots) => sum + slots);
+  const { kvs } = await store.range({ ...historyKeys(stored.id), limit }, limits);
+  return { ...stored, rows: historyOf(stored.record, kvs) };
+}
+
+/** What `Schedules.history` returns, from a record and the keys in its `historyKeys`. */
+export function historyOf(
+  record: ScheduleRecord,
+  kvs: readonly Pick<KeyValue, "value">[],
+): PastRun[] {
+  const rows = withRowsOfRecord(record, kvs.flatMap(decodeRow));
+  rows.sort((one, other) => other.place - one.place);
+  const runs = markSuccesses(moveStretchesBack(rows));
+  const older = runs.slice(NEWEST_ROWS).filter(({ outcome }) => outcome === "failed");
+  return [...runs.slice(0, NEWEST_ROWS), ...older.slice(0, OLDER_FAILURES)];
+}
+
+/** The row of the last run may have given way, or a process of version 0.8 has written none. */
+function withRowsOfRecord(record: ScheduleRecord, stored: readonly Row[]): Row[] {
+  const [rows, last, stretch] = [[...stored], lastRunIn(record), notedStretch(record)];
+  const place = 2 * (record.last?.nth ?? record.runs);
+  if (last !== undefined && !rows.some((row) => row.place === place)) rows.push({ place, ...last });
+  // The rows were read after the record, so the next run may have stored the stretch meanwhile.
+  const isStored = rows.some((row) => row.outcome === "skipped" && row.dueAt === stretch?.from);
+  if (stretch !== undefined && !isStored) rows.push(stretchRow(record, stretch));
+  return rows;
+}
+
+/** Operators may have started runs between a stretch and the run that has stored it. */
+function moveStretchesBack(newestFirst: readonly Row[]): Row[] {
+  const rows: Row[] = [];
+  for (const row of newestFirst) {
+    const newer = rows.at(-1);
+    const isLater = newer?.outcome === "skipped" && (row.beganAt ?? 0) > newer.dueAt;
+    rows.splice(rows.length - Number(isLater), 0, row);
+  }
+  return rows;
+}
+
+function markSuccesses(newestFirst: readonly Row[]): PastRun[] {
+  const newest = new Map<number, PastRun>();
+  return newestFirst.map(({ place, ...run }) => {
+    if (run.outcome === "skipped") return run;
+    const { outcome, endedAt } = newest.get(run.dueAt) ?? run;
+    if (!newest.has(run.dueAt)) newest.set(run.dueAt, run);
+    const isAnswered = run.outcome === "failed" && outcome === "ok";
+    return isAnswered ? { ...run, succeededAt: endedAt ?? 0 } : run;
+  });
+}
+
+function stretchRow({ runs }: ScheduleRecord, { from, to }: Stretch): Row {
+  return { place: 2 * runs + 1, ...pastRunOf({ dueAt: from, outcome: "skipped", lastDueAt: to }) };
+}
+
+function writeOf(ring: keyof typeof RINGS, count: number, row: Row): SlotWrite {
+  return { slot: `${ring}${count % RINGS[ring]}`, json: JSON.stringify(row) };
+}
+
+/** Empty if the value is not a row: clients of etcd can write to any key. */
+function decodeRow({ value }: Pick<KeyValue, "value">): Row | [] {
+  try {
+    const row: Row = JSON.parse(textOf(value));
+    const isRow = Number.isFinite(row.place) && Number.isFinite(row.dueAt);
+    return isRow ? { place: row.place, ...pastRunOf(row) } : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Leaves out whatever has the wrong type. */
+export function pastRunOf(given: { readonly [K in keyof PastRun]?: unknown }): PastRun {
+  const number = (value: unknown): number | null => (typeof value === "number" ? value : null);
+  const text = (value: unknown): string | null => (typeof value === "string" ? value : null);
+  const { outcome, lastDueAt } = given;
+  const stoppedBy = RUN_STOPS.find((one) => one === given.stoppedBy);
+  return {
+    dueAt: number(given.dueAt) ?? 0,
+    outcome: outcome === "failed" || outcome === "skipped" ? outcome : "ok",
+    beganAt: number(given.beganAt),
+    endedAt: number(given.endedAt),
+    attempts: number(given.attempts) ?? 0,
+    holder: text(given.holder),
+    error: text(given.error),
+    ...(typeof lastDueAt === "number" && { lastDueAt }),
+    ...(stoppedBy && { stoppedBy }),
+    ...(given.isRetry === true && { isRetry: true }),
+  };
+}

@@ -1,0 +1,138 @@
+/** The one way in which the record of a schedule is written: a compare-and-swap. */
+
+import type { CommandResponse, Compare, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
+import { TTL_MAX_S } from "@holdfast/kv/internal";
+import { assert } from "@holdfast/raft/internal";
+import { startsWith } from "@holdfast/replica/internal";
+import { NotDone } from "../errors.ts";
+import { MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
+import { bytesOf } from "../recipes/keys.ts";
+import { answerOf, isRefusal } from "../recipes/store-answer.ts";
+import type { StorePort } from "../store-port.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
+import { decodeRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
+import { historyKeys, RECORD_KEYS, recordKey, slotKey } from "./record-keys.ts";
+
+/** Only keys with a lease are hidden, so all records share one that lasts for centuries. */
+const GRANT = { kind: "lease-grant", id: MARK_LEASE_MIN, ttl: TTL_MAX_S } as const;
+/** A larger value counts as data, which a full store refuses. */
+const RECORD_BYTES_MAX = 1024;
+/** Leaves enough of an error to recognize it. */
+const MESSAGE_BYTES_MIN = 100;
+
+/** A row of the history, and its slot. */
+export interface SlotWrite {
+  readonly slot: string;
+  readonly json: string;
+}
+
+/** The next state of a record, and the rows that its history gains with it. */
+export interface Update {
+  readonly record: ScheduleRecord;
+  readonly rows?: readonly SlotWrite[] | undefined;
+}
+
+/** A write that takes effect only if the record is still as `before`, and `guard` holds. */
+export interface Swap extends Update {
+  readonly name: string;
+  readonly before: Stored;
+  readonly guard?: Compare | undefined;
+  /** Further writes that take effect with it. */
+  readonly also?: readonly Operation[];
+}
+
+/** Resolves with what the store has afterwards. Rejects with `Refused`, `NotDone` or `Unknown`. */
+export async function swapRecord(
+  store: StorePort,
+  swap: Swap,
+  limits: CallOptions,
+): Promise<Stored & { readonly isWritten: boolean }> {
+  const { name, before, guard, rows = [], also = [] } = swap;
+  const key = recordKey(name);
+  const isSame: Compare = { key, target: "mod", result: "equal", operand: before.version };
+  const { record, value } = encodeRecord(swap.record);
+  const failure: Operation[] = [{ kind: "range", key }];
+  const compare = guard === undefined ? [isSame] : [isSame, guard];
+  const write = (history: readonly Operation[]): Promise<CommandResponse> => {
+    const success = [{ kind: "put", key, value, lease: GRANT.id } as const, ...also, ...history];
+    return withLease(store, { kind: "txn", compare, success, failure }, limits);
+  };
+  const response = await write(rows.map((row) => putOf(before.id, row))).catch((error: unknown) => {
+    if (rows.length === 0 || !(error instanceof NotDone) || error.reason !== "no-space")
+      throw error;
+    // All of the history gives way, as it could show a time as failed that has just succeeded.
+    return write([{ kind: "delete-range", ...historyKeys(before.id) }]);
+  });
+  const { succeeded, responses, revision } = answerOf("txn", response);
+  if (succeeded)
+    return { record, version: revision, id: before.id || revision, revision, isWritten: true };
+  const [found] = responses;
+  assert(found?.kind === "range", "schedule: the record is missing in the answer");
+  return { ...storedIn(found.kvs[0], revision), isWritten: false };
+}
+
+/** A text that takes at most this many bytes as JSON. */
+export function shortened(whole: string, bytesMax: number): string {
+  const characters = Array.from(whole.slice(0, bytesMax));
+  let text = whole.slice(0, bytesMax + 1);
+  while (jsonOf(text).length > bytesMax) {
+    characters.pop();
+    text = `${characters.join("")}…`;
+  }
+  return text;
+}
+
+/**
+ * Whether a transaction is a swap that only declares a schedule: it creates the record, or stores
+ * when and where the next run is expected. `find` reads a key as it is before the transaction.
+ */
+export function isDeclaration(
+  { compare, success }: TxnRequest,
+  find: (key: Uint8Array) => KeyValue | undefined,
+): boolean {
+  const [isSame, put] = [compare?.[0], success?.length === 1 ? success[0] : undefined];
+  if (put?.kind !== "put" || isSame?.target !== "mod" || !startsWith(put.key, RECORD_KEYS.key))
+    return false;
+  if (isSame.operand === 0) return true;
+  const before = find(put.key);
+  if (before === undefined || put.value === undefined) return false;
+  // Processes that start together declare at once, and all swaps except the first have no effect.
+  return before.modRevision !== isSame.operand || pastIn(before.value) === pastIn(put.value);
+}
+
+/** All that a record says about runs and about the requests of operators. */
+function pastIn(value: Uint8Array): string {
+  const { next, plans, rules, runner, skipped, skips, ...past } = decodeRecord(value) ?? {};
+  return JSON.stringify(past);
+}
+
+/** If many retries are waiting, the error makes way for them. The history has all of it. */
+function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: Uint8Array } {
+  const value = jsonOf(record);
+  const { error } = record;
+  const excess = value.length - RECORD_BYTES_MAX;
+  if (excess <= 0 || typeof error?.message !== "string") return { record, value };
+  const bytesMax = Math.max(MESSAGE_BYTES_MIN, jsonOf(error.message).length - excess);
+  const shorter = { ...record, error: { ...error, message: shortened(error.message, bytesMax) } };
+  return { record: shorter, value: jsonOf(shorter) };
+}
+
+async function withLease(
+  store: StorePort,
+  txn: TxnRequest & { readonly kind: "txn" },
+  limits: CallOptions,
+): Promise<CommandResponse> {
+  const response = await store.execute(txn, limits);
+  if (!isRefusal(response, "lease-not-found")) return response;
+  const granted = await store.execute(GRANT, limits);
+  if (!isRefusal(granted, "lease-exists")) answerOf("lease-grant", granted);
+  return store.execute(txn, limits);
+}
+
+function putOf(id: number, { slot, json }: SlotWrite): Operation {
+  return { kind: "put", key: slotKey(id, slot), value: bytesOf(json), lease: GRANT.id };
+}
+
+function jsonOf(value: unknown): Uint8Array {
+  return bytesOf(JSON.stringify(value));
+}

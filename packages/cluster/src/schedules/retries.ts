@@ -1,0 +1,87 @@
+/**
+ * `Schedules.retry`: puts a failed time into the record's list of retries. A row of the history is
+ * written only together with the record, so an unchanged record proves that the time is still a
+ * failure (schedules-11).
+ */
+
+import { ConfigError } from "@holdfast/raft";
+import { Refused } from "../errors.ts";
+import type { KvCallOptions } from "../handle/kv-types.ts";
+import { shown } from "../known-options.ts";
+import type { Platform } from "../recipes/platform.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
+import { type CalendarDate, dateOf, utc } from "./dates.ts";
+import { type PastRun, readHistory } from "./history.ts";
+import type { ScheduleRecord } from "./record.ts";
+import { swapRecord } from "./record-swap.ts";
+import { noSuchSchedule } from "./run-control.ts";
+
+/** Options of `schedules.retry`. */
+export interface RetryOptions extends KvCallOptions {
+  /** A failed time from the history, as a date or in ms since 1970. Default: the last failure. */
+  readonly dueAt?: number | CalendarDate | undefined;
+}
+
+/** Throws `ConfigError`. */
+export function dueAtOf({ dueAt }: RetryOptions = {}): number | undefined {
+  if (dueAt === undefined) return undefined;
+  // Also a date from another realm.
+  const ms = typeof Object(dueAt).getTime === "function" ? Number(dueAt) : dueAt;
+  if (typeof ms === "number" && Number.isFinite(dateOf(ms).getTime())) return ms;
+  throw new ConfigError("dueAt", `must be a Date or a time in ms since 1970, got ${shown(dueAt)}`);
+}
+
+/** Resolves with the time that will run. Rejects with `Refused`, or like the store. */
+export async function requestRetry(
+  { store, date }: Pick<Platform, "store" | "date">,
+  name: string,
+  wanted: number | undefined,
+  limits: CallOptions,
+): Promise<number> {
+  for (let dueAt = wanted; ; ) {
+    const { rows, ...before } = await readHistory(store, name, limits);
+    if (before.record === undefined) throw noSuchSchedule(name);
+    const { run } = before.record;
+    // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
+    dueAt ??=
+      rows.find(isOpenFailure)?.dueAt ?? (run?.retryAt === undefined ? undefined : run.dueAt);
+    if (dueAt === undefined) {
+      const remedy = "holdfast jobs run starts an extra run";
+      throw new Refused(`The schedule ${shown(name)} has no failed run to retry: ${remedy}`);
+    }
+    if (dueAt !== run?.dueAt) checkFailed(name, dueAt, before.record, rows);
+    const record = withRetry(before.record, dueAt, date());
+    if (record === undefined) return dueAt;
+    if ((await swapRecord(store, { name, before, record }, limits)).isWritten) return dueAt;
+  }
+}
+
+/** Undefined if that time is about to run anyway. */
+function withRetry(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord | undefined {
+  const { run, retries = [] } = record;
+  if (run?.dueAt !== dueAt)
+    return retries.includes(dueAt) ? undefined : { ...record, retries: [...retries, dueAt] };
+  // The run still has attempts, so it only needs to make the next one now.
+  return (run.retryAt ?? now) > now ? { ...record, run: { ...run, retryAt: now } } : undefined;
+}
+
+function isOpenFailure({ outcome, succeededAt }: PastRun): boolean {
+  return outcome === "failed" && succeededAt === undefined;
+}
+
+/** Throws `Refused` unless the newest outcome of the time is a failure. */
+function checkFailed(
+  name: string,
+  dueAt: number,
+  { retries = [] }: ScheduleRecord,
+  rows: readonly PastRun[],
+): void {
+  const newest = rows.find((row) => row.dueAt <= dueAt && dueAt <= (row.lastDueAt ?? row.dueAt));
+  const run = rows.find((row) => row.dueAt === dueAt && row.outcome !== "skipped");
+  if (retries.includes(dueAt) || (run !== undefined && isOpenFailure(run))) return;
+  const time = `${utc(dueAt)} of the schedule ${shown(name)}`;
+  if (newest === undefined)
+    throw new Refused(`There is no run for ${time}: holdfast jobs history lists the times`);
+  const outcome = run === undefined ? "was left out" : "has succeeded";
+  throw new Refused(`The run for ${time} ${outcome}, and only a failed one can be retried`);
+}
