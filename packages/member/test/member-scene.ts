@@ -11,6 +11,7 @@ import { type Founding, openReplica, type Replica, type ReplicaOptions } from "@
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { HostedBackups } from "../src/backups/backup-options.ts";
+import { closeHosted } from "../src/close-hosted.ts";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
 import {
   createMember,
@@ -133,7 +134,9 @@ export class MemberScene {
       listBytesMax: this.listBytesMax,
       holder: `member ${id}`,
     };
-    const close = (): Promise<void> => port.close().then(() => replica.close());
+    const hosted = { port: { close() {} }, replica, membership: port.membership };
+    const close = (waitMs?: number): Promise<void> =>
+      port.close().then(() => closeHosted(hosted, waitMs));
     this.#closers.set(id, close);
     const cluster = new ClusterHandle({ port, platform, machine, close });
     return {
