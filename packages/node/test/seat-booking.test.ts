@@ -163,7 +163,13 @@ test(`seat booking: no body, upgrade or crash stops it or sells twice (seed ${SE
   for (const [seat, tickets] of guests.tickets) assert.deepEqual([...tickets], [sold.get(seat)]);
   assert.equal(hall.takings, PRICE * sold.size);
   assert.ok(guests.tickets.size > 10, `only ${guests.tickets.size} seats were sold`);
-  for (const status of [200, 400, 409, 500]) assert.ok(guests.statuses.has(status), `no ${status}`);
+  for (const status of [200, 400, 409]) assert.ok(guests.statuses.has(status), `no ${status}`);
+  // Only one arbitrary body in 250 makes a command throw, so a run may have had none.
+  await eventually("a command throws", async () => {
+    const [status, text] = await guests.request(1, "/wish", "null");
+    return status === 500 && text.includes('"COMMAND_FAILED"');
+  });
+  await ready();
   const statuses = JSON.stringify(Object.fromEntries(guests.statuses));
   t.diagnostic(`${guests.bodies} arbitrary bodies, by status ${statuses}; ${sold.size} seats sold`);
 });
