@@ -129,6 +129,11 @@ test("schedules-7 schedules-8 runs fail over, reach their time limit, are cancel
   for (const seed of [4, 5, 6, 7, 8, 9]) await passes(seed, profile);
 });
 
+test("schedules-9 schedules-11 the history is true, and retries and pauses hold, among faults", async () => {
+  // One seed for each value of `missed`.
+  for (const seed of [1, 2, 3]) await passes(seed, { recipe: "history" });
+});
+
 test("all kinds of values, bad input, bad releases and large maps pass while members crash", async () => {
   const profile = { recipe: "api" };
   // One seed for each episode except the slowest. Seed 12 once ran out of planned disk space.

@@ -20,6 +20,11 @@ function runsBug(...args: Parameters<typeof bug>): PlantedBug {
   return { ...bug(...args), recipe: "runs" };
 }
 
+/** The same for a bug that the recipe `history` finds. */
+function historyBug(...args: Parameters<typeof bug>): PlantedBug {
+  return { ...bug(...args), recipe: "history" };
+}
+
 const AGAIN = "schedule: a stored success never runs again";
 const MISSED = "schedule: missed times as stated";
 const RETRIES = "schedule: retries as stated";
@@ -34,11 +39,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-follows-clock-back",
     "A process whose clock is behind takes a due time that has run for a new one",
-    [
-      "schedules/planner",
-      "Math.max(record.after, this.#from);",
-      "record.after - 3000;",
-    ],
+    ["schedules/planner", "Math.max(record.after, this.#from);", "record.after - 3000;"],
     AGAIN,
     MISSED,
     "schedule: only when due",
@@ -244,6 +245,42 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A run is offered again and again to a worker that accepts it, but can't reach the cluster",
     ["schedules/schedule", "this.#offered !== nextAttemptIn(record) && ", ""],
     "runs: the schedule goes on",
+  ),
+  historyBug(
+    "history-forgets-skipped-times",
+    "A run doesn't store the times that were left out before it",
+    ["schedules/attempts", "[stretchWrite(record, record.skipped)]", "[]"],
+    "history: has each due time once",
+  ),
+  historyBug(
+    "history-drops-failures",
+    "Successful runs take the slots of failures",
+    ["schedules/history", 'writeOf("f", failedRuns, row)', 'writeOf("o", runs, row)'],
+    "history: ",
+  ),
+  historyBug(
+    "retry-queues-twice",
+    "Each request for the retry of a time queues a run",
+    ["schedules/retries", "return retries.includes(dueAt) ? undefined :", "return false ? 0 :"],
+    "retry: ",
+  ),
+  historyBug(
+    "retry-replaces-last",
+    "The retry of an older time becomes the last run",
+    ["schedules/attempts", "last: isOlder ?", "last: false ?"],
+    "retry: an older time",
+  ),
+  historyBug(
+    "pause-is-ignored-in-a-turn",
+    "A process that has the name for an operator's run begins a due time of the pause instead",
+    ["schedules/planner", "record.pausedAt !== undefined", "false"],
+    "pause: no due time runs",
+  ),
+  historyBug(
+    "resume-runs-a-missed-time",
+    'At the end of a pause, a schedule with missed: "none" runs the last time of the pause',
+    ["schedules/planner", "this.#resumed.at, tooLate", "tooLate"],
+    "pause: missed decides",
   ),
   bug(
     "close-frees-name-of-late-task",

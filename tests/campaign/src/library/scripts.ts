@@ -5,6 +5,7 @@ import { playMinority } from "../minority/in-library.ts";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import type { Setting } from "./checks/checker.ts";
+import { playHistory } from "./history/run.ts";
 import { playLinks } from "./links/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
 import { playOperators } from "./operators/run.ts";
@@ -26,6 +27,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,
   runs: playRuns,
+  history: playHistory,
   links: playLinks,
 };
 

@@ -1,0 +1,185 @@
+/** The operator of the recipe `history`, who checks what each of its calls does to the job. */
+
+import { Refused, type Schedules } from "@holdfast/cluster";
+import { PATIENT } from "../checks/checker.ts";
+import type { Schedule } from "../runs/schedule.ts";
+import type { Call, Job } from "./job.ts";
+import type { SeenHistory } from "./seen-history.ts";
+
+const ONLY_FAILED = "retry: takes only a failed time";
+const NO_RUN = "pause: no due time runs";
+const AT_RESUME = "pause: missed decides at resume";
+
+/** From the answer to `pause` until the call of `resume`. */
+interface Pause {
+  readonly from: number;
+  to: number;
+}
+
+export class Operator {
+  readonly #schedule: Schedule;
+  readonly #job: Job;
+  readonly #seen: SeenHistory;
+  readonly #pauses: Pause[] = [];
+  /** How often each time may be retried. */
+  readonly #granted = new Map<number, number>();
+
+  constructor(schedule: Schedule, job: Job, seen: SeenHistory) {
+    this.#schedule = schedule;
+    this.#job = job;
+    this.#seen = seen;
+    job.onCall = (call) => this.#checkCall(call);
+  }
+
+  get #schedules(): Schedules {
+    return this.#schedule.operator.cluster.schedules;
+  }
+
+  async act(): Promise<void> {
+    const { dice, clock } = this.#schedule.cluster;
+    await clock.sleep(dice.spreadWhole(200, 8000));
+    const { name } = this.#job;
+    const percent = dice.between(1, 100);
+    if (percent <= 15) await this.#pause();
+    else if (percent <= 25) await this.#schedules.run(name, PATIENT);
+    else if (percent <= 35) await this.#cancel();
+    else await this.#retry();
+  }
+
+  /** Pauses for good, and waits until the history has all that was asked for. */
+  async finish(): Promise<void> {
+    const { cluster } = this.#schedule;
+    await this.#schedules.pause(this.#job.name, PATIENT);
+    const isIdle = async (): Promise<boolean> =>
+      ["ok", "failed"].includes((await this.#schedule.status())?.state ?? "");
+    await cluster.until("pause: the current run finishes", isIdle);
+    await this.#seen.read();
+    for (const [dueAt, count] of this.#granted) {
+      const retries = this.#seen.runsFor(dueAt).filter(({ isRetry }) => isRetry);
+      cluster.expect("retry: asking twice queues one run", retries.length <= count, retries);
+    }
+    for (const pause of this.#pauses) this.#checkResume(pause);
+  }
+
+  async #cancel(): Promise<void> {
+    const { onCall } = this.#job;
+    // The run that it hits may begin while the call is on its way.
+    this.#job.onCall = (call) => {
+      this.#job.mayLoseLock();
+      onCall(call);
+    };
+    this.#job.mayLoseLock();
+    await this.#schedules.cancel(this.#job.name, PATIENT);
+    this.#job.onCall = onCall;
+  }
+
+  /** Asks twice for a time, whatever has become of it, and waits for the run. */
+  async #retry(): Promise<void> {
+    const { cluster } = this.#schedule;
+    const rows = await this.#seen.read();
+    const failed = rows.filter(({ outcome }) => outcome === "failed");
+    const row = cluster.dice.chance(20)
+      ? rows.at(-1)
+      : failed[cluster.dice.between(0, failed.length)];
+    if (row === undefined) return;
+    const { dueAt } = row;
+    const before = this.#seen.runsFor(dueAt);
+    const isFailed = before.at(-1)?.outcome === "failed";
+    this.#granted.set(dueAt, (this.#granted.get(dueAt) ?? 0) + Number(isFailed));
+    // Otherwise the retry could fail before the second call, which would then rightly ask again.
+    this.#job.isHeld = true;
+    const ask = (): Promise<number | Refused> =>
+      this.#schedules.retry(this.#job.name, { ...PATIENT, dueAt }).catch((error: unknown) => {
+        if (error instanceof Refused) return error;
+        throw error;
+      });
+    const answers = cluster.dice.chance(50)
+      ? await Promise.all([ask(), ask()])
+      : [await ask(), await ask()];
+    this.#job.isHeld = false;
+    const isAccepted = answers.every((answer) => answer === dueAt);
+    // A failure may have left the history since it was read, and another process may run a time
+    // that one has just left out.
+    const isShown = (await this.#seen.read()).some((one) => one.dueAt === dueAt);
+    if (isFailed) cluster.expect(ONLY_FAILED, isAccepted || !isShown, { row, answers });
+    else if (before.length > 0) cluster.expect(ONLY_FAILED, !answers.includes(dueAt), { row });
+    if (isFailed && answers.includes(dueAt)) await this.#awaitRetry(dueAt, before.length);
+  }
+
+  async #awaitRetry(dueAt: number, runsBefore: number): Promise<void> {
+    const { cluster } = this.#schedule;
+    const hasRun = async (): Promise<boolean> => {
+      await this.#seen.read();
+      return this.#seen.runsFor(dueAt).length > runsBefore;
+    };
+    await cluster.until("retry: the time runs again", hasRun, dueAt);
+    const newest = this.#seen.rows.findLast((row) => !row.isRetry && row.outcome !== "skipped");
+    const last = (await this.#schedule.status())?.last;
+    const isLeft = last?.dueAt !== dueAt || newest?.dueAt === dueAt;
+    cluster.expect("retry: an older time leaves last alone", isLeft, { last, newest });
+  }
+
+  async #pause(): Promise<void> {
+    const { cluster } = this.#schedule;
+    const { name } = this.#job;
+    cluster.equal(NO_RUN, await this.#schedules.pause(name, PATIENT), true);
+    const pause = { from: this.#schedule.date, to: Number.POSITIVE_INFINITY };
+    this.#pauses.push(pause);
+    await cluster.clock.sleep(cluster.dice.spreadWhole(1000, 20_000));
+    if (cluster.dice.chance(50)) await this.#retry();
+    else await this.#runInPause();
+    const status = await this.#schedule.status();
+    const isShown = status?.pausedAt !== undefined && status.overdueMs === 0;
+    cluster.expect("pause: is shown, and is never overdue", isShown, status);
+    pause.to = this.#schedule.date;
+    cluster.equal(AT_RESUME, await this.#schedules.resume(name, PATIENT), true);
+    const { runs = 0 } = (await this.#schedule.status()) ?? {};
+    const goesOn = async (): Promise<boolean> =>
+      ((await this.#schedule.status())?.runs ?? 0) > runs;
+    await cluster.until(AT_RESUME, goesOn);
+  }
+
+  async #runInPause(): Promise<void> {
+    const { cluster } = this.#schedule;
+    // A request would only hasten the next attempt of a run that hasn't ended.
+    await this.#schedule.reaches("pause: the current run finishes", "run", null);
+    const askedAt = this.#schedule.date;
+    await this.#schedules.run(this.#job.name, PATIENT);
+    const hasRun = (): boolean => this.#job.calls.some(({ beganAt }) => beganAt >= askedAt);
+    await cluster.until("pause: an operator can still start a run", hasRun);
+  }
+
+  #checkCall({ dueAt, beganAt }: Call): void {
+    const { cluster } = this.#schedule;
+    const pause = this.#pauses.at(-1);
+    const isOfPause = pause !== undefined && dueAt > pause.from && beganAt < pause.to;
+    // The time of an extra run is the moment at which it begins.
+    const isOfRule = dueAt % this.#job.everyMs === 0 && beganAt - dueAt > 0;
+    if (pause !== undefined) cluster.expect(NO_RUN, !(isOfPause && isOfRule), dueAt);
+    const runs = this.#seen.runsFor(dueAt);
+    const retries = runs.filter(({ isRetry }) => isRetry).length;
+    // The process of a canceled run may call its task late.
+    const isLate = runs.some(({ stoppedBy }) => stoppedBy === "cancel");
+    const isAllowed = runs.length === 0 || isLate || retries < (this.#granted.get(dueAt) ?? 0);
+    cluster.expect(ONLY_FAILED, isAllowed, { dueAt, runs });
+  }
+
+  #checkResume({ from, to }: Pause): void {
+    const { everyMs, missed } = this.#job;
+    const caughtUp = this.#seen.rows.filter(
+      ({ dueAt, beganAt, outcome, isRetry }) =>
+        dueAt > from &&
+        dueAt < to &&
+        dueAt % everyMs === 0 &&
+        dueAt !== beganAt &&
+        outcome !== "skipped" &&
+        !isRetry,
+    );
+    const isRight = {
+      all: true,
+      latest: caughtUp.every(({ dueAt }) => dueAt + everyMs >= to),
+      none: caughtUp.length === 0,
+    };
+    this.#schedule.cluster.expect(AT_RESUME, isRight[missed], { from, to, caughtUp });
+  }
+}

@@ -1,0 +1,126 @@
+/** Collects all rows that `schedules.history` has shown, and holds them against the task's calls. */
+
+import { isDeepStrictEqual } from "node:util";
+import type { PastRun } from "@holdfast/cluster";
+import { PATIENT } from "../checks/checker.ts";
+import type { Schedule } from "../runs/schedule.ts";
+import type { Job } from "./job.ts";
+
+const TELLS = "history: tells what the task did";
+const COMPLETE = "history: has each due time once";
+
+export class SeenHistory {
+  /** Oldest first. Stretches are here as they were last seen, since the newest may still change. */
+  rows: PastRun[] = [];
+  /** The last answer. */
+  newest: readonly PastRun[] = [];
+  readonly #schedule: Schedule;
+  readonly #job: Job;
+  #reading: Promise<unknown> = Promise.resolve();
+
+  constructor(schedule: Schedule, job: Job) {
+    this.#schedule = schedule;
+    this.#job = job;
+  }
+
+  /** One after the other, so that each answer is at least as new as the one before. */
+  read(): Promise<readonly PastRun[]> {
+    const { schedules } = this.#schedule.operator.cluster;
+    const reading = this.#reading.then(async () => {
+      this.#take(await schedules.history(this.#job.name, PATIENT));
+      return this.newest;
+    });
+    this.#reading = reading;
+    return reading;
+  }
+
+  /** The runs that were seen for a time, oldest first. */
+  runsFor(dueAt: number): PastRun[] {
+    return this.rows.filter((row) => row.dueAt === dueAt && row.outcome !== "skipped");
+  }
+
+  /** Call it when no run is in progress, after a last `read`. */
+  checkWhole(): void {
+    const { cluster } = this.#schedule;
+    const { calls, everyMs, missed } = this.#job;
+    const unlisted = calls.filter(({ dueAt }) => this.runsFor(dueAt).length === 0);
+    cluster.equal(
+      COMPLETE,
+      unlisted.map(({ dueAt }) => dueAt),
+      [],
+    );
+
+    const timed = this.rows.filter((row) => !row.isRetry && row.dueAt % everyMs === 0);
+    // An extra run may happen to begin at a time of the rule.
+    const ofRule = timed.filter((row) => row.dueAt !== row.beganAt);
+    let next = ofRule[0]?.dueAt;
+    for (const row of ofRule) {
+      cluster.equal(COMPLETE, row.dueAt, next);
+      next = (row.lastDueAt ?? row.dueAt) + everyMs;
+    }
+    const skipped = ofRule.filter(({ outcome }) => outcome === "skipped");
+    if (missed === "all") cluster.equal("pause: missed decides at resume", skipped, []);
+
+    const newestFirst = this.rows.toReversed();
+    const failures = newestFirst.slice(30).filter(({ outcome }) => outcome === "failed");
+    const kept = [...newestFirst.slice(0, 30), ...failures.slice(0, 10)];
+    cluster.equal(
+      "history: keeps 30 rows and 10 failures",
+      this.newest.map(keyOf),
+      kept.map(keyOf),
+    );
+  }
+
+  #take(newest: readonly PastRun[]): void {
+    const known = new Set(this.rows.map(keyOf));
+    for (const row of newest) {
+      if (row.outcome !== "skipped" && !known.has(keyOf(row))) this.#checkRun(row);
+    }
+    // The newest rows replace what was known of them. They must reach back to a known run.
+    const front = newest.slice(0, 30).toReversed();
+    const start = front.findIndex(({ outcome }) => outcome !== "skipped");
+    const at = this.rows.findIndex(
+      (row) => start >= 0 && keyOf(row) === keyOf(front[start] ?? row),
+    );
+    const runs = (rows: readonly PastRun[]): string[] =>
+      rows.filter(({ outcome }) => outcome !== "skipped").map(keyOf);
+    const before = runs(this.rows);
+    this.rows =
+      at < 0 || newest.length < 30 ? front : [...this.rows.slice(0, at), ...front.slice(start)];
+    this.#schedule.cluster.equal(COMPLETE, runs(this.rows).slice(0, before.length), before);
+    this.newest = newest;
+    for (const row of newest) if (row.outcome === "failed") this.#checkSuccess(row);
+  }
+
+  #checkRun(row: PastRun): void {
+    const { cluster } = this.#schedule;
+    const calls = this.#job.calls.filter(
+      ({ dueAt, beganAt }) =>
+        dueAt === row.dueAt &&
+        beganAt >= (row.beganAt ?? Number.NaN) &&
+        beganAt <= (row.endedAt ?? 0),
+    );
+    const own = calls.filter(({ holder }) => holder === row.holder);
+    const isOwnError = ({ error }: { error?: string }): boolean => error === row.error;
+    const isTrue =
+      row.outcome === "ok"
+        ? own.some((one) => one.hasReturned) && (row.error === null || calls.some(isOwnError))
+        : row.stoppedBy === "cancel" ||
+          own.some((one) => isOwnError(one) && one.run.attempt === row.attempts);
+    const isCounted = calls.every(({ run }) => run.attempt <= row.attempts);
+    const seen = calls.map(({ run, host, ...call }) => ({ ...call, attempt: run.attempt }));
+    cluster.expect(TELLS, isTrue && isCounted, { row, seen });
+  }
+
+  /** The row of a good retry may be too old to be shown, while its failure still is. */
+  #checkSuccess(row: PastRun): void {
+    const last = this.runsFor(row.dueAt).at(-1);
+    const wanted = last?.outcome === "ok" ? last.endedAt : undefined;
+    const isRight = isDeepStrictEqual(row.succeededAt, wanted);
+    this.#schedule.cluster.expect("history: a failure shows its later success", isRight, row);
+  }
+}
+
+function keyOf({ dueAt, outcome, endedAt }: PastRun): string {
+  return `${dueAt} ${outcome} ${endedAt}`;
+}
