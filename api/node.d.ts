@@ -82,6 +82,8 @@ export class ClusterMembers {
     change(change: MemberChange): Promise<void>;
 }
 
+export type ClusterWorker<C = NoCalls, Q = QueriesOf<C>> = WorkerCalls & Client<C, Q>;
+
 export interface Condition {
     readonly code: string;
     readonly text: string;
@@ -275,7 +277,7 @@ export function fromEnv(env?: Readonly<Record<string, string | undefined>>): Env
 
 export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<Member<C, Q>>;
 
-export function share<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<WorkerCalls & Client<C, Q>>;
+export function share<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<ClusterWorker<C, Q>>;
 
 // Deprecated:
 

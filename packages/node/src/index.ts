@@ -30,6 +30,6 @@ export type {
   SnapshotPolicyOptions,
   TimingOptions,
 } from "./settings/node-options.ts";
-export { share } from "./share.ts";
+export { type ClusterWorker, share } from "./share.ts";
 export type { TlsRules } from "./tls/rules.ts";
 export type { TlsOptions } from "./tls-credentials.ts";

@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
-import { Deadline, graceOf } from "@holdfast/cluster/internal";
+import { Deadline, graceOf, type QueriesOf } from "@holdfast/cluster/internal";
 import { checkBackup } from "./backups/backup-settings.ts";
 import { ClientLog } from "./clients/client-log.ts";
 import {
@@ -52,6 +52,12 @@ type WorkerCalls = {
 };
 
 /**
+ * What `share` returns: a client that also has the status and the metrics of the member in its
+ * directory. `ClusterWorker<typeof shop>` is a worker with that machine.
+ */
+export type ClusterWorker<C = NoCalls, Q = QueriesOf<C>> = WorkerCalls & Client<C, Q>;
+
+/**
  * All workers wait while the next host replays the log since the last snapshot. With the default of
  * `open`, that takes seconds even for a small state. This doesn't make a member save a large state
  * more often, because it waits until the log is as large as the state.
@@ -77,7 +83,7 @@ export async function share<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: OpenOptions<S, C, Q, AnyLogger>): Promise<WorkerCalls & Client<C, Q>> {
+>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<ClusterWorker<C, Q>> {
   return await contexts.detach(() => openWorker(options));
 }
 
