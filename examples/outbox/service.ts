@@ -1,13 +1,13 @@
 /** A shop that posts each order to `WEBHOOK_URL`, however often that fails at first. */
 
 import Fastify from "fastify";
-import { fromEnv, open } from "holdfast";
+import { fromEnv, share } from "holdfast";
 import { runWorker, shop } from "./outbox.ts";
 
 const url = process.env["WEBHOOK_URL"];
 if (url === undefined) throw new Error("Set WEBHOOK_URL to where the orders go");
 
-const cluster = await open({ ...fromEnv(), machine: shop });
+const cluster = await share({ ...fromEnv(), machine: shop });
 const app = Fastify();
 app.post("/orders", ({ body }) => cluster.do.order(body));
 app.get("/failed", () => cluster.ask.failed());

@@ -2,7 +2,7 @@
 
 import rateLimit, { type FastifyRateLimitStore } from "@fastify/rate-limit";
 import Fastify from "fastify";
-import { fromEnv, machine, open } from "holdfast";
+import { fromEnv, machine, share } from "holdfast";
 
 /** What the plugin gives a store. Its own types say otherwise. */
 interface StoreOptions {
@@ -57,7 +57,7 @@ const limits = machine({
   },
   queries: { window: ({ windows }, key: string) => windows.get(key) },
 });
-export const cluster = await open({ ...fromEnv(), machine: limits });
+export const cluster = await share({ ...fromEnv(), machine: limits });
 
 type Callback = Parameters<FastifyRateLimitStore["incr"]>[1];
 

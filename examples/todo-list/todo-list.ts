@@ -1,7 +1,7 @@
 /** A web application whose list is the same in every process. */
 
 import Fastify from "fastify";
-import { fromEnv, machine, open } from "holdfast";
+import { fromEnv, machine, share } from "holdfast";
 
 const todos = machine({
   state: () => [] as { id: number; text: string }[],
@@ -14,7 +14,7 @@ const todos = machine({
   },
   queries: { all: (list) => list },
 });
-const cluster = await open({ ...fromEnv(), machine: todos });
+const cluster = await share({ ...fromEnv(), machine: todos });
 const app = Fastify();
 app.post<{ Body: { text: string } }>("/todos", ({ body }) => cluster.do.add(body.text));
 app.get("/todos", () => cluster.ask.all());

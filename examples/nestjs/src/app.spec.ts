@@ -1,11 +1,11 @@
-/** Tests the application on a cluster in memory, and its routes on a real member. */
+/** Tests the application on a cluster in memory, and its routes on a real one. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { INestApplication } from "@nestjs/common";
 import { Test } from "@nestjs/testing";
-import { type Cluster, open } from "holdfast";
+import { type Cluster, share } from "holdfast";
 import { testCluster } from "holdfast/sim";
 import { AppModule } from "./app.module";
 import { CLUSTER } from "./cluster.module";
@@ -40,7 +40,7 @@ test("three processes send one report a minute", async () => {
 }, 30_000);
 
 test("each outcome has its HTTP status", async () => {
-  const app = await start(await open({ dir, machine: visits }));
+  const app = await start(await share({ dir, machine: visits }));
   await app.listen(0, "127.0.0.1");
   const url = await app.getUrl();
   const headers = { "content-type": "application/json" };

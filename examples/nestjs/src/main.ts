@@ -1,4 +1,4 @@
-/** A NestJS application whose processes are the members of a cluster. */
+/** A NestJS application whose processes share a cluster. */
 
 import { NestFactory } from "@nestjs/core";
 import { AppModule } from "./app.module";

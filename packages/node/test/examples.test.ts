@@ -9,9 +9,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { Agent, createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import { test } from "node:test";
-import { eventually, freePorts, Program, tmpDir } from "@holdfast/testkit";
+import { CLI, eventually, freePorts, Program, tmpDir } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
 import { parse, parseAllDocuments } from "yaml";
 import { example, type Line, onLines, ThreeProcesses } from "./three-processes.ts";
@@ -211,6 +211,59 @@ test("outbox: orders arrive although one is refused, and the sender is killed", 
   }
   isDown = false;
   await eventually("the good orders have arrived", () => received.size === 2);
+});
+
+test("reminders: each arrives through kill -9, although one fails and one hangs", async (t) => {
+  const source = readFileSync(new URL("examples/reminders/reminders.ts", ROOT), "utf8");
+  assert.ok(source.split("\n").length < 60);
+  const received: { text: string; id: unknown; at: number }[] = [];
+  const attemptsOf = (wanted: string) => received.filter(({ text }) => text === wanted);
+  let isRestarted = false;
+  const receiver = createServer(async (request, response) => {
+    const body = await text(request).catch(() => "");
+    received.push({ text: body, id: request.headers["idempotency-key"], at: Date.now() });
+    if (body !== "hangs" || isRestarted) response.writeHead(body === "fails" ? 500 : 200).end();
+  }).listen(0, "127.0.0.1");
+  t.after(() => receiver.close().closeAllConnections());
+  await once(receiver, "listening");
+  const WEBHOOK_URL = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+  const env = { ...process.env, PORT: "0", WEBHOOK_URL, HOLDFAST_DIR: tmpDir(t) };
+  const start = () => new Program(example("reminders/reminders"), { t, env });
+  const workers = [start(), start()] as const;
+  for (const one of workers) await one.prints(/^http:.*\n/);
+  const url = `${workers[0].stdout.trim()}/reminders`;
+  const post = (text: string, date: unknown): Promise<Response> => {
+    const headers = { "content-type": "application/json" };
+    return fetch(url, { method: "POST", headers, body: JSON.stringify({ text, date }) });
+  };
+  // On a busy machine, a call may run out of time.
+  const add = (text: string, date: number) =>
+    eventually(`${text} is added`, async () => (await post(text, new Date(date))).ok);
+
+  assert.equal((await post("never", "tomorrow")).status, 400);
+  for (const text of ["fails", "hangs", "past"]) await add(text, 0);
+  await eventually("the others don't hold up the last", () => attemptsOf("past").length > 0);
+  await eventually("one is in flight", () => attemptsOf("hangs").length > 0);
+  const dueAt = Date.now() + 5000;
+  await add("future", dueAt);
+  await Promise.all(workers.map((one) => one.kill()));
+  const [{ id } = assert.fail()] = attemptsOf("hangs");
+  const { length } = received;
+  isRestarted = true;
+  const next = start();
+
+  const later = () => received.slice(length);
+  await eventually("the cut attempt is repeated", () => later().some((one) => one.id === id));
+  await eventually("a failure is retried", () => later().some(({ text }) => text === "fails"));
+  await eventually("the future has come", () => attemptsOf("future").length > 0);
+  assert.ok(attemptsOf("future").every(({ at }) => at >= dueAt));
+  const holdsOnlyTheFailure = async (): Promise<boolean> => {
+    const command = [process.execPath, CLI, "state", "--dir", env.HOLDFAST_DIR];
+    const { stdout } = await new Program(command, { t }).ended();
+    return stdout.includes('"fails"') && !/"(hangs|past|future)"/.test(stdout);
+  };
+  await eventually("all others are done", holdsOnlyTheFailure, 1000);
+  await next.kill();
 });
 
 test("containers: Compose and Kubernetes start the members, each with its own data", () => {

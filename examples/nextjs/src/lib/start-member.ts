@@ -1,4 +1,4 @@
-/** Starts the member with the server, as the other members need its vote before any request. */
+/** Opens the cluster with the server, as other members may need its vote before any request. */
 
 import { closeCluster, getCluster } from "./cluster";
 
