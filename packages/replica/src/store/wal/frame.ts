@@ -1,7 +1,7 @@
 /**
  * The frame around each record in a segment. Its checks depend on the segment and the offset. So a
  * record can be recognized on its own, even after damage, and a record from elsewhere is never
- * accepted. The reasons: docs/reference/disk-format.md.
+ * accepted. The reasons: docs/internals/crash-safety.md.
  */
 
 import { ByteReader, u32At } from "../../bytes/byte-reader.ts";

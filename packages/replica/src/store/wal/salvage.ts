@@ -1,7 +1,7 @@
 /**
  * Salvages a log whose damage touches only what a snapshot covers (fault:bit-rot). The hard state
  * and the entries after the snapshot are taken only from records whose checksums match as they are.
- * The rules: docs/reference/disk-format.md.
+ * The rules: docs/internals/crash-safety.md.
  */
 
 import { sometimes } from "@holdfast/raft/internal";
