@@ -140,7 +140,7 @@ function loseDisks(machines: GuideMachines): void {
 /** Runs a fragment of a page, by default on a machine that isn't part of the cluster. */
 function runProgram(machines: GuideMachines, fragment: string, on = 4): Promise<string> {
   const machine = JSON.stringify(new URL("spin-machine.js", import.meta.url).href);
-  const imports = `import { open } from "holdfast";\nimport { counter } from ${machine};`;
+  const imports = `import { share } from "holdfast";\nimport { counter } from ${machine};`;
   machines.folder.save("fragment.mjs", `${imports}\n${machines.local(fragment, on)}`);
   return machines.run({ text: "node fragment.mjs" });
 }

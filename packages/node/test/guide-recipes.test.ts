@@ -89,10 +89,8 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     assert.deepEqual([workers.length, new Set(all).size], [6, all.length]);
   });
 
-  test("production.md: with `share`, the routes of each worker show the member", async (t) => {
+  test("production.md: the routes of each worker show the member", async (t) => {
     const folder = await folderWith(t, PRODUCTION);
-    const code = readFileSync(join(folder.dir, "server.mjs"), "utf8");
-    folder.save("server.mjs", code.replaceAll(/\bopen\b/g, "share"));
     const ports = await freePorts(2);
     const workers = ports.map((port) => folder.start(`PORT=${port} node server.mjs`));
     for (const port of ports) {

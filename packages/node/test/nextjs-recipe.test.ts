@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { tmpDir } from "@holdfast/testkit";
 import { transformSync } from "esbuild";
-import type { Member } from "holdfast";
+import type { ClusterWorker } from "holdfast";
 
 const GUIDE = new URL("../../../../docs/guide/tools.md", import.meta.url);
 
@@ -18,7 +18,7 @@ test("the recipe opens at its first call, again after a failure, and once for al
     /^## Next\.js.*?```ts\n(.*?)```/ms.exec(readFileSync(GUIDE, "utf8")) ?? [];
   const script = transformSync(recipe, { loader: "ts" }).code;
   const code = script.replace('"holdfast"', JSON.stringify(import.meta.resolve("holdfast")));
-  const load = (copy: number): Promise<{ getCluster(): Promise<Member> }> =>
+  const load = (copy: number): Promise<{ getCluster(): Promise<ClusterWorker> }> =>
     import(`data:text/javascript,${encodeURIComponent(`${code}// ${copy}`)}`);
 
   const [first, second] = [await load(1), await load(2)];

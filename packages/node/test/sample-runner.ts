@@ -3,7 +3,7 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { argv, chdir, exit, stderr, stdout } from "node:process";
+import { argv, chdir, env, exit, stderr, stdout } from "node:process";
 import { pathToFileURL } from "node:url";
 import { reached } from "./sample-scene.ts";
 
@@ -15,7 +15,8 @@ for (const file of argv.slice(2)) {
     stderr.write(`${file}: ${error.stack}\n`);
     exit(1);
   });
-  await Promise.race([ending, ended]);
+  // A sample that doesn't await `lead` ends before its task has polled again.
+  await ("FIRST_POLL_FAILS" in env ? ending : Promise.race([ending, ended]));
   stdout.write(`${file}\n`);
 }
 // Some samples run forever.

@@ -155,7 +155,7 @@ export const UNSIMULATED_LIMITS = {
   },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
-    page: "guide/tools.md",
+    page: "reference/stability.md",
     sentence: "Deno also keeps trusting an expired CA",
   },
 } as const;

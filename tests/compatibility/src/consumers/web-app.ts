@@ -16,7 +16,7 @@ export interface WebApp {
   readonly start: readonly string[];
   /** Node's arguments for the development server. */
   readonly develop: (port: string) => readonly string[];
-  /** The file that calls `open`. */
+  /** The file that calls `share`. */
   readonly clusterFile: string;
   /** The file that reads the body of a request, and then answers with `{ total: await ... }`. */
   readonly routeFile: string;

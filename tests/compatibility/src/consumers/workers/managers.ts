@@ -61,11 +61,16 @@ export function pm2Manager(pm2: Pm2, journal: Journal): Manager {
 /** The scene gets a daemon of its own, which ends with it. */
 export function pm2In(scene: Scene): Pm2 {
   const program = join(scene.dir, "node_modules/.bin/pm2");
-  const offline = { PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
-  const env = { ...ENV, ...offline, PM2_HOME: join(scene.dir, "pm2") };
+  const env = pm2EnvIn(scene);
   scene.after(() => execFileSync(program, ["kill"], { env }));
   return async (line) => {
     const { isOk, output } = await scene.run(program, line.split(" "), { env });
     assert.ok(isOk, output);
   };
+}
+
+/** With these variables, pm2 uses the daemon of the scene, and contacts no other host. */
+export function pm2EnvIn(scene: Scene): NodeJS.ProcessEnv {
+  const offline = { PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
+  return { ...ENV, ...offline, PM2_HOME: join(scene.dir, "pm2") };
 }
