@@ -4,7 +4,7 @@ import { Refused, type Schedules } from "@holdfast/cluster";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Call, Job } from "./job.ts";
-import type { SeenHistory } from "./seen-history.ts";
+import { mayBeExtra, type SeenHistory } from "./seen-history.ts";
 
 const ONLY_FAILED = "retry: takes only a failed time";
 const NO_RUN = "pause: no due time runs";
@@ -58,7 +58,7 @@ export class Operator {
       const retries = this.#seen.runsFor(dueAt).filter(({ isRetry }) => isRetry);
       cluster.expect("retry: asking twice queues one run", retries.length <= count, retries);
     }
-    for (const pause of this.#pauses) this.#checkResume(pause);
+    for (const pause of this.#pauses) this.#checkPause(pause);
   }
 
   async #cancel(): Promise<void> {
@@ -149,13 +149,8 @@ export class Operator {
     await cluster.until("pause: an operator can still start a run", hasRun);
   }
 
-  #checkCall({ dueAt, beganAt }: Call): void {
+  #checkCall({ dueAt }: Call): void {
     const { cluster } = this.#schedule;
-    const pause = this.#pauses.at(-1);
-    const isOfPause = pause !== undefined && dueAt > pause.from && beganAt < pause.to;
-    // The time of an extra run is the moment at which it begins.
-    const isOfRule = dueAt % this.#job.everyMs === 0 && beganAt - dueAt > 0;
-    if (pause !== undefined) cluster.expect(NO_RUN, !(isOfPause && isOfRule), dueAt);
     const runs = this.#seen.runsFor(dueAt);
     const retries = runs.filter(({ isRetry }) => isRetry).length;
     // The process of a canceled run may call its task late.
@@ -164,22 +159,21 @@ export class Operator {
     cluster.expect(ONLY_FAILED, isAllowed, { dueAt, runs });
   }
 
-  #checkResume({ from, to }: Pause): void {
-    const { everyMs, missed } = this.#job;
-    const caughtUp = this.#seen.rows.filter(
-      ({ dueAt, beganAt, outcome, isRetry }) =>
-        dueAt > from &&
-        dueAt < to &&
-        dueAt % everyMs === 0 &&
-        dueAt !== beganAt &&
-        outcome !== "skipped" &&
-        !isRetry,
-    );
-    const isRight = {
-      all: true,
-      latest: caughtUp.every(({ dueAt }) => dueAt + everyMs >= to),
-      none: caughtUp.length === 0,
-    };
-    this.#schedule.cluster.expect(AT_RESUME, isRight[missed], { from, to, caughtUp });
+  #checkPause({ from, to }: Pause): void {
+    const { cluster } = this.#schedule;
+    const { calls, everyMs, missed } = this.#job;
+    const isOfPause = (dueAt: number): boolean =>
+      dueAt > from &&
+      dueAt < to &&
+      dueAt % everyMs === 0 &&
+      !this.#seen.runsFor(dueAt).some(mayBeExtra);
+    const ofPause = calls.filter(({ dueAt }) => isOfPause(dueAt));
+    const early = ofPause.filter(({ beganAt }) => beganAt < to).map(({ dueAt }) => dueAt);
+    cluster.equal(NO_RUN, early, []);
+    const late = ofPause.map(({ dueAt }) => dueAt);
+    // The history of "all" is checked for times that were left out.
+    const isRight =
+      missed === "all" || late.every((dueAt) => missed === "latest" && dueAt + everyMs >= to);
+    cluster.expect(AT_RESUME, isRight, { from, to, late });
   }
 }

@@ -50,11 +50,10 @@ export class SeenHistory {
       [],
     );
 
-    const timed = this.rows.filter((row) => !row.isRetry && row.dueAt % everyMs === 0);
-    // An extra run may happen to begin at a time of the rule.
-    const ofRule = timed.filter((row) => row.dueAt !== row.beganAt);
+    const ofRule = this.rows.filter((row) => !row.isRetry && row.dueAt % everyMs === 0);
     let next = ofRule[0]?.dueAt;
     for (const row of ofRule) {
+      if (row.dueAt !== next && mayBeExtra(row)) continue;
       cluster.equal(COMPLETE, row.dueAt, next);
       next = (row.lastDueAt ?? row.dueAt) + everyMs;
     }
@@ -119,6 +118,11 @@ export class SeenHistory {
     const isRight = isDeepStrictEqual(row.succeededAt, wanted);
     this.#schedule.cluster.expect("history: a failure shows its later success", isRight, row);
   }
+}
+
+/** The time of an extra run is the moment at which it begins, which may be a time of the rule. */
+export function mayBeExtra({ dueAt, beganAt }: PastRun): boolean {
+  return beganAt !== null && beganAt <= dueAt;
 }
 
 function keyOf({ dueAt, outcome, endedAt }: PastRun): string {
