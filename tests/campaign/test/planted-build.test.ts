@@ -11,7 +11,6 @@ import { PlantError, type PlantedBug, planted } from "../src/bugs/bug.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
 import { BUG_SEEDS_FILE, keptSeeds } from "../src/bugs/kept-seeds.ts";
-import { pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
@@ -77,13 +76,6 @@ test("each bug that is frequent or has a kept seed is in the catalogue", () => {
     ),
     [],
   );
-});
-
-test("a commit always picks the same bugs, and any bug is picked by some commit", () => {
-  assert.deepEqual(pickBugs("a commit", 10), pickBugs("a commit", 10));
-  assert.equal(new Set(pickBugs("a commit", 10)).size, 10);
-  const picks = Array.from({ length: 100 }, (_, commit) => pickBugs(`${commit}`, 100));
-  assert.equal(new Set(picks.flat()).size, PLANTED_BUGS.length);
 });
 
 test("parse rejects only text that isn't a module", async () => {

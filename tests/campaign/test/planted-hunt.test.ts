@@ -1,7 +1,4 @@
-/**
- * Hunts for three fixed bugs and for ten that the commit picks, and tests the rest of the command
- * with made-up results.
- */
+/** Hunts for a fixed sample of the bugs, and tests the rest of the command with made-up results. */
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -20,7 +17,6 @@ import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
 import { type Hunt, runBug, type Verdict } from "../src/bugs/hunt.ts";
 import { BUG_SEEDS_FILE, keptSeeds } from "../src/bugs/kept-seeds.ts";
-import { currentCommit, pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ONE = { from: 1, workers: 1 };
@@ -47,10 +43,24 @@ const FREQUENT_SEEDS = 300;
 /** To be as sure of a rare bug could take an hour, so it gets a short hunt and may survive. */
 const RARE_SEEDS = 15;
 
-test("the ten bugs that this commit picks are found, unless they are rare", async (t) => {
-  const commit = currentCommit();
-  const bugs = pickBugs(commit, 10);
-  t.diagnostic(`${commit} picks: npm run sim -- --bug ${bugs.map(({ name }) => name)}`);
+/**
+ * Bugs from different packages and worlds. They are named here, so that neither a commit's hash nor
+ * a new bug in the catalogue changes what this file tests.
+ */
+const SAMPLE = [
+  "commit-old-term",
+  "identity-before-sync",
+  "idle-cluster-keeps-leases",
+  "pack-not-synced",
+  "backup-without-read",
+  "restore-ends-leases",
+  "semaphore-one-too-many",
+  "root-methods-for-users",
+  "event-before-value",
+  "restored-serves-at-once",
+];
+
+test("the ten bugs of the sample are found, unless they are rare", async (t) => {
   const isFound = async (bug: PlantedBug): Promise<void> => {
     const isRare = bug.coveredBy === undefined && !FREQUENT_BUGS.has(bug.name);
     const seedsMax = isRare ? RARE_SEEDS : FREQUENT_SEEDS;
@@ -64,7 +74,7 @@ test("the ten bugs that this commit picks are found, unless they are rare", asyn
     assert.equal(allowed.includes(hunt.verdict), true, `${huntLine(hunt)}\nRepeat it: ${again}`);
   };
   // Each has its own time limit.
-  for (const bug of bugs) await t.test(bug.name, () => isFound(bug));
+  for (const name of SAMPLE) await t.test(name, () => isFound(bugCalled(name)));
 });
 
 test("a covered bug is found by its test, and survives one that doesn't notice it", async () => {

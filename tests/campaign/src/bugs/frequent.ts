@@ -1,7 +1,7 @@
 /**
  * The planted bugs that hunts have found within about a dozen seeds. How often seeds find a bug
- * outlasts changes to the simulator, while the seeds that find it don't. So CI demands that these
- * bugs are found, by whichever seed.
+ * outlasts changes to the simulator, while the seeds that find it don't. So if CI hunts one of
+ * these bugs, it demands that some seed finds it.
  */
 
 const NAMES = `
