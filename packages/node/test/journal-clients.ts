@@ -13,8 +13,6 @@ export class JournalClients {
   readonly #cluster: JournalCluster;
   readonly #timeoutMs: number;
   readonly #outcomes = new Map<string, Outcome>();
-  #acknowledgedAt = performance.now();
-  #longestPauseMs = 0;
 
   constructor(cluster: JournalCluster, timeoutMs = 500) {
     this.#cluster = cluster;
@@ -24,11 +22,6 @@ export class JournalClients {
   /** Commands whose outcome is unknown. */
   get unknown(): number {
     return [...this.#outcomes.values()].filter((one) => one === "unknown").length;
-  }
-
-  /** The longest time without an acknowledged command so far, on all nodes together. */
-  get longestPauseMs(): number {
-    return Math.max(this.#longestPauseMs, performance.now() - this.#acknowledgedAt);
   }
 
   /** Runs a client on each node for `ms`. */
@@ -86,8 +79,6 @@ export class JournalClients {
     let outcome: Outcome;
     try {
       outcome = (await this.#cluster.node(id).propose(text, { timeoutMs: this.#timeoutMs })).result;
-      this.#longestPauseMs = this.longestPauseMs;
-      this.#acknowledgedAt = performance.now();
     } catch (error) {
       if (error instanceof NotCommittedError) outcome = "refused";
       else if (error instanceof OutcomeUnknownError) outcome = "unknown";

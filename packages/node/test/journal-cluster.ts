@@ -5,7 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeId } from "@holdfast/raft";
+import type { NodeId, RaftEvent } from "@holdfast/raft";
 import type { Random } from "@holdfast/virtual";
 import type { TimingOptions } from "holdfast/replica";
 import { Paths } from "./paths.ts";
@@ -24,6 +24,8 @@ const NO_LOG = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {
 export class JournalCluster implements AsyncDisposable {
   readonly ids: readonly NodeId[] = [1, 2, 3];
   readonly paths: Paths;
+  /** Gets the events of all nodes. */
+  observe: ((id: NodeId, event: RaftEvent) => void) | undefined;
   readonly #dir: string;
   readonly #timing: TimingOptions;
   readonly #nodes = new Map<NodeId, Journal>();
@@ -57,6 +59,7 @@ export class JournalCluster implements AsyncDisposable {
       machine: journal,
       timing: this.#timing,
       log: NO_LOG,
+      observe: (event) => this.observe?.(id, event),
     });
     this.#nodes.set(id, node);
     this.paths.connectTo(id, node.status().address);

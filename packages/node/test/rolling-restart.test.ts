@@ -1,4 +1,7 @@
-/** Real nodes that are restarted one after the other under steady writes (thesis §3.10). */
+/**
+ * Real nodes that are restarted one after the other under steady writes (thesis §3.10). How long
+ * the writes pause is checked in simulated time, in `replica/test/leadership.test.ts`.
+ */
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,19 +10,25 @@ import { JournalCluster } from "./journal-cluster.ts";
 import { seededTest } from "./seeded-test.ts";
 
 /** Much longer than a transfer takes, even on a busy machine. */
-const TIMING = { electionTimeoutMs: 2000, electionTimeoutMaxMs: 3000, heartbeatMs: 50 };
+const TIMING = { electionTimeoutMs: 8000, electionTimeoutMaxMs: 9000, heartbeatMs: 50 };
+const CALL_MS = 120_000;
 
 seededTest(
-  "transfer-6 a rolling restart leaves no outcome unknown, and no pause as long as an election timeout",
+  "transfer-6 in a rolling restart each leader hands over, and no outcome is unknown",
   1,
   async (random, context) => {
     await using cluster = await JournalCluster.open(random, TIMING);
-    await new JournalClients(cluster).writeWithin(60_000);
-    // A restarted node may need a second until its peers have connected to it again.
-    const clients = new JournalClients(cluster, 5000);
+    await new JournalClients(cluster, CALL_MS).writeWithin(CALL_MS);
+    const stepDowns: string[] = [];
+    cluster.observe = (id, event) => {
+      if (event.kind === "stepped-down") stepDowns.push(`${id} ${event.why}`);
+    };
+    const clients = new JournalClients(cluster, CALL_MS);
     let isOver = false;
     const writing = clients.writeWhile(() => !isOver);
+    const handOvers: string[] = [];
     for (const id of [...cluster.ids, ...cluster.ids]) {
+      if (cluster.node(id).status().role === "leader") handOvers.push(`${id} handed-over`);
       await cluster.node(id).close();
       await cluster.start(id);
       // The next node is restarted only when this one has caught up.
@@ -27,10 +36,10 @@ seededTest(
     }
     isOver = true;
     await writing;
-    const { unknown, longestPauseMs } = clients;
-    context.diagnostic(`${clients.summary()}, longest pause ${Math.round(longestPauseMs)} ms`);
-    assert.equal(unknown, 0);
-    assert.ok(longestPauseMs < TIMING.electionTimeoutMs, `${longestPauseMs} ms without a write`);
+    context.diagnostic(`${clients.summary()}, ${handOvers.length} hand-overs`);
+    assert.ok(handOvers.length >= 2, "each round restarts a leader");
+    assert.deepEqual(stepDowns, handOvers);
+    assert.equal(clients.unknown, 0);
     clients.check((await cluster.journals())[0] ?? []);
   },
 );
