@@ -75,6 +75,11 @@ export async function buildRelease(revision: string): Promise<string> {
 /** Copies a folder of programs to `dir`, where they import the packages of `checkout`. */
 export function stage(programs: string | URL, checkout: string, dir: string): string {
   cpSync(programs, dir, { recursive: true });
+  return makeProject(dir, checkout);
+}
+
+/** Lets the programs in `dir` import the packages of `checkout`. Returns `dir`. */
+export function makeProject(dir: string, checkout: string): string {
   symlinkSync(join(checkout, "node_modules"), join(dir, "node_modules"), "junction");
   writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
   return dir;

@@ -1,7 +1,10 @@
-/** The data, the public names and the programs of each release work with the code of today. */
+/**
+ * The public names and the programs of each release work with the code of today. The data of a
+ * release has its own file, such as `release-0.8.test.ts`.
+ */
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -12,11 +15,11 @@ import {
   RELEASES,
   WORKING_TREE,
 } from "../src/checkout.ts";
-import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
+import { write } from "../src/pin/compressed-folder.ts";
+import { programsOf } from "../src/pin/declared-names.ts";
 import { compile } from "../src/pin/pin.ts";
-import { programThatUses } from "./declared-names.ts";
-import { outputHere } from "./reader-in-process.ts";
-import { staged, stagedReaders } from "./staged.ts";
+import { pinnedLines } from "../src/pin/shared-fixtures.ts";
+import { copyPinned, project, stagedReaders } from "./staged.ts";
 
 function textOf(...path: readonly string[]): string {
   return readFileSync(join(...path), "utf8");
@@ -25,15 +28,22 @@ function textOf(...path: readonly string[]): string {
 test("the releases are pinned", () => {
   const setsOf = (commit: string) => readdirSync(join(FIXTURES, commit, "stored")).length;
   assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10, 11, 12]);
+  const names = pinnedLines(FIXTURES, pinnedReleases(), "names.txt");
+  assert.ok(names.length > 700, `only ${names.length} exports, flags and routes`);
+  assert.deepEqual(pinnedReleases().toSorted(), [...RELEASES.values()].sort());
+  for (const version of RELEASES.keys()) {
+    const file = `tests/compatibility/test/release-${version}.test.ts`;
+    assert.ok(existsSync(join(WORKING_TREE, file)), `${file} is missing`);
+  }
 });
 
 /** Outputs by source text, so that a program that several releases share runs only once. */
 const outputs = new Map<string, string>();
 
 /** Each program has its output under its release beside it. */
-async function checkPrograms(t: TestContext, folder: string, countMin: number = 6): Promise<void> {
-  const dir = staged(t, folder);
-  const programs = filesIn(folder).filter((name) => name.endsWith(".ts"));
+async function checkPrograms(t: TestContext, release: string, part: string, countMin = 6) {
+  const dir = project(t);
+  const programs = copyPinned(release, part, dir).filter((name) => name.endsWith(".ts"));
   assert.ok(programs.length >= countMin, `only ${programs.length} programs`);
   await compile(dir, programs);
   for (const name of programs) {
@@ -44,59 +54,55 @@ async function checkPrograms(t: TestContext, folder: string, countMin: number = 
   }
 }
 
-for (const release of pinnedReleases()) {
-  const pinned = join(FIXTURES, release);
-
-  for (const archive of readdirSync(join(pinned, "stored"))) {
-    const name = archive.replace(/\.zip$/, "");
-    test(`the ${name} data of ${release} opens whole`, async (t) => {
-      const dir = stagedReaders(t, pinned);
-      expandFolder(join(pinned, "stored", archive), join(dir, name));
-      const reader = `read-${name}.js`;
-      // These readers may exit, or fake DNS or the memory limit, so each needs its own process.
-      const isAlone = release === FIRST_RELEASE || name === "large" || name === "discovery";
-      const output = await (isAlone ? outputOf(dir, reader) : outputHere(t, dir, reader));
-      assert.equal(output, textOf(dir, `read-${name}.txt`));
-    });
-  }
-
+const commits = [...RELEASES.values()];
+for (const [at, release] of commits.entries()) {
   test(`the README programs of ${release} compile, and print the same`, (t) =>
-    checkPrograms(t, join(pinned, "readme")));
+    checkPrograms(t, release, "readme"));
 
   if (release === FIRST_RELEASE) continue;
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
-    const dir = stagedReaders(t, pinned);
+    const dir = stagedReaders(t, release);
     const cli = new URL("cli-in-process.js", import.meta.url);
     write(join(dir, "surroundings.js"), `export * from ${JSON.stringify(cli)};`);
-    const names = await outputOf(dir, "list-names.js");
+    const text = textOf(dir, "list-names.js") + textOf(dir, "lone-server.js");
+    const names = outputs.get(text) ?? (await outputOf(dir, "list-names.js"));
+    outputs.set(text, names);
     const present = new Set(names.split("\n"));
-    const released = textOf(pinned, "names.txt").split("\n");
-    assert.ok(released.length > 200, `only ${released.length} names`);
+    // A release lists only its new names. Those of the first one have their own test below.
+    const released = pinnedLines(FIXTURES, commits.slice(1, at + 1), "names.txt");
+    assert.ok(released.length > 150, `only ${released.length} names`);
     const missing = released.filter((name) => !present.has(name));
     assert.deepEqual(missing, []);
   });
 
-  test(`the types of ${release} have all their members, and its examples compile`, async (t) => {
-    const dir = staged(t, join(pinned, "examples"));
-    const reports = filesIn(join(pinned, "api"));
-    const programs = reports.map((name) => programThatUses(textOf(pinned, "api", name)));
-    const members = programs.join("").split("satisfies").length;
-    assert.ok(members > 800, `only ${members} members`);
-    const files = reports.map((name) => `uses-${name.replace(".d.ts", ".ts")}`);
-    for (const [at, file] of files.entries()) write(join(dir, file), programs[at] ?? "");
-    await compile(dir, [...files, ...filesIn(join(pinned, "examples"))]);
+  test(`the examples of ${release} compile`, async (t) => {
+    const dir = project(t);
+    const examples = copyPinned(release, "examples", dir);
+    assert.ok(examples.length > 10, `only ${examples.length} examples`);
+    await compile(dir, examples);
   });
 }
 
+test("the types of all releases have all their members", async (t) => {
+  const dir = project(t);
+  const uses = pinnedLines(FIXTURES, pinnedReleases(), "uses.txt");
+  assert.ok(uses.length > 2600, `only ${uses.length} types and members`);
+  const files = programsOf(uses).map((program, at) => {
+    write(join(dir, `uses-${at}.ts`), program);
+    return `uses-${at}.ts`;
+  });
+  await compile(dir, files);
+});
+
 test("programs that use the frozen parts of fc882c7 compile, and print the same", (t) =>
-  checkPrograms(t, join(FIXTURES, FIRST_RELEASE, "programs")));
+  checkPrograms(t, FIRST_RELEASE, "programs"));
 
 test("the scripts and validators of 1427bb3e compile, and print the same", (t) =>
-  checkPrograms(t, join(FIXTURES, "1427bb3e", "programs"), 2));
+  checkPrograms(t, "1427bb3e", "programs", 2));
 
 test("the shutdowns, tests, event readers and tables of 3004150d compile, and print the same", (t) =>
-  checkPrograms(t, join(FIXTURES, "3004150d", "programs"), 4));
+  checkPrograms(t, "3004150d", "programs", 4));
 
 test("the frozen parts of fc882c7 are not in the entry of holdfast", async () => {
   const names = Object.keys(await import("holdfast"));
@@ -108,7 +114,7 @@ test("the frozen parts of fc882c7 are not in the entry of holdfast", async () =>
 
 test("each name of fc882c7 exists", async (t) => {
   const pinned = join(FIXTURES, FIRST_RELEASE);
-  const dir = stagedReaders(t, pinned);
+  const dir = stagedReaders(t, FIRST_RELEASE);
   const linesOf = (file: string) => textOf(pinned, file).trim().split("\n");
   const [names, types] = [linesOf("names.txt"), linesOf("types.txt")];
   assert.ok(names.length > 200 && types.length > 200, `${names.length} and ${types.length} names`);
@@ -131,8 +137,7 @@ test("the trace names of fc882c7 in @holdfast/replica are those of @holdfast/tra
     import * as trace from "@holdfast/trace";
     const names = Object.keys(trace).filter((name) => replica[name] === trace[name]);
     console.log(names.length, replica.WIRE_VERSION > 0);`;
-  const installed = staged(t, join(FIXTURES, FIRST_RELEASE, "readme"));
-  for (const dir of [WORKING_TREE, installed]) {
+  for (const dir of [WORKING_TREE, project(t)]) {
     assert.equal(await outputOf(dir, "--input-type=module", "--eval", program), "10 true\n");
   }
 });

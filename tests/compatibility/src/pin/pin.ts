@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Command, printLine, UsageError } from "@holdfast/cli/internal";
-import { buildRelease, commitOf, FIXTURES, outputOf, stage } from "../checkout.ts";
+import { buildRelease, commitOf, FIXTURES, outputOf, pinnedReleases, stage } from "../checkout.ts";
 import { compressFolder, filesIn, write } from "./compressed-folder.ts";
+import { shareFixtures } from "./shared-fixtures.ts";
 
 const PROGRAMS = fileURLToPath(new URL("../data/", import.meta.url));
 /** `write-NAME.js` makes the data that `read-NAME.js` prints. */
@@ -32,7 +33,9 @@ export const pin: Command = {
       await pinData(stage(PROGRAMS, checkout, join(scratch, "data")), made);
       pinPrograms(checkout, made);
       await pinOutputs(checkout, made, join(scratch, "programs"));
+      const earlier = pinnedReleases();
       cpSync(made, folder, { recursive: true });
+      shareFixtures(FIXTURES, commit, earlier);
     } finally {
       rmSync(scratch, { recursive: true, force: true });
     }
