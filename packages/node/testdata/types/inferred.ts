@@ -3,7 +3,14 @@
  * with nothing but the package's entry points.
  */
 
-import { type Client, type Member, type NodeStatus, NotDone, share } from "holdfast";
+import {
+  type Client,
+  type ClusterWorker,
+  type Member,
+  type NodeStatus,
+  NotDone,
+  share,
+} from "holdfast";
 import type { HoldfastNode } from "holdfast/replica";
 
 export const ofMember = (member: Member) => [member.events(), member.status()] as const;
@@ -16,6 +23,9 @@ export async function ofWorker() {
   const worker = await share({ dir: "data" });
   for await (const event of worker.events()) return { worker, event, host: worker.status().host };
 }
+
+export const named: Promise<ClusterWorker> = share({ dir: "data" });
+export const ofNamed = (worker: ClusterWorker) => [worker.status().host, worker.metrics()] as const;
 
 export const byCode: Record<NonNullable<NodeStatus["conditions"]>[number]["code"], number> = {};
 export const mock = (status: NodeStatus): Pick<Member, "status"> => ({ status: () => status });
