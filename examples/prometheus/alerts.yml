@@ -111,6 +111,7 @@ groups:
           summary: A command of the machine of {{ $labels.job }} throws.
           description: Find its stack in the log of a member, and correct it in a new version (changing-code.md).
 
+      # A pause doesn't end this alert, because the work of the failed run is still not done.
       - alert: HoldfastScheduleFailed
         expr: max by (cluster, namespace, job, schedule) (holdfast_schedule_failed) == 1
         for: 1m
@@ -118,10 +119,11 @@ groups:
         annotations:
           summary: The last run of {{ $labels.schedule }} has failed in all attempts.
           description: >-
-            Run `holdfast status` for the error and its process. Correct it, and repeat the run with
-            `holdfast jobs run`.
+            Run `holdfast jobs history NAME` for the error and its process. Correct it, and repeat the run
+            for its own due time with `holdfast jobs retry NAME`. A later run that succeeds ends this
+            alert, but doesn't make up for the failed one.
 
-      # `min` leaves out a member that is cut off.
+      # `min` leaves out a member that is cut off. A paused schedule is never overdue.
       - alert: HoldfastScheduleOverdue
         expr: min by (cluster, namespace, job, schedule) (holdfast_schedule_overdue_seconds) > 0
         for: 5m
@@ -130,7 +132,8 @@ groups:
           summary: "{{ $labels.schedule }} should have run {{ $value | humanizeDuration }} ago."
           description: >-
             Run `holdfast status` to see whether a run hangs, and in which process. If none does, start
-            a process that has the schedule, or drop it with `holdfast jobs remove`.
+            a process that has the schedule, pause it with `holdfast jobs pause`, or drop it with
+            `holdfast jobs remove`.
 
       # Most members must agree, as each goes by its own clock. One alert stands for all schedules.
       - alert: HoldfastSchedulesStuck

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { serve } from "@holdfast/server";
 import { CLI, eventually, freeAddresses, Program, tmpDir } from "@holdfast/testkit";
 import { open, type ScheduleStatus } from "holdfast";
 import { RunningMember } from "holdfast/internal";
@@ -28,7 +29,7 @@ async function scene(t: TestContext) {
     const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
     await store.execute({ kind: "put", key, value: Buffer.from(JSON.stringify(record)) });
   };
-  return { member, jobs, all, reaches, leave };
+  return { member, address, jobs, all, reaches, leave };
 }
 
 test("an operator starts runs, and sees them run, retry, fail and succeed", async (t) => {
@@ -130,6 +131,83 @@ test("schedules that a wrong clock has moved ahead are stuck until they are repa
   await eventually("it runs again", () => runs > 0);
   assert.doesNotMatch(member.metrics(), /^holdfast_schedule_stuck\{.*\} 1$/m);
   assert.match((await jobs("repair")).stdout, /^No schedule is stuck/);
+});
+
+test("a pause shows in jobs, status and the metrics, and is no fault", async (t) => {
+  const { member, address, jobs, all, leave } = await scene(t);
+  await leave("sweep", 0, Date.now() - 10_800_000);
+  const { address: http } = await serve(member, { listen: "127.0.0.1:0" });
+
+  assert.match((await jobs("pause", "sweep")).stdout, /^Paused sweep until/);
+  assert.match((await jobs("pause", "sweep")).stdout, /is paused already/);
+  assert.equal((await jobs("pause", "sweep", "--json")).stdout, '{"paused":"sweep"}\n');
+  assert.match((await jobs()).stdout, /^sweep +new, paused for \d+ s +- +- +- .*jobs resume/ms);
+  assert.equal(typeof (await all())[0]?.pausedAt, "number");
+  assert.match(member.metrics(), /_overdue_seconds\{schedule="sweep"\} 0$.*_paused\{.*?\} 1$/ms);
+  for (const one of [address, http]) {
+    await eventually(`the status from ${one}`, async () => {
+      const { code, stdout } = await runHere(["status", `--members=${one}`]);
+      assert.doesNotMatch(stdout, /overdue/);
+      return code === 0 && /^The job "sweep" has been paused for .*jobs resume/m.test(stdout);
+    });
+  }
+  const page = Object(await (await fetch(`http://${http}/store`)).json());
+  assert.deepEqual(page.problems, [], "the headline of the page has no pause");
+
+  assert.equal((await jobs("resume", "sweep", "--json")).stdout, '{"resumed":"sweep"}\n');
+  assert.match((await jobs("resume", "sweep")).stdout, /isn't paused/);
+  assert.equal((await all())[0]?.pausedAt, undefined);
+  for (const verb of ["history", "retry", "pause", "resume"]) {
+    const stderr = `holdfast jobs ${verb}: There is no schedule "none": holdfast jobs lists the names\n`;
+    assert.deepEqual(await jobs(verb, "none"), { code: 1, stdout: "", stderr });
+    assert.equal((await jobs(verb, "")).code, 2);
+  }
+});
+
+test("the history has skipped times, and retry takes a time in each form that is printed", async (t) => {
+  const { member, jobs, leave } = await scene(t);
+  const hourMs = 3_600_000;
+  const dueAt = Math.floor(Date.now() / 1000) * 1000 - 60_000 + 250;
+  const first = dueAt - 3 * hourMs;
+  const nextRun = (after: Date) =>
+    new Date(first + (Math.floor((after.getTime() - first) / hourMs) + 1) * hourMs);
+  await leave("a b", first - hourMs, first);
+  assert.match((await jobs("history", "a b")).stdout, /^No run of "a b" has ended yet/);
+  assert.match((await jobs("retry", "a b")).stderr, /has no failed run to retry/);
+  const seen: number[] = [];
+  const task = (run: { dueAt: Date }): never => {
+    seen.push(run.dueAt.getTime());
+    throw new Error("no\x1b[31m\ndisk");
+  };
+  member.schedule("a b", { nextRun }, task, { attempts: 1 });
+  const fails = (count: number) =>
+    eventually("the run", async () => (await member.schedules.list())[0]?.failedRuns === count);
+  await fails(1);
+
+  const [due, from, to] = [dueAt, first, dueAt - hourMs].map((at) => new Date(at).toJSON());
+  const lines = (await jobs("history", "a b")).stdout.split("\n");
+  const cells = (nth: number) => lines[nth]?.split(/ {2,}/) ?? [];
+  assert.deepEqual(cells(1).slice(0, 2), [due, "failed"]);
+  assert.match(lines[1] ?? "", new RegExp(` 1 +\\S+ ${process.pid} .*no\\\\x1b\\[31m\\\\x0adisk$`));
+  assert.deepEqual(cells(2).slice(0, 3), [from, `skipped through ${to}`, "-"]);
+  assert.equal(lines.at(-2), `  holdfast jobs retry NAME ${due}`);
+  assert.match(member.metrics(), /^holdfast_schedule_skipped_stretches_total\{.*\} 1$/m);
+  assert.match(member.metrics(), /^holdfast_schedule_last_run_duration_seconds\{.*\} [\d.]+$/m);
+
+  const zoned = new Date(dueAt + hourMs).toJSON().replace("Z", "+01:00");
+  const [row] = JSON.parse((await jobs("history", "a b", "--json")).stdout);
+  for (const [nth, time] of [`${due}`, `${row.dueAt}`, zoned].entries()) {
+    const { stdout } = await jobs("retry", "a b", time, "--json");
+    assert.deepEqual(JSON.parse(stdout), { retried: "a b", dueAt });
+    await fails(nth + 2);
+  }
+  for (const time of ["", "today", "2030-02-30T03:00:00Z", "2030-01-08T03:00:00", "9".repeat(20)]) {
+    const { code, stderr } = await jobs("retry", "a b", time);
+    assert.deepEqual([code, /TIME must be a due time/.test(stderr)], [2, true], time);
+  }
+  assert.match((await jobs("retry", "a b", `${from}`)).stderr, /^[^\n]* was left out[^\n]*\n$/);
+  assert.match((await jobs("retry", "a b", `${dueAt + 1}`)).stderr, /There is no run for/);
+  assert.deepEqual(seen, [dueAt, dueAt, dueAt, dueAt]);
 });
 
 test("the program tells jobs from jobs run, and its help has both", async () => {

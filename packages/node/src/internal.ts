@@ -41,7 +41,7 @@ export type { MachineNames, StateChunk } from "./inspect/machine-reader.ts";
 export type { MachineState } from "./inspect/machine-state.ts";
 export { NodeHistory } from "./inspect/node-history.ts";
 export type { Outline } from "./inspect/outline.ts";
-export { scheduleProblem, type WorkProblem } from "./inspect/problems.ts";
+export { pauseNote, scheduleProblem, type WorkNote, type WorkProblem } from "./inspect/problems.ts";
 export type { SchedulesPage } from "./inspect/schedule-page.ts";
 export type {
   CommitSecond,

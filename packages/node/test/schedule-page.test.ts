@@ -67,7 +67,9 @@ test("a schedule is overdue once a run or an attempt should have begun", () => {
 
 test("the metrics of a schedule are those in the document, without the text of its error", () => {
   const error = { at: 2400, message: "secret" };
-  const text = scheduleMetrics([pageOf({ last: FAILED, error, next: NOW - 8000 })]);
+  const text = scheduleMetrics([
+    { ...pageOf({ last: FAILED, error, next: NOW - 8000 }), lastRunMs: 1250, skips: 2 },
+  ]);
   const rows = [...text.matchAll(/^# HELP (\w+) (.*)$/gm)].map(
     ([, name, help]) => `| \`${name}\` | ${help} |`,
   );
@@ -81,7 +83,10 @@ test("the metrics of a schedule are those in the document, without the text of i
     overdue_seconds: "8",
     stuck: "0",
     running: "0",
+    paused: "0",
     attempts: "5",
+    last_run_duration_seconds: "1.25",
+    skipped_stretches_total: "2",
     last_run_timestamp_seconds: "2.5",
     next_run_timestamp_seconds: "992",
     last_error_timestamp_seconds: "2.4",
@@ -117,13 +122,18 @@ test("of too many schedules those in trouble are kept, and junk in a record does
   put("failed", { ...IDLE, last: { hasFailed: true, endedAt: "\n" }, error: { message: {} } });
   put("no record", "text");
   put("overdue", { ...IDLE, next: 0 });
+  put("paused", { ...IDLE, pausedAt: 1, skips: 2, last: { beganAt: 5, endedAt: 12 } });
   put("wrong clock", { ...IDLE, after: 2 * NOW });
 
   const { first, count } = new SchedulePicker().pick(store, NOW, Number.POSITIVE_INFINITY);
 
-  assert.deepEqual([first.length, count], [100, 1504]);
+  assert.deepEqual([first.length, count], [100, 1505]);
   assert.deepEqual([first[0]?.last?.endedAt, first[0]?.error?.message], [0, ""]);
-  assert.deepEqual([first.at(-2)?.name, first.at(-1)?.name], ["overdue", "wrong clock"]);
+  assert.deepEqual(
+    first.slice(-3).map(({ name }) => name),
+    ["overdue", "paused", "wrong clock"],
+  );
+  assert.deepEqual([first.at(-2)?.lastRunMs, first.at(-2)?.skips], [7, 2]);
 
   // Without time for more than a page, each call goes on, and keeps what the others have found.
   const hurried = new SchedulePicker();

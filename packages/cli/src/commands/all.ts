@@ -8,7 +8,16 @@ import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
 import { init } from "./init.ts";
-import { jobs, jobsCancel, jobsRemove, jobsRepair, jobsRun } from "./jobs.ts";
+import { jobsHistory, jobsRetry } from "./job-history.ts";
+import {
+  jobs,
+  jobsCancel,
+  jobsPause,
+  jobsRemove,
+  jobsRepair,
+  jobsResume,
+  jobsRun,
+} from "./jobs.ts";
 import { del, get, put, watch } from "./keys.ts";
 import { locks } from "./locks.ts";
 import {
@@ -40,8 +49,12 @@ export const COMMANDS: readonly Command[] = [
   watch,
   locks,
   jobs,
+  jobsHistory,
   jobsRun,
+  jobsRetry,
   jobsCancel,
+  jobsPause,
+  jobsResume,
   jobsRemove,
   jobsRepair,
   state,

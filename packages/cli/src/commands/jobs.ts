@@ -18,7 +18,11 @@ const UNATTENDED =
 const STUCK =
   "A wrong clock has moved what is stuck into the future. Correct the clocks of all\n" +
   "processes and of this machine, and run holdfast jobs repair.";
-const STOPS = {
+const PAUSED = "A paused schedule runs only on request, until holdfast jobs resume NAME.";
+const FAILED =
+  "holdfast jobs history NAME shows which runs have failed, and holdfast jobs retry NAME\n" +
+  "repeats the last of them for its own due time.";
+export const STOPS = {
   "time-limit": "cut short by its time limit",
   cancel: "canceled",
   signal: "cut short by its signal",
@@ -64,6 +68,36 @@ export const jobsCancel: Command = {
   },
 };
 
+export const jobsPause: Command = {
+  call: "holdfast jobs pause",
+  summary: "Keep a schedule from running until it is resumed; its current run goes on",
+  operands: ["NAME"],
+  flags: CLIENT_FLAGS,
+  examples: ["holdfast jobs pause report"],
+  async run(settings, [name = ""]) {
+    const text = (await call(settings, name, "pause"))
+      ? `Paused ${shown(name)} until holdfast jobs resume. A run that has begun goes on.`
+      : `The schedule ${shown(name)} is paused already.`;
+    printLine(settings.has("json") ? jsonOf({ paused: name }) : text);
+    return 0;
+  },
+};
+
+export const jobsResume: Command = {
+  call: "holdfast jobs resume",
+  summary: "End the pause of a schedule",
+  operands: ["NAME"],
+  flags: CLIENT_FLAGS,
+  examples: ["holdfast jobs resume report"],
+  async run(settings, [name = ""]) {
+    const text = (await call(settings, name, "resume"))
+      ? `Resumed ${shown(name)}. Its option missed decides which times of the pause still run.`
+      : `The schedule ${shown(name)} isn't paused.`;
+    printLine(settings.has("json") ? jsonOf({ resumed: name }) : text);
+    return 0;
+  },
+};
+
 export const jobsRemove: Command = {
   call: "holdfast jobs remove",
   summary: "Delete the record of a schedule that no process has any more",
@@ -94,14 +128,32 @@ export const jobsRepair: Command = {
   },
 };
 
+/** Throws `UsageError`. */
+export function checkJobName(name: string): void {
+  if (name === "") throw new UsageError("NAME is empty");
+}
+
+/** To the second. */
+export function utc(at: number): string {
+  return String(new Date(at).toJSON()).replace(/\.\d+Z$/, "Z");
+}
+
+function call(
+  settings: Settings,
+  name: string,
+  verb: "run" | "cancel" | "remove" | "pause" | "resume",
+): Promise<boolean> {
+  checkJobName(name);
+  return withClient(settings, (client, limits) => client.schedules[verb](name, limits));
+}
+
 async function change(
   settings: Settings,
   name: string,
-  call: "run" | "cancel" | "remove",
+  verb: "run" | "cancel" | "remove",
 ): Promise<void> {
-  if (name === "") throw new UsageError("NAME is empty");
-  if (await withClient(settings, (client, limits) => client.schedules[call](name, limits))) return;
-  const missing = call === "cancel" ? "run of" : "schedule";
+  if (await call(settings, name, verb)) return;
+  const missing = verb === "cancel" ? "run of" : "schedule";
   throw new CliError(`There is no ${missing} ${shown(name)}: holdfast jobs lists the names`);
 }
 
@@ -110,19 +162,25 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
   const rows = all.map((one) => rowOf(one, now));
   const isUnattended = all.some(({ state }) => state === "overdue" || state === "interrupted");
   const isStuck = all.some(({ state }) => state === "stuck");
-  const notes = [...(isUnattended ? [UNATTENDED] : []), ...(isStuck ? [STUCK] : [])];
-  return [table(HEADER, rows), ...notes].join("\n\n");
+  const notes = [
+    isUnattended && UNATTENDED,
+    isStuck && STUCK,
+    all.some(({ state }) => state === "failed") && FAILED,
+    all.some(({ pausedAt }) => pausedAt !== undefined) && PAUSED,
+  ];
+  return [table(HEADER, rows), ...notes.filter(Boolean)].join("\n\n");
 }
 
 function rowOf(schedule: ScheduleStatus, now: number): readonly string[] {
-  const { name, nextAt, run, last, error } = schedule;
+  const { name, nextAt, run, last, error, pausedAt } = schedule;
+  const pause = pausedAt === undefined ? "" : `, paused for ${duration(now - pausedAt)}`;
   const ending = last?.stoppedBy ? STOPS[last.stoppedBy] : last?.hasFailed && "failed";
   return [
     cell(name),
-    stateOf(schedule, now),
+    stateOf(schedule, now) + pause,
     last ? `${relative(last.endedAt, now)}${ending ? `, ${ending}` : ""}` : "-",
     String((run ?? last)?.attempts ?? "-"),
-    nextAt === null ? "-" : `${utc(nextAt)} (${relative(nextAt, now)})`,
+    nextAt === null || pause ? "-" : `${utc(nextAt)} (${relative(nextAt, now)})`,
     error ? `${relative(error.at, now)}: ${cell(error.message)}` : "-",
   ];
 }
@@ -134,10 +192,6 @@ function stateOf({ state, run, overdueMs, aheadMs }: ScheduleStatus, now: number
   if (state === "interrupted") return `interrupted on ${cell(run?.holder ?? "")}`;
   if (state !== "running" || run === null) return state;
   return `running for ${duration(now - run.beganAt)} on ${cell(run.holder)}`;
-}
-
-function utc(at: number): string {
-  return String(new Date(at).toJSON()).replace(/\.\d+Z$/, "Z");
 }
 
 function relative(at: number, now: number): string {

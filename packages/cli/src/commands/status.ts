@@ -1,7 +1,7 @@
 /** `holdfast status`: shows the leader and the progress of each node. */
 
 import { listed } from "@holdfast/replica/internal";
-import { PRIORITY_DEFAULT, type StatusSummary, type WorkProblem } from "holdfast/internal";
+import { PRIORITY_DEFAULT, type StatusSummary, type WorkNote } from "holdfast/internal";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
@@ -119,7 +119,7 @@ function problemsOf(statuses: readonly EndpointStatus[]): readonly string[] {
   );
 }
 
-function workLines(problems: readonly WorkProblem[]): readonly string[] {
+function workLines(problems: readonly WorkNote[]): readonly string[] {
   return [...new Set(problems.map(({ state }) => state))].flatMap((state) => {
     const all = problems.filter((one) => one.state === state);
     const lines = all.slice(0, LINES_PER_STATE_MAX).map(({ text }) => text);

@@ -1,6 +1,6 @@
-/** Asks the members what is wrong with jobs and locks. They answer even without a leader. */
+/** Asks the members about problems of jobs and locks, and about pauses. It needs no leader. */
 
-import { callAt, type WorkProblem } from "holdfast/internal";
+import { callAt, pauseNote, type StorePage, type WorkNote } from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
 import type { EndpointStatus } from "./endpoint-status.ts";
 
@@ -13,25 +13,28 @@ const ANSWER_MS = 2000;
 export async function workProblemsOf(
   statuses: readonly EndpointStatus[],
   tls: TlsOptions | undefined,
-): Promise<readonly WorkProblem[]> {
+): Promise<readonly WorkNote[]> {
   const answering = statuses
     .filter(({ status }) => status !== undefined)
     .sort((one, other) => (other.status?.applied ?? 0) - (one.status?.applied ?? 0));
   const lists = await Promise.all(
     answering.map(async (one, nth) => {
       const answer = await ask(one, tls).catch(() => undefined);
-      const problems: readonly WorkProblem[] = Array.isArray(answer) ? answer : [];
+      const problems: readonly WorkNote[] = Array.isArray(answer) ? answer : [];
       // To a member that is cut off, every schedule seems overdue.
       const isCurrent = nth === 0 || one.status?.trouble === undefined;
       return problems.filter(({ state }) => isCurrent || state === "lost");
     }),
   );
-  const byKey = new Map<string, WorkProblem>();
+  const byKey = new Map<string, WorkNote>();
   for (const one of lists.flat()) {
     const key = `${one.state} ${one.name}`;
     if (!byKey.has(key)) byKey.set(key, one);
   }
-  return [...byKey.values()];
+  // A member of 0.8 doesn't know about pauses, and calls a paused schedule overdue.
+  return [...byKey.values()].filter(
+    ({ state, name }) => state !== "overdue" || !byKey.has(`paused ${name}`),
+  );
 }
 
 async function ask(
@@ -40,5 +43,7 @@ async function ask(
 ): Promise<unknown> {
   if (!isHttp) return await callAt(endpoint, { call: "problems" }, tls, ANSWER_MS);
   const signal = AbortSignal.timeout(ANSWER_MS);
-  return Object(await (await fetch(`http://${endpoint}/store`, { signal })).json()).problems;
+  const response = await fetch(`http://${endpoint}/store`, { signal });
+  const { problems = [], schedules }: Partial<StorePage> = Object(await response.json());
+  return [...problems, ...(schedules?.first.flatMap((one) => pauseNote(one, schedules.at)) ?? [])];
 }

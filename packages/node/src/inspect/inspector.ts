@@ -1,6 +1,6 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import { NotDone, type ScheduleStatus } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/cluster";
 import { type OperatorRequest, OWNER } from "@holdfast/cluster/internal";
 import type { MemberCalls, MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
 import { NotCommittedError, type TermRun } from "@holdfast/replica";
@@ -17,7 +17,13 @@ import { type LockAges, LockMonitor } from "./lock-monitor.ts";
 import { type MachineNames, readNames, readState, type StateChunk } from "./machine-reader.ts";
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
-import { scheduleProblem, type WorkProblem } from "./problems.ts";
+import {
+  pauseNote,
+  type ShownSchedule,
+  scheduleProblem,
+  type WorkNote,
+  type WorkProblem,
+} from "./problems.ts";
 import { SchedulePicker } from "./schedule-page.ts";
 import type {
   MachineStatus,
@@ -118,7 +124,7 @@ export class Inspector {
       ...page,
       locks: await this.locks.page(store.turns),
       schedules,
-      problems: this.problems(schedules.first),
+      problems: this.#problemsOf(schedules.first),
       machines: [{ id: node.status().id, ...this.#machine(), failures }],
     };
   }
@@ -148,18 +154,19 @@ export class Inspector {
   }
 
   /** At most 100. None while this member knows that its store is wrong. */
-  schedules(): readonly ScheduleStatus[] {
+  schedules(): readonly ShownSchedule[] {
     const { local, quarantine } = this.#parts.store;
     return quarantine.store.why === undefined ? this.#schedules.pick(local, Date.now()).first : [];
   }
 
-  /** What is wrong with jobs and locks, according to the local store. It needs no leader. */
-  problems(schedules: readonly ScheduleStatus[] = this.schedules()): readonly WorkProblem[] {
-    this.#parts.store.quarantine.store.check();
-    return [
-      ...schedules.flatMap((one) => scheduleProblem(one, Date.now())),
-      ...this.locks.problems(),
-    ];
+  /**
+   * What is wrong with jobs and locks, and which jobs are paused, according to the local store. It
+   * needs no leader. Every version of `holdfast status` prints notes of any state.
+   */
+  problems(): readonly WorkNote[] {
+    const schedules = this.schedules();
+    const pauses = schedules.flatMap((one) => pauseNote(one, Date.now()));
+    return [...this.#problemsOf(schedules), ...pauses];
   }
 
   lockAges(prefix: string): LockAges {
@@ -174,6 +181,14 @@ export class Inspector {
   history(key: Uint8Array): Promise<HistoryPage> {
     this.#parts.store.quarantine.store.check();
     return historyOf(this.#parts.store, key);
+  }
+
+  #problemsOf(schedules: readonly ShownSchedule[]): readonly WorkProblem[] {
+    this.#parts.store.quarantine.store.check();
+    return [
+      ...schedules.flatMap((one) => scheduleProblem(one, Date.now())),
+      ...this.locks.problems(),
+    ];
   }
 
   #machine(): MachineStatus {

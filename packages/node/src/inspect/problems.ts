@@ -14,9 +14,19 @@ export interface WorkProblem {
   readonly text: string;
 }
 
-/** A schedule with the process in which its last run has failed, if the record has that. */
+/** A line of `holdfast status`. A pause is not a problem, so the page's headline never has it. */
+export interface WorkNote extends Omit<WorkProblem, "state"> {
+  readonly state: WorkProblem["state"] | "paused";
+}
+
+/** A schedule with more facts from its record, as far as the record has them. */
 export interface ShownSchedule extends ScheduleStatus {
+  /** The process in which its last run has failed. */
   readonly failedOn?: string;
+  /** The time from the first attempt of its last run to the end. */
+  readonly lastRunMs?: number;
+  /** How many stretches of times were left out. */
+  readonly skips?: number;
 }
 
 /** A run that has just begun isn't what has made its schedule late. */
@@ -27,6 +37,13 @@ export function scheduleProblem(schedule: ShownSchedule, now: number): WorkProbl
   if (found === undefined) return [];
   const { name } = schedule;
   return { kind: "job", name, state: found[0], text: `The job ${shown(name)} ${found[1]}.` };
+}
+
+export function pauseNote({ name, pausedAt }: ScheduleStatus, now: number): WorkNote | [] {
+  if (pausedAt === undefined) return [];
+  const pause = `The job ${shown(name)} has been paused for ${duration(now - pausedAt)}`;
+  const text = `${pause}. To end the pause, run \`holdfast jobs resume\`.`;
+  return { kind: "job", name, state: "paused", text };
 }
 
 function diagnose(
@@ -49,7 +66,10 @@ function diagnose(
   if (!isFailing(schedule) || error === null) return undefined;
   const where = on(run?.retryAt ? run.holder : failedOn);
   const failure = `failed ${duration(now - error.at)} ago${where}: ${error.message}`;
-  return ["failing", `${failure.replace(/\.$/, "")}. See the log of that process`];
+  const remedy =
+    "See the log of that process and `holdfast jobs history`, correct the cause, " +
+    "and run `holdfast jobs retry`";
+  return ["failing", `${failure.replace(/\.$/, "")}. ${remedy}`];
 }
 
 /** A run that an operator has canceled counts as failed, but is no news to anyone. */

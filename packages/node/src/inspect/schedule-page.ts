@@ -6,6 +6,7 @@ import {
   holderKey,
   OWNER,
   RECORD_KEYS,
+  type ScheduleRecord,
   scheduleName,
   scheduleStatus,
 } from "@holdfast/cluster/internal";
@@ -38,7 +39,7 @@ const PAGE_KEYS = 250;
 /** `metrics()` can't wait for a later turn, so a longer search goes on at the next call. */
 const SEARCH_MS = 50;
 
-/** Picks the schedules to show: those in trouble first, and then by their names. */
+/** Picks the schedules to show: those in trouble first, then paused ones, then by their names. */
 export class SchedulePicker {
   /** Those that were shown last. */
   #shown: readonly Uint8Array[] = [];
@@ -77,8 +78,18 @@ function foundIn(store: Store, { key, value }: KeyValue, now: number): Found | u
   if (record === undefined) return undefined;
   const held = record.run && rangeOf(store, { key: holderKey(name, record.run), countOnly: true });
   const status = scheduleStatus({ name, record, isRunning: Boolean(held?.count) }, now);
-  const failedOn = record.last?.holder;
-  return { key, status: typeof failedOn === "string" ? { ...status, failedOn } : status };
+  return { key, status: Object.assign(status, factsOf(record)) };
+}
+
+/** Clients of etcd can write anything to the key, and `decodeRecord` doesn't check `last`. */
+function factsOf({ last, skips }: ScheduleRecord): Omit<ShownSchedule, keyof ScheduleStatus> {
+  const { holder, beganAt, endedAt } = last ?? {};
+  const isTimed = typeof beganAt === "number" && typeof endedAt === "number";
+  return {
+    ...(typeof holder === "string" && { failedOn: holder }),
+    ...(isTimed && { lastRunMs: Math.max(0, endedAt - beganAt) }),
+    ...(skips !== undefined && { skips }),
+  };
 }
 
 function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
@@ -89,6 +100,8 @@ function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
 }
 
 function troubleOf(status: ScheduleStatus): number {
-  const { aheadMs, overdueMs, last } = status;
-  return aheadMs > 0 ? 2 : Number(overdueMs > 0 || last?.hasFailed === true || isFailing(status));
+  const { aheadMs, overdueMs, last, pausedAt } = status;
+  if (aheadMs > 0) return 3;
+  if (overdueMs > 0 || last?.hasFailed === true || isFailing(status)) return 2;
+  return Number(pausedAt !== undefined);
 }

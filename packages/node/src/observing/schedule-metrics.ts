@@ -1,11 +1,11 @@
 /** The metrics of schedules. `docs/reference/metrics.md` has the same table, as a test checks. */
 
-import type { ScheduleStatus } from "@holdfast/cluster";
 import { Hash } from "@holdfast/cluster/internal";
 import { shortText } from "../inspect/outline.ts";
+import type { ShownSchedule } from "../inspect/problems.ts";
 import { familyText, type Sample } from "./exposition.ts";
 
-type Metric = readonly [help: string, read: (one: ScheduleStatus) => number | undefined];
+type Metric = readonly [help: string, read: (one: ShownSchedule) => number | undefined];
 
 const METRICS: Readonly<Record<string, Metric>> = {
   failed: ["1 if its last run has failed", ({ last }) => Number(last?.hasFailed === true)],
@@ -15,6 +15,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
   ],
   stuck: ["1 if a wrong clock has moved it into the future", ({ aheadMs }) => Number(aheadMs > 0)],
   running: ["1 while a process runs it", ({ state }) => Number(state === "running")],
+  paused: ["1 while it is paused", ({ pausedAt }) => Number(pausedAt !== undefined)],
   attempts: [
     "Attempts of the current run, or else of the last one",
     ({ run, last }) => (run ?? last)?.attempts ?? 0,
@@ -22,6 +23,10 @@ const METRICS: Readonly<Record<string, Metric>> = {
   last_run_timestamp_seconds: [
     "When its last run ended; absent before the first",
     ({ last }) => seconds(last?.endedAt),
+  ],
+  last_run_duration_seconds: [
+    "How long its last run took, with all attempts",
+    ({ lastRunMs }) => seconds(lastRunMs),
   ],
   next_run_timestamp_seconds: [
     "When its next run is due; absent if there is none",
@@ -33,10 +38,11 @@ const METRICS: Readonly<Record<string, Metric>> = {
   ],
   runs_total: ["Runs that have ended", ({ runs }) => runs],
   failed_runs_total: ["Runs that have failed in all attempts", ({ failedRuns }) => failedRuns],
+  skipped_stretches_total: ["Stretches of skipped times", ({ skips = 0 }) => skips],
 };
 
 /** In the text format of Prometheus. Anyone may read metrics, so they have no texts of errors. */
-export function scheduleMetrics(schedules: readonly ScheduleStatus[]): string {
+export function scheduleMetrics(schedules: readonly ShownSchedule[]): string {
   if (schedules.length === 0) return "";
   const labeled = schedules.map((one) => [one, labelOf(one.name)] as const);
   const families = Object.entries(METRICS).map(([suffix, [help, read]]) => {
