@@ -89,12 +89,12 @@ export { ReadMemory, SMALL_BYTES } from "./recipes/read-memory.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export { WorkLog } from "./recipes/work-log.ts";
-export { historyOf } from "./schedules/history.ts";
+export { readHistory } from "./schedules/history.ts";
 export { decodeRecord, holderKey, type ScheduleRecord } from "./schedules/record.ts";
-export { historyKeys, isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
+export { isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
 export { isDeclaration } from "./schedules/record-swap.ts";
 export { requestRetry } from "./schedules/retries.ts";
-export { cancelRun, requestRun, setPaused } from "./schedules/run-control.ts";
+export { cancelRun, noSuchSchedule, requestRun, setPaused } from "./schedules/run-control.ts";
 export { scheduleStatus } from "./schedules/status.ts";
 export type {
   KeysRequest,

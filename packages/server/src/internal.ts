@@ -1,5 +1,6 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
+export type { PastRun } from "@holdfast/cluster";
 export type { KeyRange, KeyValue, Operation, RangeRequest } from "@holdfast/kv";
 export type { ResponseHeader, WatchResponse, WithHeader } from "@holdfast/kv/internal";
 export type {

@@ -23,6 +23,12 @@ async function openServer(
     historyBytes: 0,
     leaseCount: 0,
     leases: [],
+    problems: ["order", `only on ${id}`].map((name) => ({
+      kind: "lock",
+      name,
+      state: "lost",
+      text: "",
+    })),
     watcherCount: 101,
     watchers: [{ ...WATCHER, client: `10.0.0.${id}:5` }],
   };
@@ -35,7 +41,7 @@ async function openServer(
   return { address };
 }
 
-test("watchers come from all servers that answer, everything else from the leader", async (t) => {
+test("watchers and lost leases come from all servers that answer, everything else from the leader", async (t) => {
   const servers = [
     { address: await unusedAddress() },
     await openServer(t, 1, "follower", 8),
@@ -57,6 +63,10 @@ test("watchers come from all servers that answer, everything else from the leade
   assert.deepEqual(
     view.watchers.map(({ client }) => client),
     ["10.0.0.1:5", "10.0.0.3:5"],
+  );
+  assert.deepEqual(
+    view.problems?.map(({ name }) => name),
+    ["order", "only on 3", "only on 1"],
   );
 });
 

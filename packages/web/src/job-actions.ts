@@ -1,21 +1,45 @@
-/** What the buttons "Run now" and "Cancel" of a schedule do. */
+/** What the buttons of a schedule do. */
 
 import { keyLabel, toBytes } from "./bytes.ts";
 import { byId, setText } from "./dom.ts";
-import { post } from "./requests.ts";
-import { sentence } from "./words.ts";
+import { fetchJson } from "./requests.ts";
+import type { JobButton } from "./table.ts";
+import { formatDate } from "./words.ts";
 
 const dialog = byId("cancel-job", HTMLDialogElement);
 
+/** The outcome of a write may be known only after a page server's time limit of 8 s. */
+const WAIT_MS = 30_000;
+
+export interface JobRequest {
+  readonly name: string;
+  readonly dueAt?: number | undefined;
+}
+
 /** Resolves with a sentence about the outcome, or with an empty one if the user has backed out. */
-export async function actOnJob(action: string, name: string): Promise<string> {
-  const label = keyLabel(toBytes(name));
+export async function actOnJob(action: JobButton["action"], request: JobRequest): Promise<string> {
+  const label = keyLabel(toBytes(request.name));
   if (action === "cancel" && !(await confirmsCancel(label))) return "";
-  const failure = await post(`/jobs/${action}`, JSON.stringify({ name }));
-  if (failure !== undefined) return sentence(failure);
-  return action === "run"
-    ? `A process that has ${label} will run it.`
-    : `The run of ${label} is canceled.`;
+  const answer = await askAboutJob<{ readonly dueAt?: number }>(action, request);
+  if (typeof answer === "string") return answer;
+  return {
+    run: `A process that has ${label} will run it.`,
+    retry: `The run for ${formatDate(answer.dueAt ?? 0)} will be repeated.`,
+    cancel: `The run of ${label} is canceled.`,
+    pause: `The job ${label} is paused.`,
+    resume: `The job ${label} is resumed.`,
+  }[action];
+}
+
+/** A failure is a sentence for people. */
+export async function askAboutJob<T extends object>(
+  call: JobButton["action"] | "history",
+  request: JobRequest,
+): Promise<T | string> {
+  const init = { method: "POST", body: JSON.stringify(request) };
+  const answer = await fetchJson<T>(`/jobs/${call}`, init, WAIT_MS);
+  const isOld = typeof answer === "string" && answer.startsWith("No such path");
+  return isOld ? `A member runs an older version. Use holdfast jobs ${call}.` : answer;
 }
 
 function confirmsCancel(label: string): Promise<boolean> {

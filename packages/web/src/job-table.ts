@@ -2,10 +2,10 @@
 
 import type { SchedulesPage } from "@holdfast/server/internal";
 import { keyLabel, toBytes } from "./bytes.ts";
-import type { Cell, Table, TextCell } from "./table.ts";
+import type { JobHistory } from "./job-histories.ts";
+import { isOpenFailure, retryButton, type Schedule } from "./run-bars.ts";
+import type { Cell, JobButton, Table, TextCell } from "./table.ts";
 import { counted, formatCount, formatDate, formatDuration } from "./words.ts";
-
-type Schedule = SchedulesPage["first"][number];
 
 const NONE = "There are no schedules. A program makes one with cluster.schedule.";
 const UNATTENDED =
@@ -16,7 +16,10 @@ const STUCK =
   "jobs repair.";
 
 /** A row for each schedule, and one for its last error. */
-export function jobTable({ first, count, at }: SchedulesPage): Table {
+export function jobTable(
+  { first, count, at }: SchedulesPage,
+  histories: ReadonlyMap<string, JobHistory> = new Map(),
+): Table {
   const isUnattended = first.some(({ state }) => state === "overdue" || state === "interrupted");
   const usual = isUnattended ? UNATTENDED : "";
   const advice = first.some(({ state }) => state === "stuck") ? STUCK : usual;
@@ -25,23 +28,25 @@ export function jobTable({ first, count, at }: SchedulesPage): Table {
   return {
     heads: [
       ["Schedule", "key"],
+      ["History", "runs"],
       ["State", "fact"],
       ["Last run", "fact"],
       ["Next run", "fact"],
       ["Actions", "actions"],
     ],
-    rows: first.flatMap((schedule) => rowsOf(schedule, at)),
+    rows: first.flatMap((schedule) => rowsOf(schedule, histories.get(schedule.name), at)),
     count: counted(count, "schedule", "schedules"),
     note: count === 0 ? NONE : (more + advice).trim(),
   };
 }
 
-function rowsOf(schedule: Schedule, now: number): Table["rows"] {
+function rowsOf(schedule: Schedule, history: JobHistory | undefined, now: number): Table["rows"] {
   const { name, last, error } = schedule;
   const stop = last?.stoppedBy === "cancel" ? "canceled, " : "cut short, ";
   const failure = last?.hasFailed ? "failed, " : "";
   const row: readonly Cell[] = [
     { label: keyLabel(toBytes(name)) },
+    { job: name, bars: history?.bars ?? [] },
     stateOf(schedule, now),
     last === null
       ? "none yet"
@@ -50,11 +55,25 @@ function rowsOf(schedule: Schedule, now: number): Table["rows"] {
           detail: `${last.stoppedBy ? stop : failure}${counted(last.attempts, "attempt", "attempts")}`,
         },
     nextOf(schedule, now),
-    { job: name, canCancel: schedule.run !== null },
+    { job: name, buttons: buttonsOf(schedule, history) },
   ];
   if (error === null) return [row];
   const detail = `Last error, ${formatDuration(now - error.at)} ago: ${error.message}`;
   return [row, [{ text: "", detail }]];
+}
+
+function buttonsOf(schedule: Schedule, history: JobHistory | undefined): readonly JobButton[] {
+  const { run, last, pausedAt } = schedule;
+  const lastFailure = last?.hasFailed ? last : undefined;
+  const failure = history === undefined ? lastFailure : history.runs.find(isOpenFailure);
+  return [
+    { action: "run", label: "Run now" },
+    retryButton(schedule, failure?.dueAt),
+    pausedAt === undefined
+      ? { action: "pause", label: "Pause" }
+      : { action: "resume", label: "Resume" },
+    { action: "cancel", label: "Cancel", isDisabled: run === null },
+  ];
 }
 
 function stateOf(schedule: Schedule, now: number): TextCell {
@@ -89,7 +108,9 @@ function stateOf(schedule: Schedule, now: number): TextCell {
   }
 }
 
-function nextOf({ nextAt, overdueMs }: Schedule, now: number): Cell {
+function nextOf({ nextAt, overdueMs, pausedAt }: Schedule, now: number): Cell {
+  if (pausedAt !== undefined)
+    return { text: "paused", detail: `for ${formatDuration(now - pausedAt)}`, isMarked: true };
   if (nextAt === null) return "none";
   const detail = formatDate(nextAt);
   if (nextAt > now) return { text: `in ${formatDuration(nextAt - now)}`, detail };

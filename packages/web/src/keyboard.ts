@@ -19,7 +19,7 @@ export function listenToKeys({ save, search }: KeyActions): void {
   });
   document.addEventListener("keydown", (event) => {
     const target = event.target instanceof Element ? event.target : document.body;
-    if (event.ctrlKey || event.metaKey || event.altKey || shortcuts.open) return;
+    if (event.ctrlKey || event.metaKey || event.altKey || hasOpenDialog()) return;
     if (target.matches("input, textarea")) return;
     const action = actionOf(event.key, target);
     if (event.key === "/") search();
@@ -28,6 +28,10 @@ export function listenToKeys({ save, search }: KeyActions): void {
     else return;
     event.preventDefault();
   });
+}
+
+function hasOpenDialog(): boolean {
+  return document.querySelector("dialog[open]") !== null;
 }
 
 function actionOf(key: string, target: Element): (() => void) | undefined {

@@ -9,6 +9,7 @@ import { showEvents } from "./events-view.ts";
 import { Glides } from "./glide.ts";
 import { judge } from "./judge.ts";
 import { connect } from "./live.ts";
+import { showLosses } from "./losses-view.ts";
 import { perform } from "./requests.ts";
 import { controlsOf, currentRows, showRows } from "./rows-view.ts";
 import { showSpeed } from "./speed-view.ts";
@@ -163,6 +164,7 @@ followWork(
   (store) => {
     // A lost lease is in the past, and the headline says how the cluster is now.
     state.problems = store?.problems?.filter((one) => one.state !== "lost") ?? [];
+    showLosses(store?.problems ?? []);
     if (store !== undefined) begin(firstTab(store));
     document.body.classList.remove("asking");
   },

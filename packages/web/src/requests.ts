@@ -18,20 +18,24 @@ export async function perform(step: Step): Promise<string | undefined> {
 }
 
 /** A failure is a sentence for people. */
-export async function fetchJson<T extends object>(path: string): Promise<T | string> {
+export async function fetchJson<T extends object>(
+  path: string,
+  init: RequestInit = {},
+  waitMs: number = WAIT_MS,
+): Promise<T | string> {
   try {
-    const response = await fetch(path, { signal: AbortSignal.timeout(WAIT_MS) });
+    const response = await fetch(path, { signal: AbortSignal.timeout(waitMs), ...init });
     const body: unknown = await response.json();
     return response.ok ? (body as T) : sentence((body as { message: string }).message);
   } catch {
-    return "No member answers.";
+    return init.method === "POST" ? "The request got no answer." : "No member answers.";
   }
 }
 
 /** Resolves with a sentence for people if the request has failed. */
-export async function post(path: string, body: string | null = null): Promise<string | undefined> {
+async function post(path: string): Promise<string | undefined> {
   try {
-    const response = await fetch(path, { method: "POST", body });
+    const response = await fetch(path, { method: "POST" });
     if (response.ok) return undefined;
     const { message } = (await response.json()) as { readonly message?: string };
     return reworded(message ?? `The request has failed with status ${response.status}.`);

@@ -1,9 +1,10 @@
 /** Puts the heads and rows of a `Table` into an element. */
 
-import { make, setChildren } from "./dom.ts";
-import type { ActionCell, Cell, Table } from "./table.ts";
+import { make, setChildren, setVariable } from "./dom.ts";
+import type { ActionCell, Bar, Cell, StripCell, Table } from "./table.ts";
 
 export function fillTable(element: HTMLTableElement, { heads, rows }: Table): void {
+  const focused = element.contains(document.activeElement) ? document.activeElement : null;
   const head = element.createTHead();
   const titles = rows.length === 0 ? [] : heads;
   setChildren(
@@ -17,21 +18,50 @@ export function fillTable(element: HTMLTableElement, { heads, rows }: Table): vo
     setChildren(body.rows[k] ?? body.insertRow(), made);
   }
   while (body.rows.length > rows.length) body.deleteRow(-1);
+  if (focused instanceof HTMLElement && !focused.isConnected) refocus(element, focused.dataset);
 }
 
-function actionsOf({ job, canCancel }: ActionCell): HTMLElement {
-  const button = (action: string, label: string): HTMLButtonElement =>
-    make("button", { type: "button", "data-job": job, "data-action": action }, label);
-  const cancel = button("cancel", "Cancel");
-  cancel.disabled = !canCancel;
-  return make("td", { class: "actions" }, button("run", "Run now"), cancel);
+export function barOf({ kind, height, isOld, title }: Bar): HTMLElement {
+  const bar = make("i", { class: isOld ? `${kind} old` : kind, title });
+  setVariable(bar, "--height", height.toFixed(2));
+  return bar;
+}
+
+/** Every run replaces the cells of its schedule, which must not throw a keyboard user out. */
+function refocus(table: HTMLTableElement, { job, action, dueAt }: DOMStringMap): void {
+  const twin = { pause: "resume", resume: "pause" }[action ?? ""];
+  const same = [...table.querySelectorAll<HTMLElement>("[data-job]")].find(
+    ({ dataset: one }) =>
+      one["job"] === job && one["dueAt"] === dueAt && [action, twin].includes(one["action"]),
+  );
+  same?.focus({ preventScroll: true });
+}
+
+function stripOf({ job, bars }: StripCell): HTMLElement {
+  const failures = bars.filter(({ kind }) => kind === "failed").length;
+  const label = failures > 0 ? `History, ${failures} failed` : "History";
+  const target = { "data-job": job, "data-action": "history", "aria-label": label };
+  const strip = make("button", { type: "button", class: "bars", ...target }, ...bars.map(barOf));
+  return make("td", { class: "runs" }, strip);
+}
+
+function actionsOf({ job, buttons }: ActionCell): HTMLElement {
+  const made = buttons.map(({ action, label, isDisabled = false, dueAt, title }) => {
+    const target = { "data-job": job, "data-action": action };
+    const button = make("button", { type: "button", ...target, ...(title && { title }) }, label);
+    if (dueAt !== undefined) button.dataset["dueAt"] = String(dueAt);
+    button.disabled = isDisabled;
+    return button;
+  });
+  return make("td", { class: "actions" }, ...made);
 }
 
 function cellOf(cell: Cell): HTMLElement {
   if (typeof cell === "string") return make("td", {}, cell);
-  if ("job" in cell) return actionsOf(cell);
+  if ("job" in cell) return "bars" in cell ? stripOf(cell) : actionsOf(cell);
   if ("text" in cell) {
-    const text = make("div", { class: cell.isTrouble ? "alarm" : "" }, cell.text);
+    const usual = cell.isMarked ? "marked" : "";
+    const text = make("div", { class: cell.isTrouble ? "alarm" : usual }, cell.text);
     return make("td", {}, text, make("div", { class: "small soft" }, cell.detail));
   }
   const { label, note: more = "", key = "", prefix = "" } = cell;

@@ -3,10 +3,12 @@
 import type { MachineState, StorePage } from "@holdfast/server/internal";
 import { hasMachine, NOTHING, type TableName, tableOf } from "./data-tables.ts";
 import { byId, setAttribute, setText } from "./dom.ts";
+import { HistoryDialog } from "./history-dialog.ts";
 import { actOnJob } from "./job-actions.ts";
+import { JobHistories } from "./job-histories.ts";
 import { MachineView } from "./machine-view.ts";
 import { fetchJson } from "./requests.ts";
-import type { Table } from "./table.ts";
+import type { JobButton, Table } from "./table.ts";
 import { fillTable } from "./table-cells.ts";
 
 const panel = byId("table-panel", HTMLElement);
@@ -18,21 +20,23 @@ const total = byId("table-count", HTMLElement);
 
 export class TableView {
   readonly #machine = new MachineView();
+  readonly #histories = new JobHistories();
+  readonly #dialog = new HistoryDialog((event, said) => void this.#act(event, said));
   #name: TableName | undefined;
+  /** What the open table was made from. */
+  #data: StorePage | undefined;
   /** Number of the latest request. Answers to earlier ones are dropped. */
   #asked = 0;
 
   /** `open` is called with a key that the user chose, `find` with a prefix. */
   constructor(open: (key: string) => void, find: (prefix: string) => void) {
-    rows.addEventListener("click", ({ target, detail }) => {
-      const button = target instanceof Element ? target.closest("button") : null;
+    rows.addEventListener("click", (event) => {
+      const button = buttonOf(event);
       const key = button?.getAttribute("data-key");
       const prefix = button?.getAttribute("data-prefix");
-      const { job, action = "" } = button?.dataset ?? {};
       if (key) open(key);
       else if (prefix) find(prefix);
-      // A double click would ask for a second run.
-      else if (job !== undefined && detail < 2) void this.#act(action, job);
+      else void this.#act(event, outcome);
     });
   }
 
@@ -40,7 +44,9 @@ export class TableView {
   async open(name: TableName | undefined): Promise<void> {
     if (name === this.#name) return;
     this.#name = name;
+    this.#data = undefined;
     panel.hidden = name === undefined;
+    panel.classList.toggle("jobs", name === "jobs");
     show(NOTHING);
     setText(outcome, "");
     this.#machine.show(undefined);
@@ -58,14 +64,51 @@ export class TableView {
     const machine = showsState ? await fetchJson<MachineState>("/live/machine") : undefined;
     if (asked !== this.#asked) return;
     this.#machine.show(machine);
-    if (typeof data === "string") setText(note, data);
-    else show(tableOf(name, data));
+    if (typeof data === "string") return setText(note, data);
+    this.#data = data;
+    this.#show();
+    if (name === "jobs") void this.#loadHistories();
   }
 
-  async #act(action: string, job: string): Promise<void> {
-    setText(outcome, await actOnJob(action, job));
+  #show(): void {
+    if (this.#name === undefined || this.#data === undefined) return;
+    show(tableOf(this.#name, this.#data, this.#histories.all));
+    this.#dialog.show(this.#data.schedules?.first ?? [], this.#histories);
+  }
+
+  async #loadHistories(): Promise<void> {
+    const schedules = this.#data?.schedules?.first ?? [];
+    if (await this.#histories.update(schedules, jobsInSight(), this.#dialog.name)) this.#show();
+  }
+
+  /** Handles a click that may be on a button of a schedule. `said` gets the outcome. */
+  async #act(event: MouseEvent, said: HTMLElement): Promise<void> {
+    const { job: name, action, dueAt } = buttonOf(event)?.dataset ?? {};
+    // A double click would ask for a second run, or undo a pause.
+    if (name === undefined || event.detail > 1) return;
+    if (action === "history") {
+      this.#dialog.open(name);
+      this.#show();
+    } else {
+      const request = { name, dueAt: dueAt === undefined ? undefined : Number(dueAt) };
+      setText(said, await actOnJob(action as JobButton["action"], request));
+    }
     await this.refresh();
   }
+}
+
+function buttonOf({ target }: MouseEvent): HTMLButtonElement | null {
+  return target instanceof Element ? target.closest("button") : null;
+}
+
+/** The names of the schedules whose strips aren't scrolled out of the panel or the window. */
+function jobsInSight(): readonly string[] {
+  const frame = panel.getBoundingClientRect();
+  const [from, to] = [Math.max(frame.top, 0), Math.min(frame.bottom, innerHeight)];
+  return [...rows.querySelectorAll<HTMLElement>(".bars")].flatMap((strip) => {
+    const { top, bottom } = strip.getBoundingClientRect();
+    return bottom > from && top < to ? (strip.dataset["job"] ?? []) : [];
+  });
 }
 
 function show(table: Table): void {

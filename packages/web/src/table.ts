@@ -13,9 +13,12 @@ export interface Table {
 }
 
 /** Title and width of a column. Widths are fixed, so that nothing moves when a number changes. */
-export type Head = readonly [title: string, width: "key" | "id" | "fact" | "number" | "actions"];
+export type Head = readonly [
+  title: string,
+  width: "key" | "id" | "fact" | "number" | "runs" | "actions",
+];
 
-export type Cell = string | KeyCell | TextCell | ActionCell;
+export type Cell = string | KeyCell | TextCell | ActionCell | StripCell;
 
 /** A key, or a range of keys. */
 export interface KeyCell {
@@ -31,7 +34,32 @@ export interface KeyCell {
 /** The buttons of a schedule. */
 export interface ActionCell {
   readonly job: string;
-  readonly canCancel: boolean;
+  readonly buttons: readonly JobButton[];
+}
+
+export interface JobButton {
+  readonly action: "run" | "retry" | "pause" | "resume" | "cancel";
+  readonly label: string;
+  readonly isDisabled?: boolean;
+  /** The time that a retry repeats. */
+  readonly dueAt?: number;
+  readonly title?: string;
+}
+
+/** The history of a schedule, oldest first. A click opens it as a table. */
+export interface StripCell {
+  readonly job: string;
+  readonly bars: readonly Bar[];
+}
+
+export interface Bar {
+  /** `made-up` is a failure whose time has succeeded in a later run. */
+  readonly kind: "ok" | "failed" | "made-up" | "skipped";
+  /** From 0 to 1. */
+  readonly height: number;
+  /** The runs after it are no longer in the history. */
+  readonly isOld: boolean;
+  readonly title: string;
 }
 
 export interface TextCell {
@@ -39,4 +67,6 @@ export interface TextCell {
   /** In small type below it. */
   readonly detail: string;
   readonly isTrouble?: boolean;
+  /** It stands out, although it is no trouble. */
+  readonly isMarked?: boolean;
 }

@@ -73,10 +73,15 @@ export function formatClock(unixMs: number): string {
   return new Date(unixMs).toLocaleTimeString("en-GB");
 }
 
+const DAY = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
+const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "long" });
+
 /** Local date and time: "28 Dec, 03:00:00 CET". */
 export function formatDate(unixMs: number): string {
-  const day = new Date(unixMs).toLocaleDateString("en-GB", { day: "numeric", month: "short" });
-  return `${day}, ${new Date(unixMs).toLocaleTimeString("en-GB", { timeZoneName: "short" })}`;
+  const date = new Date(unixMs);
+  return Number.isNaN(date.getTime())
+    ? String(unixMs)
+    : `${DAY.format(date)}, ${TIME.format(date)}`;
 }
 
 /** "1", "1 and 2", "1, 2 and 3"; or with "or". */

@@ -22,8 +22,8 @@ export function followWork(
   setInterval(() => void poll(), POLL_MS);
 }
 
-/** The tab on which the page opens; undefined if the cluster has neither schedules nor locks. */
+/** The tab on which the page opens; undefined if the cluster has no schedules, locks or losses. */
 export function firstTab({ problems, schedules, locks }: StorePage): "jobs" | "locks" | undefined {
   if (schedules?.count && problems?.[0]?.state !== "blocked") return "jobs";
-  return locks?.count ? "locks" : undefined;
+  return locks?.count || problems?.some(({ state }) => state === "lost") ? "locks" : undefined;
 }

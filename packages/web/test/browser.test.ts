@@ -6,6 +6,7 @@ import { eventually, sleep } from "@holdfast/testkit";
 import type { Page } from "playwright-core";
 import { DESKTOP, PHONE, POLL, withoutBrowser } from "./browser.ts";
 import type { FakePageServer } from "./fake-page-server.ts";
+import { HOSTILE, pastRun } from "./fake-runs.ts";
 import { openScene, SCENES } from "./scenes.ts";
 import { type Visit, type VisitOptions, visit } from "./tab.ts";
 
@@ -346,4 +347,83 @@ test("a changed value appears unless the user has typed", { skip }, async (t) =>
   await page.waitForSelector("text=Deleted by another client.");
   assert.equal(await page.inputValue("#value"), "Barbara");
   assert.deepEqual(one.errors, []);
+});
+
+for (const [colorScheme, viewport] of [
+  ["light", DESKTOP],
+  ["dark", DESKTOP],
+  ["light", { width: 1024, height: 768 }],
+  ["dark", PHONE],
+] as const) {
+  const name = `runs are bars and a table in ${colorScheme} at ${viewport.width} px, with hostile text`;
+  test(name, { skip }, async (t) => {
+    const { page, errors, server } = await open(t, "runs", { viewport, isStill: true });
+    await page.emulateMedia({ colorScheme });
+    t.after(() => page.emulateMedia({ colorScheme: null }));
+    const overflowing = (): Promise<string[]> =>
+      page.$$eval("html, #table-panel, #losses, dialog[open], .past-runs, .bars:not(li *)", (all) =>
+        all
+          .filter((one) => one.scrollWidth > one.clientWidth + 1)
+          .map((one) => one.outerHTML.slice(0, 40)),
+      );
+    await page.waitForSelector("#lines .bars .old");
+
+    // The rows 0, 1, 3, 9 and 17 of the history: a short run, a longer one, and the other outcomes.
+    const [short, long, ...others] = await page.$eval("#lines .bars", (strip) =>
+      [0, 1, 3, 9, 17].map((nth) => {
+        const bar = strip.children[29 - nth] as Element;
+        const { color, height, borderRadius, borderWidth } = getComputedStyle(bar, "::before");
+        const shape = [borderRadius, borderWidth, getComputedStyle(bar, "::after").content].join();
+        return { color, shape, height: Number.parseFloat(height) };
+      }),
+    );
+    assert.ok(short && long && others[0]);
+    assert.ok(short.height < long.height && long.height < others[0].height);
+    for (const look of ["color", "shape"] as const)
+      assert.equal(new Set([short, long, ...others].map((one) => one[look])).size, 4, look);
+    await page.waitForSelector('#lines td:has-text("paused") ~ td button:text-is("Resume")');
+    await page.waitForSelector('#losses:has-text("2 leases were lost"):has-text("order:42")');
+    assert.deepEqual(await overflowing(), []);
+
+    await page.click("#lines .bars:has(.old)");
+    await page.waitForSelector('#runs td[colspan]:has-text("<img src=x")');
+    assert.doesNotMatch((await page.textContent("body")) ?? "", /[\u202e\0\r]/);
+    assert.deepEqual(await overflowing(), []);
+    await page.locator('#runs button:text-is("Retry")').nth(1).dblclick();
+    await page.waitForSelector('#runs-outcome:has-text("will be repeated")');
+    assert.deepEqual(
+      server.jobRequests.filter(({ call }) => call !== "history"),
+      [{ call: "retry", name: HOSTILE, dueAt: pastRun(40).dueAt }],
+    );
+    assert.deepEqual([await page.locator("img").count(), errors], [0, []]);
+  });
+}
+
+test("a history is read again only after a change, and keeps the focus", { skip }, async (t) => {
+  const { page, server } = await open(t, "runs", STILL);
+  const { store, jobRequests } = server;
+  await eventually("all are read", () => jobRequests.length === 4);
+  await page.waitForSelector("#lines .bars .old");
+  await page.focus("#lines .bars");
+
+  const schedules = store.application.schedules ?? assert.fail();
+  const first = schedules.first.map((one, nth) => (nth === 0 ? { ...one, runs: 213 } : one));
+  store.runs?.set("invoices", [pastRun(0)]);
+  store.application = { schedules: { ...schedules, first } };
+
+  await page.waitForSelector("#lines .bars:focus > :only-child");
+  assert.deepEqual(jobRequests.slice(4), [{ call: "history", name: "invoices" }]);
+});
+
+test("with a member of version 0.8, the page names the command instead", { skip }, async (t) => {
+  const server = await openScene("runs");
+  t.after(() => server.close());
+  server.store.runs = undefined;
+  const { page, errors } = await visit(t, server.url, STILL);
+
+  await page.click('#lines button:text-is("Pause")');
+  await page.waitForSelector('#job-outcome:has-text("older version. Use holdfast jobs pause.")');
+  await page.click("#lines .bars");
+  await page.waitForSelector('#runs-note:has-text("Use holdfast jobs history.")');
+  assert.deepEqual(errors, []);
 });

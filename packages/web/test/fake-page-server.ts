@@ -16,6 +16,7 @@ export class FakePageServer {
   readonly store: FakeStore = new FakeStore();
   /** Paths of the requests that control something. */
   readonly posts: string[] = [];
+  readonly jobRequests: { readonly call: string; readonly name: string }[] = [];
   /** The cluster's time stands still. */
   isFrozen = false;
   /** Sends no views. */
@@ -120,6 +121,13 @@ export class FakePageServer {
     response.writeHead(file === undefined ? 404 : 200, headers).end(file?.body);
   }
 
+  #job(call: string, request: { readonly name: string }, response: ServerResponse): void {
+    this.jobRequests.push({ call, ...request });
+    const runs = this.store.runs?.get(request.name) ?? [];
+    if (this.store.runs !== undefined) response.end(JSON.stringify({ runs, ...request }));
+    else response.writeHead(404).end(JSON.stringify({ message: `no such path: /jobs/${call}` }));
+  }
+
   async #post(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await text(request);
     const [, area = "", name = "", action = ""] = path.split("/");
@@ -127,6 +135,7 @@ export class FakePageServer {
       response.end(JSON.stringify(this.store.history(JSON.parse(body))));
       return;
     }
+    if (area === "jobs") return this.#job(name, JSON.parse(body), response);
     // As a member of version 0.3 does.
     if (area === "keys") {
       response.writeHead(404).end(JSON.stringify({ message: "no such path" }));

@@ -4,6 +4,7 @@ import type {
   HistoryPage,
   LeasePage,
   MachineState,
+  PastRun,
   StorePage,
   WatcherPage,
 } from "@holdfast/server/internal";
@@ -33,6 +34,8 @@ export class FakeStore {
   watchers: readonly WatcherPage[] = [];
   application: Pick<StorePage, "locks" | "schedules" | "maps" | "machines" | "problems"> = {};
   machine: MachineState | undefined;
+  /** By schedule. Undefined for a member of version 0.8, which has no such route. */
+  runs: Map<string, readonly PastRun[]> | undefined = new Map();
   compactedRevision = 0;
   /** Oldest first. */
   readonly #changes: Change[] = [];

@@ -32,22 +32,31 @@ test("a part of the state is a preview until it is unfolded, and says what is mi
 test("a schedule shows its state, its runs and its last error, and trouble in a word", () => {
   const textOf = (cell: Cell): string => {
     if (typeof cell === "string" || "label" in cell) return Object(cell).label ?? cell;
-    if ("job" in cell) return cell.canCancel ? "run, cancel" : "run";
+    if ("bars" in cell) return `${cell.bars.length} bars`;
+    if ("job" in cell)
+      return cell.buttons.flatMap((one) => (one.isDisabled ? [] : one.action)).join(", ");
     return `${cell.isTrouble ? "!" : ""}${cell.text}/${cell.detail.replace(/^\d+ \w+, .*/, "date")}`;
   };
   const { rows, note } = jobTable(SCHEDULES);
   assert.deepEqual(
-    rows.map((row) => row.slice(0, 3).map(textOf).join(" | ")),
+    rows.map((row) => row.slice(0, 4).map(textOf).join(" | ")),
     [
-      "cleanup | !overdue/by 3 h 0 min | 2 min ago/1 attempt",
-      "invoices | retrying/attempt 3 in 4 s | 2 min ago/failed, 5 attempts",
+      "cleanup | 0 bars | !overdue/by 3 h 0 min | 2 min ago/1 attempt",
+      "invoices | 0 bars | retrying/attempt 3 in 4 s | 2 min ago/failed, 5 attempts",
       "/Last error, 1 s ago: <b>No mail relay</b>",
-      "sweep | ok/212 runs | 2 min ago/1 attempt",
+      "sweep | 0 bars | ok/212 runs | 2 min ago/1 attempt",
     ],
   );
   assert.deepEqual(
-    rows.flatMap((row) => row.slice(3).map(textOf)),
-    ["!3 h 0 min late/date", "run", "in 58 min/date", "run, cancel", "in 58 min/date", "run"],
+    rows.flatMap((row) => row.slice(4).map(textOf)),
+    [
+      "!3 h 0 min late/date",
+      "run, pause",
+      "in 58 min/date",
+      "run, retry, pause, cancel",
+      "in 58 min/date",
+      "run, pause",
+    ],
   );
   assert.match(note, /holdfast jobs remove NAME/);
 
@@ -55,7 +64,7 @@ test("a schedule shows its state, its runs and its last error, and trouble in a 
     (one) => ({ ...one, state: "stuck", aheadMs: 7_200_000 }) as const,
   );
   const stuck = jobTable({ ...SCHEDULES, first });
-  assert.equal(textOf(stuck.rows[0]?.[1] ?? ""), "!stuck/2 h 0 min ahead");
+  assert.equal(textOf(stuck.rows[0]?.[2] ?? ""), "!stuck/2 h 0 min ahead");
   assert.match(stuck.note, /holdfast jobs repair/);
 });
 

@@ -54,6 +54,21 @@ async function seesValue(page: Page, key: string, value: RegExp): Promise<void> 
   await eventually(`the value of ${key}`, async () => value.test(await page.inputValue("#value")));
 }
 
+async function assertRefusals(url: string, name: string): Promise<void> {
+  const post = async (call: string, request: unknown, headers = {}) => {
+    const init = { method: "POST", body: JSON.stringify(request), headers };
+    return (await fetch(new URL(`/jobs/${call}`, url), init)).status;
+  };
+  for (const call of ["run", "cancel", "history", "retry", "pause", "resume"]) {
+    assert.equal(await post(call, { name }, { origin: "http://other.example" }), 403, call);
+    assert.equal(await post(call, null), 400, call);
+    // A read of the history has a short time limit, which a slow machine may miss.
+    await eventually(`no such ${call}`, async () => (await post(call, { name: "none" })) === 404);
+  }
+  const retries = [undefined, 1, 1e300, "today"].map((dueAt) => post("retry", { name, dueAt }));
+  assert.deepEqual(await Promise.all(retries), [404, 404, 404, 400]);
+}
+
 test("curl, the commands and the page see the key and the lock of an application", {
   skip: withoutBrowser || missing("curl"),
 }, async (t) => {
@@ -138,7 +153,7 @@ test("curl, the commands and the page see the key and the lock of an application
   assert.deepEqual(errors, []);
 });
 
-test("the page opens on the schedules, and runs and cancels one with a hostile name", {
+test("the page opens on the schedules, and makes every call on one with a hostile name", {
   skip: withoutBrowser,
 }, async (t) => {
   const {
@@ -148,7 +163,11 @@ test("the page opens on the schedules, and runs and cancels one with a hostile n
   } = await openApplication(t);
   const name = `"><img src=x onerror=alert(1)>\u202e\0\r\n${"ü".repeat(300)}`;
   const signals: { aborted: boolean }[] = [];
-  app.schedule(name, { everyMs: 1e10 }, ({ signal }) => {
+  const dueTimes = new Set<number>();
+  const repeated: number[] = [];
+  app.schedule(name, { everyMs: 1e10 }, ({ signal, dueAt }) => {
+    if (dueTimes.has(dueAt.getTime())) return repeated.push(dueAt.getTime());
+    dueTimes.add(dueAt.getTime());
     signals.push(signal);
     return new Promise((resolve) => signal.addEventListener("abort", () => resolve(0)));
   });
@@ -158,11 +177,10 @@ test("the page opens on the schedules, and runs and cancels one with a hostile n
   const { page, errors } = await visit(t, "about:blank", { viewport: LAPTOP, isStill: true });
 
   for (const [nth, url] of [`http://${address}`, apart].entries()) {
-    const post = async (body: string, headers = {}) =>
-      (await fetch(new URL("/jobs/run", url), { method: "POST", body, headers })).status;
-    assert.equal(await post(JSON.stringify({ name }), { origin: "http://other.example" }), 403);
-    assert.deepEqual([await post("null"), await post('{"name":"none"}')], [400, 404]);
+    await assertRefusals(url, name);
     await page.goto(url);
+    await page.click('#lines button:text-is("Pause")');
+    await page.waitForSelector('#lines .marked:text-is("paused")');
     await page.click('#lines button:text-is("Run now")');
     await eventually("the run", () => signals.length === nth + 1);
     await page.click('#lines button:text-is("Cancel")');
@@ -173,8 +191,17 @@ test("the page opens on the schedules, and runs and cancels one with a hostile n
     await page.click('#cancel-job button[value="yes"]');
     await page.waitForSelector('#job-outcome:has-text("is canceled")');
     await eventually("the signal", () => signals[nth]?.aborted === true);
+    await page.click("#lines .bars:has(.failed)");
+    await page.waitForSelector('#runs:has-text("canceled by an operator")');
+    await page.click('#runs button:text-is("Retry")');
+    await eventually("the retry", () => repeated.length === nth + 1);
+    await page.waitForSelector('#runs:has-text("succeeded later"):not(:has(button))');
+    await page.keyboard.press("Escape");
+    await page.click('#lines button:text-is("Resume")');
+    await page.waitForSelector('#lines button:text-is("Pause")');
     assert.equal(await page.locator("img").count(), 0);
     assert.equal(await page.$eval("html", (html) => html.scrollWidth), LAPTOP.width);
   }
   assert.deepEqual([errors, signals.length], [[], 2]);
+  assert.deepEqual(repeated, [...dueTimes]);
 });

@@ -2,6 +2,7 @@
 
 import { SCHEDULES } from "./fake-leases.ts";
 import { FakePageServer } from "./fake-page-server.ts";
+import { fillRuns } from "./fake-runs.ts";
 
 export interface Scene {
   readonly size?: number;
@@ -194,6 +195,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       store.application = { ...store.application, schedules: SCHEDULES, problems };
     },
   },
+  runs: { headline: AGREE, prepare: ({ store }) => fillRuns(store) },
+  "run-table": { headline: AGREE, prepare: ({ store }) => fillRuns(store), click: "#lines .bars" },
   "cut-off": {
     headline: /^Member 3 is missing\. The others go on\.$/,
     prepare({ cluster }) {

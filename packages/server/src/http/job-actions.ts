@@ -1,16 +1,43 @@
-/** The buttons of a schedule on the live page, as requests with the body `{ "name": ... }`. */
+/**
+ * What the live page does with a schedule, as requests with the body `{ "name": ... }`. A retry may
+ * also have `dueAt`.
+ */
 
+import { Refused } from "@holdfast/cluster";
 import {
   type CallOptions,
   cancelRun,
+  noSuchSchedule,
+  readHistory,
+  requestRetry,
   requestRun,
   type StorePort,
+  setPaused,
   shown,
 } from "@holdfast/cluster/internal";
 import { RpcError } from "../service/rpc-error.ts";
 
-export const JOB_PATHS = ["/jobs/run", "/jobs/cancel"] as const;
+export const JOB_PATHS = [
+  "/jobs/run",
+  "/jobs/cancel",
+  "/jobs/history",
+  "/jobs/retry",
+  "/jobs/pause",
+  "/jobs/resume",
+] as const;
 export type JobPath = (typeof JOB_PATHS)[number];
+
+interface JobRequest {
+  readonly name: string;
+  readonly dueAt: unknown;
+}
+
+/** Without a leader, the refusal must come before a page server gives up on this member. */
+const HISTORY_MS = 1500;
+
+export function isJobPath(path: string): path is JobPath {
+  return JOB_PATHS.some((one) => one === path);
+}
 
 /** The caller must be allowed to act as root. Rejects with `RpcError`, or like the store. */
 export async function actOnJob(
@@ -19,23 +46,54 @@ export async function actOnJob(
   body: string,
   limits: CallOptions,
 ): Promise<object> {
-  const name = nameIn(body);
-  const isDone =
-    path === "/jobs/run"
-      ? await requestRun(store, name, limits)
-      : await cancelRun({ store, date: Date.now }, name, limits);
-  if (isDone) return {};
-  const missing = path === "/jobs/run" ? "schedule" : "run of the schedule";
-  throw new RpcError("not-found", `there is no ${missing} ${shown(name)}`);
+  try {
+    return await act(store, path, requestIn(body), limits);
+  } catch (cause) {
+    // The schedule doesn't exist, or it has no such failed run.
+    throw cause instanceof Refused ? new RpcError("not-found", cause.message, { cause }) : cause;
+  }
 }
 
-function nameIn(body: string): string {
+async function act(
+  store: StorePort,
+  path: JobPath,
+  { name, dueAt }: JobRequest,
+  limits: CallOptions,
+): Promise<object> {
+  const platform = { store, date: Date.now };
+  switch (path) {
+    case "/jobs/run":
+      if (await requestRun(store, name, limits)) return {};
+      throw new RpcError("not-found", `there is no schedule ${shown(name)}`);
+    case "/jobs/cancel":
+      if (await cancelRun(platform, name, limits)) return {};
+      throw new RpcError("not-found", `there is no run of the schedule ${shown(name)}`);
+    case "/jobs/history": {
+      const { record, rows } = await readHistory(store, name, { timeoutMs: HISTORY_MS, ...limits });
+      if (record === undefined) throw noSuchSchedule(name);
+      return { runs: rows };
+    }
+    case "/jobs/retry":
+      return { dueAt: await requestRetry(platform, name, dueAtIn(dueAt), limits) };
+    case "/jobs/pause":
+    case "/jobs/resume":
+      await setPaused(platform, name, path === "/jobs/pause", limits);
+      return {};
+  }
+}
+
+function requestIn(body: string): JobRequest {
   try {
-    const { name } = JSON.parse(body);
+    const { name, dueAt } = JSON.parse(body);
     // Half of a surrogate pair has no encoding, so it would stand for another name.
-    if (typeof name === "string" && !/\p{Surrogate}/u.test(name)) return name;
+    if (typeof name === "string" && !/\p{Surrogate}/u.test(name)) return { name, dueAt };
   } catch {
     // The error below says what is expected.
   }
   throw new RpcError("invalid-argument", 'the body must name a schedule: { "name": "report" }');
+}
+
+function dueAtIn(given: unknown): number | undefined {
+  if (given === undefined || (typeof given === "number" && Number.isFinite(given))) return given;
+  throw new RpcError("invalid-argument", `dueAt must be in ms since 1970, got ${shown(given)}`);
 }

@@ -7,7 +7,8 @@ import type { WatchedServer } from "./watched-server.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
 /** Reads can be sent to another server if one doesn't answer. */
-export type ReadPath = "/v3/kv/range" | "/history" | "/keys";
+const READ_PATHS = ["/v3/kv/range", "/history", "/keys", "/jobs/history"] as const;
+export type ReadPath = (typeof READ_PATHS)[number];
 
 export type KvPath = ReadPath | JobPath | "/v3/kv/put" | "/v3/kv/deleterange";
 
@@ -77,7 +78,7 @@ export class ClusterClient {
 }
 
 export function isRead(path: KvPath): path is ReadPath {
-  return path === "/v3/kv/range" || path === "/history" || path === "/keys";
+  return READ_PATHS.some((one) => one === path);
 }
 
 function unknownOutcome({ address }: WatchedServer, cause: unknown): RpcError {

@@ -6,7 +6,7 @@ import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/i
 import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
 import { type Credentials, callAt, type Look, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
-import { actOnJob } from "../http/job-actions.ts";
+import { actOnJob, isJobPath } from "../http/job-actions.ts";
 import { readKeysRequest } from "../http/keys-request.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
@@ -81,8 +81,7 @@ export class PeerPorts {
     // With auth, this is refused. The calls of the client would pass by its certificate.
     if (this.#tls !== undefined) await this.#call(address, { call: "status" });
     const store = await this.#store(address);
-    if (path === "/jobs/run" || path === "/jobs/cancel")
-      return actOnJob(store, path, body, { signal });
+    if (isJobPath(path)) return actOnJob(store, path, body, { signal });
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
       return rangeBody({ ...answer, bytes: answer.kvs.length });

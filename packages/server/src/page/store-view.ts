@@ -1,6 +1,11 @@
 /** For the tables of the page: locks, leases, watchers and the machine of a whole cluster. */
 
-import { type MachineState, type StorePage, scheduleProblem } from "holdfast/internal";
+import {
+  type MachineState,
+  type StorePage,
+  scheduleProblem,
+  type WorkProblem,
+} from "holdfast/internal";
 import { RpcError } from "../service/rpc-error.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
@@ -32,9 +37,10 @@ export async function storeOf(servers: WatchedServers): Promise<StorePage> {
   });
   // A member before version 0.8 shows its schedules, but doesn't judge them.
   const { first = [], at = 0 } = newest.schedules ?? {};
+  const problems = newest.problems ?? first.flatMap((one) => scheduleProblem(one, at));
   return {
     ...newest,
-    problems: newest.problems ?? first.flatMap((one) => scheduleProblem(one, at)),
+    problems: [...problems, ...otherLosses(problems, all)],
     watcherCount: all.reduce((sum, { watcherCount }) => sum + watcherCount, 0),
     watchers: all.flatMap(({ watchers }) => watchers),
     machines: machines.sort((a, b) => a.id - b.id),
@@ -51,4 +57,12 @@ export async function machineOf(servers: WatchedServers): Promise<MachineState> 
     refusal ??= isOld ? "members show their state from version 0.4 on" : answer;
   }
   throw new RpcError("unavailable", refusal ?? NO_ANSWER);
+}
+
+/** A member that has restarted has forgotten its losses, and only the holder's may know of one. */
+function otherLosses(known: readonly WorkProblem[], pages: readonly StorePage[]): WorkProblem[] {
+  const isLoss = ({ state }: WorkProblem): boolean => state === "lost";
+  const names = new Set(known.filter(isLoss).map(({ name }) => name));
+  const losses = pages.flatMap(({ problems = [] }) => problems.filter(isLoss));
+  return losses.filter(({ name }) => !names.has(name) && names.add(name));
 }

@@ -1,0 +1,49 @@
+/** The dialog with the history of one schedule. */
+
+import { keyLabel, toBytes } from "./bytes.ts";
+import { NOTHING } from "./data-tables.ts";
+import { byId, setChildren, setText } from "./dom.ts";
+import type { JobHistories } from "./job-histories.ts";
+import { runTable, type Schedule } from "./run-bars.ts";
+import { barOf, fillTable } from "./table-cells.ts";
+
+const dialog = byId("job-history", HTMLDialogElement);
+const title = byId("runs-title", HTMLElement);
+const strip = byId("runs-strip", HTMLElement);
+const table = byId("runs", HTMLTableElement);
+const note = byId("runs-note", HTMLElement);
+const outcome = byId("runs-outcome", HTMLElement);
+
+const GONE = "This schedule is no longer among those that the page shows.";
+
+export class HistoryDialog {
+  #name: string | undefined;
+
+  /** `onClick` gets the clicks in its table. */
+  constructor(onClick: (event: MouseEvent, outcome: HTMLElement) => void) {
+    table.addEventListener("click", (event) => onClick(event, outcome));
+  }
+
+  /** Undefined while it is closed. */
+  get name(): string | undefined {
+    return dialog.open ? this.#name : undefined;
+  }
+
+  open(name: string): void {
+    this.#name = name;
+    setText(title, keyLabel(toBytes(name)));
+    setText(outcome, "");
+    fillTable(table, NOTHING);
+    dialog.showModal();
+  }
+
+  show(schedules: readonly Schedule[], { all, failure }: JobHistories): void {
+    if (this.name === undefined) return;
+    const schedule = schedules.find(({ name }) => name === this.name);
+    const history = all.get(this.name);
+    const content = schedule && history ? runTable(schedule, history.runs) : NOTHING;
+    setChildren(strip, history?.bars.map(barOf) ?? []);
+    setText(note, schedule === undefined ? GONE : failure || content.note);
+    fillTable(table, content);
+  }
+}
