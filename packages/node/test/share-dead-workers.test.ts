@@ -138,12 +138,13 @@ test("locks-18 a missing socket or a torn note proves nothing", { skip }, async 
 test("locks-18 the TTL counts from the last renewal, not from the grant", { skip }, async (t) => {
   const dir = tmpDir(t);
   await using member = await open({ dir, log: NO_LOG });
-  // Two hours pass in the worker while it holds its lock. Then it waits for its note to show that.
+  // Two hours pass in the worker while it holds its lock. The renewal of a short one notes that.
   const { child } = await worker(
     t,
     dir,
     `const { KERNEL } = await import(${JSON.stringify(moduleUrl("member/worker-notes"))});
     await cluster.lock("1", { ttlMs: ${HOUR_MS} });
+    await cluster.lock("short", { ttlMs: 5000 });
     const { uptimes } = KERNEL;
     await new Promise((done) => (KERNEL.uptimes = () => (done(), uptimes().map((ms) => ms + 72e5))))`,
   );
@@ -154,6 +155,29 @@ test("locks-18 the TTL counts from the last renewal, not from the grant", { skip
   await freeDeadWorkers(dir, port, true, { ...KERNEL, uptimes });
   await member.kv.put("after the revokes", "", PATIENT);
   assert.notEqual(await member.holder("1"), undefined);
+});
+
+test("a worker leaves its note alone while its member is silent", { skip }, async (t) => {
+  const dir = tmpDir(t);
+  const host = await worker(t, dir, "setInterval(() => {}, 1000)");
+  await using cluster = await share({ dir, log: NO_LOG });
+  const { signal } = await cluster.lock("a", { ttlMs: 5000 });
+  host.child.kill("SIGSTOP");
+  // Any answer that was on its way has arrived when a call has timed out.
+  await eventually("the member is silent", () =>
+    cluster.kv.get("a", { timeoutMs: 1000 }).then(
+      () => false,
+      () => true,
+    ),
+  );
+  const note = () =>
+    filesIn(dir).flatMap((name) =>
+      name.endsWith(".txt") ? readFileSync(join(dir, name), "utf8") : [],
+    );
+  const before = note();
+  await eventually("the lease has ended", () => signal.aborted);
+  assert.deepEqual([before.length, note()], [1, before]);
+  await kill(host.child);
 });
 
 test("a worker has files only from its first lease until it closes", { skip }, async (t) => {

@@ -22,6 +22,7 @@ export class LeaseKeeper {
   #timer: Timer | undefined;
   /** Fires when no lease is left. */
   #idle = new JoinedSignal();
+  #hasHadLease = false;
 
   constructor(platform: Platform) {
     this.#platform = platform;
@@ -33,7 +34,8 @@ export class LeaseKeeper {
   }
 
   add(lease: HeldLease): void {
-    this.#platform.onLeasesKept?.();
+    if (!this.#hasHadLease) this.#platform.onLeasesKept?.();
+    this.#hasHadLease = true;
     this.#leases.add(lease);
     if (this.#leases.size > 1) return;
     this.#idle = new JoinedSignal();
@@ -46,13 +48,16 @@ export class LeaseKeeper {
     this.#idle.fire();
   }
 
+  /** Call it with the answer to a grant or a renewal, before the lease learns of it (locks-18). */
+  answered(): void {
+    this.#platform.onLeasesKept?.();
+  }
+
   #tick(): void {
     const { clock, date } = this.#platform;
     // First, as listeners of a signal may release leases.
     this.#timer = clock.setTimer(CHECK_MS, () => this.#tick());
     const [steadyMs, dateMs] = [clock.now(), date()];
-    // After the clocks were read, as a renewal counts from that moment (locks-18).
-    this.#platform.onLeasesKept?.();
     const leases = [...this.#leases];
     for (const lease of leases) lease.tick(steadyMs, dateMs);
     if (!leases.some(({ periodsWaited }) => periodsWaited >= 1)) return;
@@ -68,7 +73,10 @@ export class LeaseKeeper {
     const options = hedged(this.#idle, hedgeMs);
     const verdict = this.#platform.store
       .execute({ kind: "lease-renew", runs: runsOf(leases) }, options)
-      .then(verdictOf)
+      .then((response) => {
+        this.answered();
+        return verdictOf(response);
+      })
       .catch(() => undefined);
     for (const lease of leases) void lease.renewing(this.#isAlive(lease, verdict));
   }
@@ -87,6 +95,7 @@ export class LeaseKeeper {
       this.#send(lease, (options) => store.execute({ kind: "lease-keep-alive", id }, options)),
       hasKey ?? this.#hasKey(lease),
     ]);
+    this.answered();
     return isOwn && renewed.kind === "lease-keep-alive" && renewed.ttl > 0;
   }
 

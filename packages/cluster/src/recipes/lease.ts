@@ -96,6 +96,7 @@ interface LeaseTerms {
     nextId(isTerm: boolean): bigint;
     add(lease: HeldLease): void;
     delete(lease: HeldLease): void;
+    answered(): void;
   };
   readonly revokes: Throttle;
   /** Called at most once, if the lease ends while its holder relies on it. */
@@ -304,10 +305,10 @@ export class HeldLease implements Lease {
 
   /** A revoke must not overtake a grant that is still on its way (locks-5). */
   requested(grant: Promise<CommandResponse>): void {
-    this.#mayExist = grant.then(
-      (response) => response.kind !== "txn" || response.succeeded,
-      mayHaveRun,
-    );
+    this.#mayExist = grant.then((response) => {
+      this.#terms.keeper.answered();
+      return response.kind !== "txn" || response.succeeded;
+    }, mayHaveRun);
   }
 
   /** The task has ended, and this write stores its outcome. */

@@ -45,7 +45,7 @@ const NOTE = ".txt";
 const LINE = /^(\d{15}) (\d{15}) (\S+) ([\da-f]{1,16}) (.+) ([\da-f]{32})\n$/;
 /** A note is written again once it is this old. */
 const REWRITE_MS = 300;
-/** A worker may have relied on its leases for this long after the time in its note. */
+/** A worker may have renewed its leases for this long after the time in its note. */
 const MARGIN_MS = 600;
 /** Scripts may keep crashing while one member runs for months. */
 const DEAD_MAX = 32;
@@ -91,7 +91,11 @@ export class WorkerNote {
     this.#kernel = kernel;
   }
 
-  /** Call it before a lease is granted or renewed. Never throws. */
+  /**
+   * See `Platform.onLeasesKept`. The write is synchronous, as a busy thread pool would leave the note
+   * outdated. It follows an answer of the member, so it doesn't wait for a frozen file system.
+   * Never throws.
+   */
   readonly touch = (): void => {
     if (this.#state === "unused") {
       this.#state = "used";
