@@ -129,8 +129,8 @@ async function openClient<S extends object, C extends object, Q extends object>(
       observe: (event) => clientLog.link(event),
     },
   );
-  const noteSchedule = scheduleNotes(members.toSorted().join());
-  return new ConnectedClient({ ...parts, platform: { ...parts.platform, noteSchedule } });
+  const shareTasks = scheduleNotes(members.toSorted().join());
+  return new ConnectedClient({ ...parts, platform: { ...parts.platform, shareTasks } });
 }
 
 /** Opens what a client runs on. `link` says how it finds its members. */

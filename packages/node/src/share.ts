@@ -113,7 +113,7 @@ async function openWorker<S extends object, C extends object, Q extends object>(
     },
   );
   const worker: Worker = new Worker(settings, parts.port, dialer, clientLog);
-  const client = new WorkerClient(parts, worker, settings.dir);
+  const client = new WorkerClient(parts, worker, settings);
   await worker.started().catch(async (error: unknown) => {
     await client.close().catch(() => {});
     throw error;
@@ -162,13 +162,16 @@ function clientTlsOf(settings: WorkerSettings): TlsOptions | undefined {
 class WorkerClient<S, C extends object, Q extends object> extends ConnectedClient<S, C, Q> {
   readonly #worker: Worker;
 
-  constructor(parts: ClientParts<S, C, Q>, worker: Worker, dir: string) {
+  constructor(parts: ClientParts<S, C, Q>, worker: Worker, settings: WorkerSettings) {
+    const { dir, discover, members = {} } = settings;
+    // Other members keep log time going, and would answer while this directory is frozen.
+    const isAlone = discover === undefined && Object.keys(members).length <= 1;
     const note = new WorkerNote(dir, parts.platform);
     const platform = {
       ...parts.platform,
       coworker: worker.coworker,
-      noteSchedule: scheduleNotes(dir),
-      onLeasesKept: note.touch,
+      shareTasks: scheduleNotes(dir),
+      ...(isAlone && { onLeasesKept: note.touch }),
     };
     const onLeaseLost = (id: bigint, name: string): void =>
       worker.failures.leaseLost(id, name, platform.holder);

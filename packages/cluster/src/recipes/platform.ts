@@ -29,15 +29,21 @@ export interface Platform {
   readonly observe?: Observe;
   /** Counts a lease that its holder has lost, for the metrics. Never throws. */
   readonly onLeaseLost?: (id: bigint, name: string) => void;
-  /** Called before each grant or renewal, and often while there are leases. Never throws. */
+  /**
+   * Called before the first lease is asked for, and with the answer to each grant or renewal,
+   * before a holder relies on it. Never throws.
+   */
   readonly onLeasesKept?: () => void;
   /** Set for a worker of `share`. */
   readonly coworker?: Coworker;
   /**
-   * Notes that this handle has the schedule until `ended` fires. Returns true if another handle of
-   * this process has it with different code.
+   * Shows the tasks of this handle's schedules to the other handles of this process, until `ended`
+   * fires. The result tells whether one of those has a schedule with different code.
    */
-  readonly noteSchedule?: (name: string, task: object, ended: Signal) => boolean;
+  readonly shareTasks?: (
+    tasksOf: (name: string) => readonly object[],
+    ended: Signal,
+  ) => (name: string, task: object) => boolean;
   readonly failures?: FailedCalls;
   /** Logs a routine event at the level `debug`. Never throws. */
   readonly debug?: (event: string, text: string) => void;

@@ -11,11 +11,12 @@ import { readKeys } from "../recipes/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
 import { isOfFailure, OLDER_FAILURES } from "./history.ts";
 import { HISTORY_KEYS, slotIn } from "./record-keys.ts";
+import type { Update } from "./record-swap.ts";
 
 type Key = Pick<KeyValue, "key" | "modRevision">;
 
 /** A row takes about 250 bytes, or 550 with a long error. */
-export const ROWS_MAX = 3000;
+const ROWS_MAX = 3000;
 /** Going well below the budget makes the extra log entries rare. */
 const ROWS_LEFT = 2400;
 /** The rows are counted at the first run of a process, and then after this many. */
@@ -26,10 +27,13 @@ const DELETES_MAX = 120;
 export class HistoryBudget {
   readonly #store: StorePort;
   readonly #closing: Signal;
+  readonly #countSchedules: () => number;
   #runsUntilCount = 0;
   #isBusy = false;
 
-  constructor(store: StorePort, closing: Signal) {
+  /** `countSchedules` returns how many schedules this process has. */
+  constructor(store: StorePort, closing: Signal, countSchedules: () => number) {
+    this.#countSchedules = countSchedules;
     this.#store = store;
     this.#closing = closing;
   }
@@ -45,6 +49,15 @@ export class HistoryBudget {
       .then(() => {
         this.#isBusy = false;
       });
+  }
+
+  /**
+   * If the budget hasn't even one row for each schedule, that of a success would only be deleted
+   * again. The record itself still tells of the last run.
+   */
+  fitted(update: Update): Update {
+    if (this.#countSchedules() <= ROWS_MAX) return update;
+    return { record: update.record, rows: update.rows?.filter(({ slot }) => isOfFailure(slot)) };
   }
 
   async #shorten(): Promise<void> {
@@ -63,7 +76,7 @@ export class HistoryBudget {
 }
 
 /** The rows that should stay longest come first. */
-export function byWorth(rows: readonly Key[]): Key[] {
+function byWorth(rows: readonly Key[]): Key[] {
   const counts = new Map<string, { failures: number; others: number }>();
   // One write may have a failure that version 0.8 has left, and its retry, whose key is higher.
   const newestFirst = rows.toSorted(

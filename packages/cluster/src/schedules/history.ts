@@ -46,7 +46,7 @@ interface Row extends PastRun {
 }
 
 /** The newest rows are shown whatever their outcome, and of the older ones only failures. */
-export const NEWEST_ROWS = 30;
+const NEWEST_ROWS = 30;
 export const OLDER_FAILURES = 10;
 
 /** A slot is the letter of its ring and a number. */

@@ -35,7 +35,7 @@ export class Planner {
   /** The `after` of the last record that had the plan of this process. */
   #plannedAfter: number | undefined;
   /** The `resumedAt` of the record, and that time as far as this process's clock can confirm it. */
-  #resumed: { readonly stored?: number | undefined; readonly at: number } = { at: -NEVER };
+  #resumed: { readonly stored: number; readonly at: number } | undefined;
 
   constructor(timetable: Timetable, policy: Policy, now: number) {
     this.#timetable = timetable;
@@ -48,8 +48,9 @@ export class Planner {
     const isReset = (record?.after ?? -NEVER) < (this.#seenAfter ?? -NEVER);
     this.#seenAfter = record?.after;
     const stored = record?.resumedAt;
-    if (stored !== this.#resumed.stored || this.#resumed.at > now)
-      this.#resumed = { stored, at: Math.min(stored ?? -NEVER, now) };
+    if (stored === undefined) this.#resumed = undefined;
+    else if (stored !== this.#resumed?.stored || this.#resumed.at > now)
+      this.#resumed = { stored, at: Math.min(stored, now) };
     if (!isReset && this.#from <= now) return;
     this.#from = now;
     this.#plannedAfter = undefined;
@@ -178,7 +179,7 @@ export class Planner {
     if (missed !== "none") return this.#owedSince(record);
     // What "none" skips doesn't move `after`, as another process may be about to run it.
     const tooLate = now - ttlMs - SLACK_MS - this.queuedMs;
-    return Math.max(record.after, this.#from, this.#resumed.at, tooLate);
+    return Math.max(record.after, this.#from, this.#resumed?.at ?? tooLate, tooLate);
   }
 
   #owedSince(record: ScheduleRecord): number {

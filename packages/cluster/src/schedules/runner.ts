@@ -50,6 +50,8 @@ export interface RunnerHost {
 export interface ScheduleParts {
   readonly name: string;
   readonly task: (run: ScheduledRun) => unknown;
+  /** The user's function, which `task` wraps. */
+  readonly code: object;
   readonly policy: Policy;
   readonly planner: Planner;
   /** Fires with the signal in the options. */
@@ -297,11 +299,11 @@ export class Runner {
    * Needs no lease, as long as no other attempt has begun. If one has, it may be about to call its
    * task, so a success is stored only in this process's next turn (schedules-2).
    */
-  async #end(lease: HeldLease, change: Change): Promise<void> {
+  async #end(lease: HeldLease, change: (record: ScheduleRecord) => Update): Promise<void> {
     const isOwn = ({ run }: ScheduleRecord): boolean =>
       run?.token === lease.token && run.retryAt === undefined;
     const write = this.#copy.update(
-      (record) => (isOwn(record) ? change(record) : undefined),
+      (record) => (isOwn(record) ? this.#host.budget.fitted(change(record)) : undefined),
       this.#host.leases.stopped,
     );
     lease.writesLast(write);

@@ -90,6 +90,10 @@ export class Schedule {
     this.#runner = new Runner(host, parts, this.copy);
   }
 
+  get code(): object {
+    return this.#parts.code;
+  }
+
   /** The copy may have missed a change. */
   reread(): void {
     this.#mustRead = true;

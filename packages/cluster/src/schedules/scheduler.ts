@@ -47,12 +47,13 @@ export class Scheduler implements ScheduleHost {
   /** The date minus the steady time, when all timers were last set. */
   #offsetMs = 0;
   #word = 0;
+  #differsElsewhere: ((name: string, code: object) => boolean) | undefined;
 
   constructor(platform: Platform, leases: OwnedLeases) {
     this.platform = platform;
     this.leases = leases;
     this.log = new ScheduleLog(platform, leases.log);
-    this.budget = new HistoryBudget(platform.store, leases.closing);
+    this.budget = new HistoryBudget(platform.store, leases.closing, () => this.#byName.size);
     this.turns = new Turns(platform.clock);
     this.starts = new StartQueue(platform.clock, this.draw);
   }
@@ -81,10 +82,10 @@ export class Scheduler implements ScheduleHost {
     const signal = options.signal && this.#sharedSignal(options.signal);
     const unwanted = new JoinedSignal(signal, this.leases.closing);
     const planner = new Planner(timetable, policy, now);
-    const schedule = new Schedule(this, { name, task, policy, planner, signal, unwanted });
+    const schedule = new Schedule(this, { name, task, code, policy, planner, signal, unwanted });
     this.#byName.set(name, [...this.named(name), schedule]);
     unwanted.addEventListener("abort", () => this.#delete(name, schedule));
-    if (this.platform.noteSchedule?.(name, code, unwanted) === true) this.log.inTwoHandles(name);
+    if (this.#differsElsewhere?.(name, code) === true) this.log.inTwoHandles(name);
     this.platform.coworker?.declare(name, this);
     schedule.wake();
   }
@@ -125,6 +126,8 @@ export class Scheduler implements ScheduleHost {
       this.#word = Number(BigInt.asUintN(32, drawn));
     }
     this.#idle = new JoinedSignal();
+    const tasksOf = (name: string): object[] => this.named(name).map(({ code }) => code);
+    this.#differsElsewhere = this.platform.shareTasks?.(tasksOf, this.#idle);
     void this.#follow(this.#idle);
     void this.#pollClock(this.#idle);
   }

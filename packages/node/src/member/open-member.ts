@@ -172,7 +172,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
 
 function platformIn(dir: string): ReturnType<typeof systemPlatform> {
   // A `dir` that isn't text gets its own error later.
-  return { ...systemPlatform(), noteSchedule: scheduleNotes(resolve(String(dir))) };
+  return { ...systemPlatform(), shareTasks: scheduleNotes(resolve(String(dir))) };
 }
 
 /** The member works without the socket in its directory. */

@@ -5,34 +5,34 @@
 
 import type { Platform } from "@holdfast/cluster/internal";
 
-interface Declaration {
-  readonly handle: object;
-  readonly task: object;
-}
+/** Returns the tasks that a handle has for a name. */
+type Tasks = (name: string) => readonly object[];
 
 /** A hot reload may evaluate this module again too, so the table belongs to the global object. */
-const TABLE = Symbol.for("holdfast.declaredSchedules");
+const TABLE = Symbol.for("holdfast.scheduleTasks");
 
 /**
- * The `noteSchedule` of one handle. `cluster` is its directory, or the addresses that it connects
+ * The `shareTasks` of one handle. `cluster` is its directory, or the addresses that it connects
  * to. So the members that a test opens in one process are never compared with each other.
  */
-export function scheduleNotes(cluster: string): NonNullable<Platform["noteSchedule"]> {
-  const handle = {};
-  return (name, task, ended) => {
-    const shared: { [TABLE]?: Map<string, Set<Declaration>> } = Object(globalThis);
+export function scheduleNotes(cluster: string): NonNullable<Platform["shareTasks"]> {
+  return (own, ended) => {
+    const shared: { [TABLE]?: Map<string, Set<Tasks>> } = Object(globalThis);
     shared[TABLE] ??= new Map();
-    const [table, key, own] = [shared[TABLE], JSON.stringify([cluster, name]), { handle, task }];
-    const all = table.get(key) ?? new Set();
-    table.set(key, all.add(own));
+    const table = shared[TABLE];
+    const handles = table.get(cluster) ?? new Set();
+    table.set(cluster, handles.add(own));
     ended.addEventListener("abort", () => {
-      all.delete(own);
-      if (all.size === 0) table.delete(key);
+      handles.delete(own);
+      if (handles.size === 0) table.delete(cluster);
     });
-    return [...all].some((one) => one.handle !== handle && codeOf(one) !== codeOf(own));
+    return (name, task) => {
+      const others = [...handles].flatMap((tasks) => (tasks === own ? [] : tasks(name)));
+      return others.some((one) => codeOf(one) !== codeOf(task));
+    };
   };
 }
 
-function codeOf({ task }: Declaration): string {
+function codeOf(task: object): string {
   return Function.prototype.toString.call(task);
 }

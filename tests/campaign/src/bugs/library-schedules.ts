@@ -279,7 +279,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   historyBug(
     "resume-runs-a-missed-time",
     'At the end of a pause, a schedule with missed: "none" runs the last time of the pause',
-    ["schedules/planner", "this.#resumed.at, tooLate", "tooLate"],
+    ["schedules/planner", "this.#resumed?.at ?? tooLate, tooLate", "tooLate"],
     "pause: missed decides",
   ),
   bug(

@@ -1,6 +1,6 @@
 /**
- * A run of the recipe `history`: a schedule whose task fails and overruns, among workers and members
- * that crash, pause and are cut off. An operator reads its history, retries runs and pauses it.
+ * A run of the recipe `history`: a schedule whose task fails and overruns, while workers and
+ * members crash, pause and are cut off. An operator reads its history, retries runs and pauses it.
  */
 
 import { PATIENT, type Setting } from "../checks/checker.ts";

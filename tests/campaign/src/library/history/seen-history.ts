@@ -1,4 +1,4 @@
-/** Collects all rows that `schedules.history` has shown, and holds them against the task's calls. */
+/** Collects the rows that `schedules.history` has shown, and checks them against the calls. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { PastRun } from "@holdfast/cluster";
