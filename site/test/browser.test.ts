@@ -101,8 +101,8 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
 
     await page.getByRole("switch").first().click();
     await page.locator("html.dark").waitFor();
-    assert.ok(await page.locator("img.dark-only").isVisible());
-    assert.ok(await page.locator("img.light-only").isHidden());
+    assert.equal(await page.locator("img.dark-only:visible").count(), 2);
+    assert.equal(await page.locator("img.light-only:visible").count(), 0);
     await visit("changelog.html");
     assert.equal(await background(), "rgb(18, 19, 20)");
   });
