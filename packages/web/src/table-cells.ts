@@ -3,6 +3,9 @@
 import { make, setChildren, setVariable } from "./dom.ts";
 import type { ActionCell, Bar, Cell, StripCell, Table } from "./table.ts";
 
+/** A table has up to 4,000 bars, and few of them change from one refresh to the next. */
+const strips = new WeakMap<readonly Bar[], HTMLElement>();
+
 export function fillTable(element: HTMLTableElement, { heads, rows }: Table): void {
   const focused = element.contains(document.activeElement) ? document.activeElement : null;
   const head = element.createTHead();
@@ -38,11 +41,15 @@ function refocus(table: HTMLTableElement, { job, action, dueAt }: DOMStringMap):
 }
 
 function stripOf({ job, bars }: StripCell): HTMLElement {
+  const known = strips.get(bars);
+  if (known !== undefined) return known;
   const failures = bars.filter(({ kind }) => kind === "failed").length;
   const label = failures > 0 ? `History, ${failures} failed` : "History";
   const target = { "data-job": job, "data-action": "history", "aria-label": label };
   const strip = make("button", { type: "button", class: "bars", ...target }, ...bars.map(barOf));
-  return make("td", { class: "runs" }, strip);
+  const cell = make("td", { class: "runs" }, strip);
+  strips.set(bars, cell);
+  return cell;
 }
 
 function actionsOf({ job, buttons }: ActionCell): HTMLElement {

@@ -118,7 +118,7 @@ export class Inspector {
     const { node, store, application } = this.#parts;
     store.quarantine.store.check();
     const page = await inspectStore(store, this.watchers, () => node.logTimeMs);
-    const schedules = await store.turns.run(() => this.#schedules.pick(store.local, Date.now()));
+    const schedules = await this.#schedules.pickInTurns(store.local, store.turns);
     const failures = [...application.failures.values()];
     return {
       ...page,

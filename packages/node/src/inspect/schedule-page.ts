@@ -9,6 +9,7 @@ import {
   type ScheduleRecord,
   scheduleName,
   scheduleStatus,
+  type Turns,
 } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
 import { performance } from "../system/performance.ts";
@@ -38,6 +39,8 @@ const SHOWN_MAX = 100;
 const PAGE_KEYS = 250;
 /** `metrics()` can't wait for a later turn, so a longer search goes on at the next call. */
 const SEARCH_MS = 50;
+/** The page searches for as long, but in slices. */
+const SLICE_MS = 10;
 
 /** Picks the schedules to show: those in trouble first, then paused ones, then by their names. */
 export class SchedulePicker {
@@ -45,6 +48,14 @@ export class SchedulePicker {
   #shown: readonly Uint8Array[] = [];
   /** Where the search goes on. */
   #from = RECORD_KEYS.key;
+
+  /** Like `pick`, and lets other work run in between. */
+  async pickInTurns(store: Store, turns: Turns): Promise<SchedulesPage> {
+    for (let leftMs = SEARCH_MS - SLICE_MS; ; leftMs -= SLICE_MS) {
+      const page = await turns.run(() => this.pick(store, Date.now(), SLICE_MS));
+      if (leftMs <= 0 || this.#from === RECORD_KEYS.key) return page;
+    }
+  }
 
   /** From the local store, which may be old. */
   pick(store: Store, now: number, searchMs: number = SEARCH_MS): SchedulesPage {
