@@ -2,7 +2,7 @@
 
 import { pauseInRange } from "@holdfast/replica/internal";
 import { lastRunIn, pastRunOf, runWrite, stretchWrite } from "./history.ts";
-import type { EndedRun, Run, RunStop, ScheduleRecord } from "./record.ts";
+import type { Run, RunStop, ScheduleRecord } from "./record.ts";
 import { shortened, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
@@ -57,23 +57,28 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
   const { now: endedAt, message, stoppedBy } = ending;
   const hasFailed = message !== undefined;
   const nth = record.runs + 1;
-  const own: EndedRun = { dueAt, beganAt, endedAt, attempts, hasFailed, nth, stoppedBy };
+  const where = hasFailed ? holder : undefined;
+  const own = { dueAt, beganAt, endedAt, attempts, hasFailed, holder: where, nth, stoppedBy };
   const before = record.last && { nth: record.runs, ...record.last };
   const isOlder = isRetry === true && before !== undefined && before.dueAt !== dueAt;
   const next: ScheduleRecord = {
     ...record,
     run: undefined,
-    last: isOlder ? before : { ...own, holder: hasFailed ? holder : undefined },
+    last: isOlder ? before : own,
     error: hasFailed ? errorOf(message, endedAt) : record.error,
     runs: nth,
     failedRuns: record.failedRuns + Number(hasFailed),
-    ...(isRetry === true && !hasFailed && { goodRetries: (record.goodRetries ?? 0) + 1 }),
+    goodRetries: isRetry && !hasFailed ? (record.goodRetries ?? 0) + 1 : record.goodRetries,
   };
   const error = hasFailed || run.failures > 0 ? next.error?.message : undefined;
-  const row = pastRunOf({ ...own, outcome: hasFailed ? "failed" : "ok", holder, error, isRetry });
+  const outcome = hasFailed ? "failed" : "ok";
+  const row = { dueAt, outcome, beganAt, endedAt, attempts, holder, error, stoppedBy, isRetry };
   // A process of version 0.8 has ended the run before, and has written no row for it.
   const missing = record.last?.nth === undefined ? lastRunIn(record) : undefined;
-  const rows = [...(missing === undefined ? [] : [runWrite(record, missing)]), runWrite(next, row)];
+  const rows = [
+    ...(missing === undefined ? [] : [runWrite(record, missing)]),
+    runWrite(next, pastRunOf(row)),
+  ];
   return { record: next, rows };
 }
 

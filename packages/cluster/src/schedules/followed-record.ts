@@ -27,6 +27,11 @@ export class FollowedRecord {
     return this.#stored.record;
   }
 
+  /** The revision of the store that the copy is of. */
+  get revision(): number {
+    return this.#stored.revision;
+  }
+
   /** Answers and events may overtake each other, so an older state is ignored. */
   take(stored: Stored): void {
     const { revision, version } = this.#stored;

@@ -129,10 +129,16 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
     for (const plan of plans) numbers.push(plan.since, plan.next);
     if (run !== undefined) numbers.push(run.dueAt, run.attempts, run.failures, run.retryAt ?? 0);
     const { retries = [], skipped, pausedAt, resumedAt, goodRetries, skips } = record;
-    numbers.push(...retries, pausedAt ?? 0, resumedAt ?? 0, goodRetries ?? 0, skips ?? 0);
+    for (const dueAt of retries) numbers.push(dueAt);
+    numbers.push(pausedAt ?? 0, resumedAt ?? 0, goodRetries ?? 0, skips ?? 0);
     if (skipped !== undefined) numbers.push(skipped.from, skipped.to);
     const hasParts = [last, error].every((part) => part === undefined || isRecord(part));
-    return hasParts && Array.isArray(plans) && numbers.every(Number.isFinite) ? record : undefined;
+    return hasParts &&
+      Array.isArray(plans) &&
+      Array.isArray(retries) &&
+      numbers.every(Number.isFinite)
+      ? record
+      : undefined;
   } catch {
     return undefined;
   }

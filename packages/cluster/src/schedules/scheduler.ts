@@ -183,6 +183,8 @@ export class Scheduler implements ScheduleHost {
     for (const { type, kv } of events) {
       this.turns.schedule(() => {
         for (const { copy } of this.named(scheduleName(kv.key))) {
+          // The process that has written a record has it already, and decoding it takes time.
+          if (kv.modRevision <= copy.revision) continue;
           copy.take(storedIn(type === "delete" ? undefined : kv, kv.modRevision));
         }
       });
