@@ -194,6 +194,16 @@ test("a body over the limit is rejected with 400 and the connection stays open",
   );
 });
 
+test("the routes of jobs say that there is no leader, as those of keys do", async () => {
+  await withApi(async ({ node, post }) => {
+    node.failure = new NotCommittedError("no-leader", "?");
+    for (const call of ["run", "history", "retry", "pause"]) {
+      const { status, body } = await post(`/jobs/${call}`, { name: "report" });
+      assert.deepEqual([status, Object(body).message], [503, "etcdserver: no leader"], call);
+    }
+  });
+});
+
 test("health is 200 while the node is ready, otherwise 503 with the reason", async () => {
   await withApi(async ({ node, url }) => {
     const health = async (): Promise<[number, unknown]> => {

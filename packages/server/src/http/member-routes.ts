@@ -3,7 +3,7 @@
 import type { Caller } from "@holdfast/kv";
 import { RANGE_REQUEST } from "@holdfast/kv/internal";
 import type { KvService } from "../service/kv-service.ts";
-import { storeError } from "../service/rpc-error.ts";
+import { rpcError, storeError } from "../service/rpc-error.ts";
 import { eventStream } from "./event-stream.ts";
 import { healthRoutes } from "./health-routes.ts";
 import { actOnJob, JOB_PATHS } from "./job-actions.ts";
@@ -42,7 +42,9 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
         method: "POST",
         handle: async (body, { signal }) => ({
           status: 200,
-          body: await actOnJob(service.store, path, body, { signal }),
+          body: await actOnJob(service.store, path, body, { signal }).catch((cause: unknown) =>
+            Promise.reject(rpcError(cause)),
+          ),
         }),
       },
     ]),
