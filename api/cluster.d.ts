@@ -221,6 +221,20 @@ export interface OnceOptions extends LockOptions {
 
 export type Output<F> = F extends (...all: never[]) => infer R ? R : never;
 
+export interface PastRun {
+    readonly dueAt: number;
+    readonly outcome: "ok" | "failed" | "skipped";
+    readonly beganAt: number | null;
+    readonly endedAt: number | null;
+    readonly attempts: number;
+    readonly holder: string | null;
+    readonly error: string | null;
+    readonly lastDueAt?: number;
+    readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+    readonly isRetry?: boolean;
+    readonly succeededAt?: number;
+}
+
 export class Refused extends Error {
     readonly code: string;
     readonly statusCode: number;
@@ -260,6 +274,8 @@ export interface ScheduleStatus {
     } | null;
     readonly runs: number;
     readonly failedRuns: number;
+    readonly pausedAt?: number;
+    readonly retries?: readonly number[];
 }
 
 export type ScheduleTimes = {
@@ -278,6 +294,10 @@ export class Schedules {
     #private;
     constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher);
     list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
+    history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]>;
+    retry(...args: [name: string, options?: RetryOptions]): Promise<number>;
+    pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
+    resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
@@ -378,6 +398,10 @@ interface Purpose {
     readonly isState?: boolean;
     readonly isPlain?: boolean;
     readonly depthMax?: number;
+}
+
+interface RetryOptions extends KvCallOptions {
+    readonly dueAt?: number | CalendarDate | undefined;
 }
 
 interface Schema {

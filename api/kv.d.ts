@@ -287,6 +287,7 @@ export class Store {
     get spareSlabs(): Versions["spares"];
     bytesOf(key: Uint8Array): number;
     get lockBytes(): number;
+    get optionalBytes(): number;
     lockBytesOf(key: Uint8Array): number;
     get historyBytes(): number;
     compactionLeaving(bytes: number): number | undefined;
@@ -635,6 +636,7 @@ interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
     readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
+    readonly isOptionalKey?: (key: Uint8Array) => boolean;
 }
 
 interface LeaseRenewRequest {

@@ -395,8 +395,8 @@ class Inspector {
     machine(): MachineState;
     state(request: OperatorRequest): AsyncIterable<StateChunk>;
     names(request: OperatorRequest): Promise<MachineNames>;
-    schedules(): readonly ScheduleStatus[];
-    problems(schedules?: readonly ScheduleStatus[]): readonly WorkProblem[];
+    schedules(): readonly ShownSchedule[];
+    problems(): readonly WorkNote[];
     lockAges(prefix: string): LockAges;
     keys(key: Uint8Array, rangeEnd: Uint8Array, hidesLocks?: boolean): Promise<KeysPage>;
     history(key: Uint8Array): Promise<HistoryPage>;
@@ -582,6 +582,8 @@ interface SchedulesPage {
 
 interface ShownSchedule extends ScheduleStatus {
     readonly failedOn?: string;
+    readonly lastRunMs?: number;
+    readonly skips?: number;
 }
 
 interface SnapshotProgress {
@@ -673,6 +675,10 @@ interface WatcherPage {
     readonly client: string;
     readonly events: number;
     readonly behind: number;
+}
+
+interface WorkNote extends Omit<WorkProblem, "state"> {
+    readonly state: WorkProblem["state"] | "paused";
 }
 
 interface WorkProblem {
