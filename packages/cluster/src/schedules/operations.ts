@@ -11,11 +11,12 @@ import type { Platform } from "../recipes/platform.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
+import type { CalendarDate } from "./dates.ts";
 import type { Change } from "./followed-record.ts";
 import { type PastRun, readHistory } from "./history.ts";
 import { holderKey, readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
 import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "./record-keys.ts";
-import { dueAtOf, type RetryOptions, requestRetry } from "./retries.ts";
+import { dueAtOf, requestRetry } from "./retries.ts";
 import {
   cancelRun,
   noSuchSchedule,
@@ -27,6 +28,12 @@ import {
 import type { Schedule } from "./schedule.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
+
+/** Options of `schedules.retry`. */
+interface RetryOptions extends KvCallOptions {
+  /** A failed time from the history, as a date or in ms since 1970. Default: the last failure. */
+  readonly dueAt?: number | CalendarDate | undefined;
+}
 
 /** Records that are read, and perhaps written, at a time. Each page has the whole `timeoutMs`. */
 const PAGE_KEYS = 250;
@@ -108,7 +115,7 @@ export class Schedules {
    */
   retry(...args: [name: string, options?: RetryOptions]): Promise<number> {
     const retry = (name: string, limits: Deadline): Promise<number> =>
-      requestRetry(this.#platform, name, dueAtOf(args[1]), limits);
+      requestRetry(this.#platform, name, dueAtOf(args[1]?.dueAt), limits);
     return this.#callOn("schedules.retry", args, retry, "dueAt");
   }
 

@@ -6,24 +6,17 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { Refused } from "../errors.ts";
-import type { KvCallOptions } from "../handle/kv-types.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../recipes/platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { type CalendarDate, dateOf, utc } from "./dates.ts";
+import { dateOf, utc } from "./dates.ts";
 import { type PastRun, readHistory } from "./history.ts";
 import type { ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
-/** Options of `schedules.retry`. */
-export interface RetryOptions extends KvCallOptions {
-  /** A failed time from the history, as a date or in ms since 1970. Default: the last failure. */
-  readonly dueAt?: number | CalendarDate | undefined;
-}
-
 /** Throws `ConfigError`. */
-export function dueAtOf({ dueAt }: RetryOptions = {}): number | undefined {
+export function dueAtOf(dueAt: unknown): number | undefined {
   if (dueAt === undefined) return undefined;
   // Also a date from another realm.
   const ms = typeof Object(dueAt).getTime === "function" ? Number(dueAt) : dueAt;

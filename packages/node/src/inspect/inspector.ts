@@ -8,6 +8,7 @@ import type { ApplicationHost } from "../member/application-host.ts";
 import type { ClusterMembers } from "../member/members.ts";
 import type { EventLog, NumberedEvent } from "../observing/event-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
+import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { summaryOf } from "../observing/status-summary.ts";
 import { setImmediate } from "../system/timers.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
@@ -17,13 +18,7 @@ import { type LockAges, LockMonitor } from "./lock-monitor.ts";
 import { type MachineNames, readNames, readState, type StateChunk } from "./machine-reader.ts";
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
-import {
-  pauseNote,
-  type ShownSchedule,
-  scheduleProblem,
-  type WorkNote,
-  type WorkProblem,
-} from "./problems.ts";
+import { pauseNote, scheduleProblem, type WorkNote, type WorkProblem } from "./problems.ts";
 import { SchedulePicker } from "./schedule-page.ts";
 import type {
   MachineStatus,

@@ -3,6 +3,7 @@
 import type { ScheduleStatus } from "@holdfast/cluster";
 import { type SeenName, shown, waitedMs } from "@holdfast/cluster/internal";
 import { duration } from "../observing/sentences.ts";
+import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { shortText } from "./outline.ts";
 
 /** "The job mail is failing" is made of `kind`, `name` and `state`. */
@@ -17,16 +18,6 @@ export interface WorkProblem {
 /** A line of `holdfast status`. A pause is not a problem, so the page's headline never has it. */
 export interface WorkNote extends Omit<WorkProblem, "state"> {
   readonly state: WorkProblem["state"] | "paused";
-}
-
-/** A schedule with more facts from its record, as far as the record has them. */
-export interface ShownSchedule extends ScheduleStatus {
-  /** The process in which its last run has failed. */
-  readonly failedOn?: string;
-  /** The time from the first attempt of its last run to the end. */
-  readonly lastRunMs?: number;
-  /** How many stretches of times were left out. */
-  readonly skips?: number;
 }
 
 /** A run that has just begun isn't what has made its schedule late. */

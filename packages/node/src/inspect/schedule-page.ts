@@ -12,8 +12,9 @@ import {
   type Turns,
 } from "@holdfast/cluster/internal";
 import type { MemberStore } from "@holdfast/member/internal";
+import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { performance } from "../system/performance.ts";
-import { isFailing, type ShownSchedule } from "./problems.ts";
+import { isFailing } from "./problems.ts";
 
 type Store = MemberStore["local"];
 

@@ -2,8 +2,8 @@
 
 import { Hash } from "@holdfast/cluster/internal";
 import { shortText } from "../inspect/outline.ts";
-import type { ShownSchedule } from "../inspect/problems.ts";
 import { familyText, type Sample } from "./exposition.ts";
+import type { ShownSchedule } from "./shown-schedule.ts";
 
 type Metric = readonly [help: string, read: (one: ShownSchedule) => number | undefined];
 

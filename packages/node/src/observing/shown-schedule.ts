@@ -1,0 +1,13 @@
+/** What the metrics, `holdfast status` and the live page know of a schedule. */
+
+import type { ScheduleStatus } from "@holdfast/cluster";
+
+/** A schedule with more facts from its record, as far as the record has them. */
+export interface ShownSchedule extends ScheduleStatus {
+  /** The process in which its last run has failed. */
+  readonly failedOn?: string;
+  /** The time from the first attempt of its last run to the end. */
+  readonly lastRunMs?: number;
+  /** How many stretches of times were left out. */
+  readonly skips?: number;
+}
