@@ -206,7 +206,7 @@ test("the history has skipped times, and retry takes a time in each form that is
     assert.deepEqual([code, /TIME must be a due time/.test(stderr)], [2, true], time);
   }
   assert.match((await jobs("retry", "a b", `${from}`)).stderr, /^[^\n]* was left out[^\n]*\n$/);
-  assert.match((await jobs("retry", "a b", `${dueAt + 1}`)).stderr, /There is no run for/);
+  assert.match((await jobs("retry", "a b", `${dueAt + 1}`)).stderr, /isn.t in its history/);
   assert.deepEqual(seen, [dueAt, dueAt, dueAt, dueAt]);
 });
 

@@ -1,6 +1,7 @@
 /** The history of a schedule, and an operator's retries and pauses. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { machine, type ScheduledRun, type ScheduleOptions } from "@holdfast/cluster";
 import { type TestClient, testCluster } from "@holdfast/sim";
@@ -229,12 +230,52 @@ test("a retry waits for the current run, and a pause lets that run use its attem
 test("a retry of a run that waits for its next attempt makes that attempt now", async () => {
   await using cluster = await testCluster({ date: 0 });
   const { broken, calls } = billing(cluster, { attempts: 2, retryMs: 50_000 });
-  broken.add(1);
-  await cluster.advance(MINUTE + 1000);
+  broken.add(1).add(3);
+  await cluster.advance(3 * MINUTE + 1000);
   broken.clear();
-  assert.equal(await cluster.schedules.retry("bill"), MINUTE);
+  assert.equal(await cluster.schedules.retry("bill"), 3 * MINUTE);
   await cluster.advance(1000);
-  assert.deepEqual([calls, await outcomes(cluster)], [[1, 1], ["1 ok"]]);
+  assert.deepEqual(calls, [1, 1, 2, 3, 3]);
+});
+
+test("a time in its first attempt can't be retried", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  cluster.schedule("bill", EACH_MINUTE, ({ signal }) => once(signal, "abort"));
+  await cluster.advance(MINUTE + 1000);
+  await assert.rejects(cluster.schedules.retry("bill", { dueAt: MINUTE }), /is in progress/);
+});
+
+test("the rows of retries don't displace the failures that still need one", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const { broken, calls } = billing(cluster);
+  for (const minute of minutes(1, 40)) broken.add(minute);
+  await cluster.advance(40 * MINUTE);
+  broken.clear();
+  for (const _ of minutes(1, 40)) {
+    await cluster.schedules.retry("bill");
+    await cluster.advance(1000);
+  }
+  assert.deepEqual(calls.slice(40), minutes(1, 40).reverse());
+});
+
+test("a rule that throws for the past doesn't stop a schedule that leaves the past out", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  let knownFrom = 0;
+  const nextRun = (after: Date) => {
+    if (+after < knownFrom) throw new Error("The calendar has dropped that day");
+    return new Date(+after - (+after % MINUTE) + MINUTE);
+  };
+  const first = cluster.connect();
+  first.schedule("bill", { nextRun }, () => {}, { missed: "none" });
+  await cluster.advance(1.5 * MINUTE);
+  await cluster.schedules.pause("bill");
+  await cluster.advance(10 * MINUTE);
+  knownFrom = 10 * MINUTE;
+  await cluster.schedules.resume("bill");
+  await cluster.advance(MINUTE);
+  const [newest, stretch] = await cluster.schedules.history("bill");
+  const seen = [newest?.dueAt, stretch?.outcome, stretch?.dueAt];
+  assert.deepEqual(seen, [12 * MINUTE, "skipped", 2 * MINUTE]);
 });
 
 test("an unknown name or time, or nothing to retry, is refused with a sentence", async () => {
@@ -257,7 +298,7 @@ test("an unknown name or time, or nothing to retry, is refused with a sentence",
     [undefined, /^The schedule "bill" has no failed run to retry/],
     [MINUTE, /^The run for 1970-01-01T00:01:00.000Z of the schedule "bill" has succeeded/],
     [3 * MINUTE, /was left out, and only a failed one can be retried$/],
-    [5, /^There is no run for 1970-01-01T00:00:00.005Z .* holdfast jobs history/],
+    [5, /^The run for 1970-01-01T00:00:00.005Z .* isn't in its history: holdfast jobs history/],
   ] as const) {
     await assert.rejects(schedules.retry("bill", { dueAt }), { name: "Refused", message });
   }

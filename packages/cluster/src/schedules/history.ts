@@ -124,7 +124,16 @@ export function historyOf(
   rows.sort((one, other) => other.place - one.place);
   const runs = markSuccesses(moveStretchesBack(rows));
   const older = runs.slice(NEWEST_ROWS).filter(({ outcome }) => outcome === "failed");
-  return [...runs.slice(0, NEWEST_ROWS), ...older.slice(0, OLDER_FAILURES)];
+  // Otherwise the rows of an operator's retries would displace the times that still need one.
+  const isWanted = (run: PastRun): boolean =>
+    isOpenFailure(run) && runs.find(({ dueAt }) => dueAt === run.dueAt) === run;
+  const ranked = [...older.filter(isWanted), ...older.filter((run) => !isWanted(run))];
+  const kept = ranked.slice(0, OLDER_FAILURES);
+  return [...runs.slice(0, NEWEST_ROWS), ...older.filter((run) => kept.includes(run))];
+}
+
+export function isOpenFailure({ outcome, succeededAt }: PastRun): boolean {
+  return outcome === "failed" && succeededAt === undefined;
 }
 
 /** The row of the last run may have given way, or a process of version 0.8 has written none. */

@@ -157,9 +157,11 @@ export class Planner {
   /** Notes that the times up to `end` are left out. Undefined if there are none. */
   #withSkipped(record: ScheduleRecord, end: number): ScheduleRecord | undefined {
     const noted = notedStretch(record);
-    const from = Math.min(noted?.from ?? NEVER, this.#firstOwed(record));
+    const planned = record.next !== null && record.next > record.after ? record.next : NEVER;
+    const owed = answerOr(planned, () => this.#firstOwed(record));
+    const from = Math.min(noted?.from ?? NEVER, owed);
     if (from > end) return undefined;
-    const skipped = { from, to: this.#timetable.latest(from, end) };
+    const skipped = { from, to: answerOr(end, () => this.#timetable.latest(from, end)) };
     return { ...record, skipped, skips: (record.skips ?? 0) + Number(noted === undefined) };
   }
 
@@ -190,6 +192,15 @@ export class Planner {
 
   #continues({ since, next }: Plan): boolean {
     return this.#timetable.next(since) === next;
+  }
+}
+
+/** A rule may throw for the past. That must not stop a schedule if only its history has asked. */
+function answerOr(fallback: number, ask: () => number): number {
+  try {
+    return ask();
+  } catch {
+    return fallback;
   }
 }
 

@@ -10,7 +10,7 @@ import { shown } from "../known-options.ts";
 import type { Platform } from "../recipes/platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { dateOf, utc } from "./dates.ts";
-import { type PastRun, readHistory } from "./history.ts";
+import { isOpenFailure, type PastRun, readHistory } from "./history.ts";
 import type { ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
@@ -34,15 +34,13 @@ export async function requestRetry(
   for (let dueAt = wanted; ; ) {
     const { rows, ...before } = await readHistory(store, name, limits);
     if (before.record === undefined) throw noSuchSchedule(name);
-    const { run } = before.record;
     // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
-    dueAt ??=
-      rows.find(isOpenFailure)?.dueAt ?? (run?.retryAt === undefined ? undefined : run.dueAt);
+    dueAt ??= lastFailure(before.record, rows);
     if (dueAt === undefined) {
       const remedy = "holdfast jobs run starts an extra run";
       throw new Refused(`The schedule ${shown(name)} has no failed run to retry: ${remedy}`);
     }
-    if (dueAt !== run?.dueAt) checkFailed(name, dueAt, before.record, rows);
+    checkFailed(name, dueAt, before.record, rows);
     const record = withRetry(before.record, dueAt, date());
     if (record === undefined) return dueAt;
     if ((await swapRecord(store, { name, before, record }, limits)).isWritten) return dueAt;
@@ -58,23 +56,31 @@ function withRetry(record: ScheduleRecord, dueAt: number, now: number): Schedule
   return (run.retryAt ?? now) > now ? { ...record, run: { ...run, retryAt: now } } : undefined;
 }
 
-function isOpenFailure({ outcome, succeededAt }: PastRun): boolean {
-  return outcome === "failed" && succeededAt === undefined;
+/** Who sees a run fail its attempts after a good one means that run, and not some old failure. */
+function lastFailure({ run, last }: ScheduleRecord, rows: readonly PastRun[]): number | undefined {
+  const failing = run !== undefined && run.failures > 0 ? run.dueAt : undefined;
+  const failed = rows.find(isOpenFailure)?.dueAt;
+  return last?.hasFailed === true ? (failed ?? failing) : (failing ?? failed);
 }
 
 /** Throws `Refused` unless the newest outcome of the time is a failure. */
 function checkFailed(
   name: string,
   dueAt: number,
-  { retries = [] }: ScheduleRecord,
+  { run: current, retries = [] }: ScheduleRecord,
   rows: readonly PastRun[],
 ): void {
-  const newest = rows.find((row) => row.dueAt <= dueAt && dueAt <= (row.lastDueAt ?? row.dueAt));
+  const refusal = (problem: string): Refused =>
+    new Refused(`The run for ${utc(dueAt)} of the schedule ${shown(name)} ${problem}`);
+  const onlyFailed = "and only a failed one can be retried";
+  if (current?.dueAt === dueAt) {
+    if (current.isRetry === true || current.failures > 0) return;
+    throw refusal(`is in progress, ${onlyFailed}`);
+  }
   const run = rows.find((row) => row.dueAt === dueAt && row.outcome !== "skipped");
   if (retries.includes(dueAt) || (run !== undefined && isOpenFailure(run))) return;
-  const time = `${utc(dueAt)} of the schedule ${shown(name)}`;
-  if (newest === undefined)
-    throw new Refused(`There is no run for ${time}: holdfast jobs history lists the times`);
-  const outcome = run === undefined ? "was left out" : "has succeeded";
-  throw new Refused(`The run for ${time} ${outcome}, and only a failed one can be retried`);
+  if (run !== undefined) throw refusal(`has succeeded, ${onlyFailed}`);
+  if (rows.some((row) => row.dueAt <= dueAt && dueAt <= (row.lastDueAt ?? row.dueAt)))
+    throw refusal(`was left out, ${onlyFailed}`);
+  throw refusal("isn't in its history: holdfast jobs history lists the times");
 }

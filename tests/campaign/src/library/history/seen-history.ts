@@ -62,7 +62,10 @@ export class SeenHistory {
 
     const newestFirst = this.rows.toReversed();
     const failures = newestFirst.slice(30).filter(({ outcome }) => outcome === "failed");
-    const kept = [...newestFirst.slice(0, 30), ...failures.slice(0, 10)];
+    // Those that can still be retried are preferred, and the sort keeps the order otherwise.
+    const rank = (row: PastRun): number => Number(this.runsFor(row.dueAt).at(-1) !== row);
+    const ten = failures.toSorted((one, other) => rank(one) - rank(other)).slice(0, 10);
+    const kept = [...newestFirst.slice(0, 30), ...failures.filter((row) => ten.includes(row))];
     cluster.equal(
       "history: keeps 30 rows and 10 failures",
       this.newest.map(keyOf),
