@@ -108,8 +108,11 @@ export class Runner {
     this.#wait?.fire();
   }
 
-  /** Calls `free` at the end, or earlier if its task or another holder keeps it waiting. */
-  async takeTurn(free: () => void): Promise<void> {
+  /**
+   * Calls `free` at the end, or earlier if its task or another holder keeps it waiting. If it had
+   * to wait for the name, it asks `passes` whether to give the name back unused.
+   */
+  async takeTurn(free: () => void, passes: () => boolean): Promise<void> {
     const { clock } = this.#host.platform;
     // A time limit would only make a slow cluster grant one lease after the other.
     const deadline = new QueueDeadline(clock, () => NEVER);
@@ -124,7 +127,7 @@ export class Runner {
     void watchTime();
     try {
       lease = await this.#acquire(deadline, wanted);
-      if (lease !== undefined) await this.#useTurn(lease);
+      if (lease !== undefined && !(deadline.hasWaited && passes())) await this.#useTurn(lease);
     } finally {
       await lease?.release();
       wanted.fire();

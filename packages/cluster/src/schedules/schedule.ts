@@ -80,6 +80,8 @@ export class Schedule {
   #hasHadRecord = false;
   /** The attempt that was last offered to other workers. */
   #offered: string | undefined;
+  /** The attempt for which this process has last waited for the name. */
+  #offeredAgain: string | undefined;
   /** The worker that has last accepted such an offer. */
   #leftTo: string | undefined;
 
@@ -276,7 +278,16 @@ export class Schedule {
 
   async #start(kind: "step-in" | "run", record: ScheduleRecord, free: () => void): Promise<void> {
     if (this.#mayOffer(record) && (await this.#offer(record))) return;
-    return kind === "step-in" ? this.#stepIn(record) : this.#runner.takeTurn(free);
+    if (kind === "step-in") return this.#stepIn(record);
+    return this.#runner.takeTurn(free, () => this.#offersAgain());
+  }
+
+  /** Other workers may have started while the host waited for the name. This happens only once. */
+  #offersAgain(): boolean {
+    const { record } = this.copy;
+    if (record === undefined || this.#offeredAgain === nextAttemptIn(record)) return false;
+    [this.#offered, this.#offeredAgain] = [undefined, nextAttemptIn(record)];
+    return this.#mayOffer(record);
   }
 
   async #read(): Promise<void> {

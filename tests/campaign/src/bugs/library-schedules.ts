@@ -223,6 +223,12 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "runs: the host leaves",
   ),
   runsBug(
+    "schedule-stays-in-host-after-wait",
+    "The worker that runs the member keeps a run for whose name it has waited while it was alone",
+    ["schedules/runner", "deadline.hasWaited && passes()", "false"],
+    "runs: the host leaves",
+  ),
+  runsBug(
     "schedule-blocked-runs-twice",
     "A task that blocks the worker to which it was left begins again in another one",
     ["schedules/schedule", "runner === this.#leftTo", "false"],

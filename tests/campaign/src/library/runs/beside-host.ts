@@ -4,7 +4,7 @@ import { assert } from "@holdfast/raft/internal";
 import { DATE_MS } from "../world/program.ts";
 import { programOf } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
-import type { Attempt, Schedule, Task } from "./schedule.ts";
+import { type Attempt, NAME, type Schedule, type Task } from "./schedule.ts";
 import type { Sharing } from "./sharing.ts";
 
 const EVERY_MS = 2000;
@@ -13,6 +13,8 @@ const PROMPT_MS = 190;
 /** The longest pause of a process that stands by. */
 const STANDBY_MS = 750;
 const BLOCKED_MS = 12_000;
+/** By then a process that finds the name taken has joined its queue. */
+const QUEUED_MS = 16_000;
 const LEAVES = "runs: the host leaves them to a responsive worker";
 const PROMPT = "runs: the host waits for no other worker";
 
@@ -23,6 +25,7 @@ export async function besideHost(schedule: Schedule, sharing: Sharing): Promise<
   const parts = [episode.moves, episode.faults, episode.faults, episode.retries, episode.outage];
   for (const part of dice.shuffled(parts)) await part.call(episode);
   await episode.blocks();
+  await episode.waits();
   const firsts = schedule.attempts.filter(({ run }) => run.attempt === 1);
   const times = firsts.map(({ run }) => +run.dueAt);
   schedule.cluster.expect("runs: each time runs once", new Set(times).size === times.length, times);
@@ -126,6 +129,20 @@ class BesideHost {
       Math.max(...attempts) === 1,
       attempts,
     );
+  }
+
+  /** The name is taken, as by a dead worker. The others start while the host is in its queue. */
+  async waits(): Promise<void> {
+    const { cluster, operator } = this.#schedule;
+    const lease = await operator.cluster.lock(NAME);
+    await cluster.clock.sleep(2 * EVERY_MS);
+    for (const one of this.#others) await this.#schedule.disable(one, ["close"]);
+    this.#sharing.reconnect();
+    await cluster.clock.sleep(QUEUED_MS);
+    for (const one of this.#others) this.#declare(one);
+    await cluster.clock.sleep(EVERY_MS);
+    const [attempts] = await Promise.all([this.#next(1), lease.release()]);
+    this.#expectLeft(attempts);
   }
 
   #declare(host: Host): void {
