@@ -41,7 +41,7 @@ export type { MapChange } from "./recipes/map-changes.ts";
 export type { NameHolder } from "./recipes/recipes.ts";
 export type { SharedMap } from "./recipes/shared-map.ts";
 export type { PastRun } from "./schedules/history.ts";
-export type { Schedules } from "./schedules/operations.ts";
+export type { RetryOptions, Schedules } from "./schedules/operations.ts";
 export type { ScheduledRun, ScheduleOptions } from "./schedules/schedule-options.ts";
 export type { ScheduleStatus } from "./schedules/status.ts";
 export type { ScheduleTimes } from "./schedules/timetable.ts";

@@ -17,13 +17,13 @@ const HISTORIES = {
 let processes = 0;
 
 /** A process on a member's port, with its log. */
-function processOn({ clock }: MemberScene, port: Member) {
+function processOn({ clock }: MemberScene, port: Member, aheadMs = 0) {
   const [warnings, infos]: [string[], string[]] = [[], []];
   const nth = ++processes;
   let leases = BigInt(nth) * 1_000_003_000n;
   const platform = {
     clock,
-    date: () => Math.floor(clock.now()),
+    date: () => Math.floor(clock.now()) + aheadMs,
     createController: () => new AbortController(),
     drawLeaseId: () => (leases += 1000n),
     holder: `process ${nth}`,
@@ -79,8 +79,14 @@ test("a history takes none of the quota, grows in a full store, and is deleted w
     const { locks, data } = bytesByKind(parts.store.store);
     assert.ok(data === 1000 && locks < 1200, `${data} bytes of data, and ${locks} of locks`);
     // These make the record too large for a lock, unless its error is cut.
-    for (const { dueAt } of await cluster.schedules.history("report"))
+    for (const { dueAt } of (await cluster.schedules.history("report")).slice(0, 20))
       await cluster.schedules.retry("report", { dueAt });
+    const worker = processOn(stage, port);
+    worker.cluster.schedule("report", EVERY, task, { attempts: 2, retryMs: 0 });
+    await stage.clock.sleep(60_000);
+    await worker.cluster.close();
+    const rows = await cluster.schedules.history("report");
+    assert.equal(rows.filter(({ isRetry, attempts }) => isRetry && attempts === 2).length, 20);
     await cluster.schedules.remove("report");
     assert.deepEqual([await rowCount(port), bytesByKind(parts.store.store).locks], [0, 0]);
     await cluster.close();
@@ -128,6 +134,20 @@ test("a failure that version 0.8 has left can be retried, and stays in the histo
     await cluster.schedules.retry("bill");
     await stage.clock.sleep(1000);
     assert.deepEqual(times, [10_000, 20_000, -5000]);
+    await cluster.close();
+  }));
+
+test("a time that has failed under a wrong clock can't be retried after its repeated run", () =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const [wrong, { cluster }] = [processOn(stage, port, 100_000), processOn(stage, port)];
+    wrong.cluster.schedule("bill", EVERY, () => assert.fail(), { attempts: 1 });
+    await stage.clock.sleep(15_000);
+    await wrong.cluster.close();
+    cluster.schedule("bill", EVERY, () => {});
+    assert.deepEqual(await cluster.schedules.repair(), ["bill"]);
+    await stage.clock.sleep(450_000);
+    await assert.rejects(cluster.schedules.retry("bill"), /no failed run/);
     await cluster.close();
   }));
 

@@ -193,7 +193,7 @@ test("a time whose good retry has left the history can't run again", async () =>
   assert.equal(calls.filter((minute) => minute === 1).length, 2);
 });
 
-test("all 40 failures can wait for their retry, with an extra run, during a pause", async () => {
+test("20 failures can wait for their retry, with an extra run, during a pause", async () => {
   await using cluster = await testCluster({ date: 0 });
   const first = cluster.connect();
   const { broken } = billing(first);
@@ -202,15 +202,15 @@ test("all 40 failures can wait for their retry, with an extra run, during a paus
   await first.close();
   const { schedules } = cluster;
   await schedules.pause("bill");
-  for (const minute of minutes(1, 40)) await schedules.retry("bill", { dueAt: minute * MINUTE });
+  for (const minute of minutes(1, 20)) await schedules.retry("bill", { dueAt: minute * MINUTE });
+  await assert.rejects(schedules.retry("bill"), /has 20 retries waiting: ask again/);
   const [{ state, retries } = assert.fail()] = await schedules.list();
-  assert.deepEqual([state, retries?.length], ["requested", 40]);
+  assert.deepEqual([state, retries?.length], ["requested", 20]);
   await schedules.run("bill");
 
   const { calls } = billing(cluster);
   await cluster.advance(2 * MINUTE);
-  assert.deepEqual(calls, [...minutes(1, 40), 40.5]);
-  await assert.rejects(schedules.retry("bill"), /no failed run to retry/);
+  assert.deepEqual(calls, [...minutes(1, 20), 40.5]);
 });
 
 test("a retry waits for the current run, and a pause lets that run use its attempts", async () => {

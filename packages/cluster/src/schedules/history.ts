@@ -7,7 +7,7 @@
  * displace them.
  */
 
-import type { KeyValue } from "@holdfast/kv";
+import type { KeyValue, Operation } from "@holdfast/kv";
 import { textOf } from "../recipes/keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
@@ -110,9 +110,32 @@ export async function readHistory(
 ): Promise<Stored & { readonly rows: PastRun[] }> {
   const stored = await readRecord(store, name, limits);
   if (stored.record === undefined) return { ...stored, rows: [] };
+  return { ...stored, rows: historyOf(stored.record, await readRows(store, stored, limits)) };
+}
+
+/**
+ * The deletes of the failures whose times will run again because of a repair. The row of such a run
+ * is an ordinary one, so the failure would outlast it, and could be retried after its success.
+ */
+export async function deletesOfFailures(
+  store: StorePort,
+  stored: Stored,
+  after: number,
+  limits: CallOptions,
+): Promise<Operation[]> {
+  const isRepeated = ({ outcome, dueAt }: Row): boolean => outcome === "failed" && dueAt > after;
+  const kvs = await readRows(store, stored, limits);
+  const found = kvs.filter((kv) => [decodeRow(kv)].flat().some(isRepeated));
+  return found.slice(0, RINGS.f).map(({ key }) => ({ kind: "delete-range", key }));
+}
+
+async function readRows(
+  store: StorePort,
+  { id }: Stored,
+  limits: CallOptions,
+): Promise<readonly KeyValue[]> {
   const limit = Object.values(RINGS).reduce((sum, slots) => sum + slots);
-  const { kvs } = await store.range({ ...historyKeys(stored.id), limit }, limits);
-  return { ...stored, rows: historyOf(stored.record, kvs) };
+  return (await store.range({ ...historyKeys(id), limit }, limits)).kvs;
 }
 
 /** What `Schedules.history` returns, from a record and the keys in its `historyKeys`. */

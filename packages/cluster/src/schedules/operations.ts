@@ -12,25 +12,24 @@ import { readKeys } from "../recipes/read-keys.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
 import type { CalendarDate } from "./dates.ts";
-import type { Change } from "./followed-record.ts";
 import { type PastRun, readHistory } from "./history.ts";
-import { holderKey, readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
+import { holderKey, readRecord, type Stored, storedIn } from "./record.ts";
 import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "./record-keys.ts";
 import { dueAtOf, requestRetry } from "./retries.ts";
 import {
   cancelRun,
   noSuchSchedule,
   removeRecord,
+  repairRecord,
   requestRun,
   setPaused,
-  updateRecord,
 } from "./run-control.ts";
 import type { Schedule } from "./schedule.ts";
 import type { Scheduler } from "./scheduler.ts";
-import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
+import { type ScheduleStatus, scheduleStatus } from "./status.ts";
 
 /** Options of `schedules.retry`. */
-interface RetryOptions extends KvCallOptions {
+export interface RetryOptions extends KvCallOptions {
   /** A failed time from the history, as a date or in ms since 1970. Default: the last failure. */
   readonly dueAt?: number | CalendarDate | undefined;
 }
@@ -212,14 +211,9 @@ export class Schedules {
   repair(...args: [options?: KvCallOptions]): Promise<string[]> {
     return this.#publisher.call("schedules.repair", "", async () => {
       const [options = {}] = knownArguments("schedules.repair", args, 1);
-      const repair: Change = (before) => {
-        const record = repaired(before, this.#platform.date());
-        return record && { record };
-      };
-      return this.#mapAll(await this.#beginScan(options), async (name, stored, limits) => {
-        const outcome = await updateRecord(this.#platform.store, name, stored, repair, limits);
-        return outcome === "changed" ? name : undefined;
-      });
+      return this.#mapAll(await this.#beginScan(options), async (name, stored, limits) =>
+        (await repairRecord(this.#platform, name, stored, limits)) ? name : undefined,
+      );
     });
   }
 
@@ -307,13 +301,4 @@ export class Schedules {
     const { count } = await store.range({ key: holderKey(name, record.run) }, limits);
     return count > 0 ? scheduleStatus({ name, record, isRunning: true }, date()) : undefined;
   }
-}
-
-/** Undefined unless it is stuck. Only the processes know its rule, so they store the next time. */
-function repaired(record: ScheduleRecord, now: number): ScheduleRecord | undefined {
-  if (aheadMs(record, now) === 0) return undefined;
-  const run = record.run?.retryAt === undefined ? record.run : { ...record.run, retryAt: now };
-  // Moving back repeats runs, which isn't worth it if only the pause was far ahead.
-  if (aheadMs({ ...record, run }, now) === 0) return { ...record, run };
-  return { ...record, run, after: now, next: now, plans: undefined, skipped: undefined };
 }

@@ -17,8 +17,8 @@ import { historyKeys, RECORD_KEYS, recordKey, slotKey } from "./record-keys.ts";
 const GRANT = { kind: "lease-grant", id: MARK_LEASE_MIN, ttl: TTL_MAX_S } as const;
 /** A larger value counts as data, which a full store refuses. */
 const RECORD_BYTES_MAX = 1024;
-/** Leaves enough of an error to recognize it. */
-const MESSAGE_BYTES_MIN = 100;
+/** Leaves the first words of an error. */
+const MESSAGE_BYTES_MIN = 30;
 
 /** A row of the history, and its slot. */
 export interface SlotWrite {

@@ -15,6 +15,9 @@ import type { ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
+/** With more, a record could grow so large that a full store refuses to begin its runs. */
+const RETRIES_MAX = 20;
+
 /** Throws `ConfigError`. */
 export function dueAtOf(dueAt: unknown): number | undefined {
   if (dueAt === undefined) return undefined;
@@ -37,12 +40,16 @@ export async function requestRetry(
     // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
     dueAt ??= lastFailure(before.record, rows);
     if (dueAt === undefined) {
-      const remedy = "holdfast jobs run starts an extra run";
+      const remedy = "holdfast jobs history shows its runs";
       throw new Refused(`The schedule ${shown(name)} has no failed run to retry: ${remedy}`);
     }
     checkFailed(name, dueAt, before.record, rows);
     const record = withRetry(before.record, dueAt, date());
     if (record === undefined) return dueAt;
+    if ((record.retries?.length ?? 0) > RETRIES_MAX) {
+      const problem = `The schedule ${shown(name)} has ${RETRIES_MAX} retries waiting`;
+      throw new Refused(`${problem}: ask again when one has begun`);
+    }
     if ((await swapRecord(store, { name, before, record }, limits)).isWritten) return dueAt;
   }
 }

@@ -14,29 +14,20 @@ import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { ended } from "./attempts.ts";
 import type { Change } from "./followed-record.ts";
-import { decodeRecord, holderKey, type Run, readRecord, type Stored } from "./record.ts";
+import { deletesOfFailures } from "./history.ts";
+import {
+  decodeRecord,
+  holderKey,
+  type Run,
+  readRecord,
+  type ScheduleRecord,
+  type Stored,
+} from "./record.ts";
 import { historyKeys, recordKey, removedKey } from "./record-keys.ts";
 import { swapRecord } from "./record-swap.ts";
+import { aheadMs } from "./status.ts";
 
 const CANCELED = "The run was canceled by an operator";
-
-/** Applies `change` to the newest record. Resolves with undefined if there is none. */
-export async function updateRecord(
-  store: StorePort,
-  name: string,
-  first: Stored,
-  change: Change,
-  limits: CallOptions,
-): Promise<"changed" | "unchanged" | undefined> {
-  for (let stored = first; stored.record !== undefined; ) {
-    const update = change(stored.record);
-    if (update === undefined) return "unchanged";
-    const now = await swapRecord(store, { name, before: stored, ...update }, limits);
-    if (now.isWritten) return "changed";
-    stored = now;
-  }
-  return undefined;
-}
 
 /** See `Schedules.run`. */
 export async function requestRun(
@@ -118,6 +109,51 @@ export async function removeRecord(
     const response = await store.execute({ kind: "txn", compare, success }, limits);
     if (answerOf("txn", response).succeeded) return true;
   }
+}
+
+/** See `Schedules.repair`. Resolves with whether the record was stuck. */
+export async function repairRecord(
+  { store, date }: Pick<Platform, "store" | "date">,
+  name: string,
+  first: Stored,
+  limits: CallOptions,
+): Promise<boolean> {
+  for (let before = first; ; ) {
+    const record = before.record && repaired(before.record, date());
+    if (record === undefined) return false;
+    const also = await deletesOfFailures(store, before, record.after, limits);
+    const now = await swapRecord(store, { name, before, record, also }, limits);
+    if (now.isWritten) return true;
+    before = now;
+  }
+}
+
+/** Undefined unless it is stuck. Only the processes know its rule, so they store the next time. */
+function repaired(record: ScheduleRecord, now: number): ScheduleRecord | undefined {
+  if (aheadMs(record, now) === 0) return undefined;
+  const run = record.run?.retryAt === undefined ? record.run : { ...record.run, retryAt: now };
+  // Moving back repeats runs, which isn't worth it if only the pause was far ahead.
+  if (aheadMs({ ...record, run }, now) === 0) return { ...record, run };
+  const retries = record.retries?.filter((dueAt) => dueAt <= now);
+  return { ...record, run, after: now, next: now, plans: undefined, skipped: undefined, retries };
+}
+
+/** Applies `change` to the newest record. Resolves with undefined if there is none. */
+async function updateRecord(
+  store: StorePort,
+  name: string,
+  first: Stored,
+  change: Change,
+  limits: CallOptions,
+): Promise<"changed" | "unchanged" | undefined> {
+  for (let stored = first; stored.record !== undefined; ) {
+    const update = change(stored.record);
+    if (update === undefined) return "unchanged";
+    const now = await swapRecord(store, { name, before: stored, ...update }, limits);
+    if (now.isWritten) return "changed";
+    stored = now;
+  }
+  return undefined;
 }
 
 async function get(

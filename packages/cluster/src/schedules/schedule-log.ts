@@ -161,7 +161,7 @@ export class ScheduleLog {
     if (count < 2) return;
     const problem = `finds ${title(name, run)} interrupted ${count} times, last on ${shown(run.holder)}`;
     const remedy =
-      "if its task crashes or blocks its process, run holdfast jobs pause and holdfast jobs cancel";
+      "unless deployments explain that, its task may crash or block its process, and holdfast jobs pause and cancel stop it";
     const sequel = `it begins again, up to ${INTERRUPTIONS_MAX} times`;
     this.#batches.advise("interrupted again", name, `${problem}; ${sequel}: ${remedy}`);
     // The task may end this process too, before the line has left its batch.

@@ -51,8 +51,17 @@ export class Timetable {
     throw new ConfigError("nextRun", "must return a time after the one that it is given, or null");
   }
 
-  /** The last due time up to `now`, given an earlier one. Bisects, as there may be millions. */
+  /** The last due time up to `now`, given an earlier one. */
   latest(due: number, now: number): number {
+    const second = this.next(due) ?? Number.POSITIVE_INFINITY;
+    if (second > now) return due;
+    // Most rules have even intervals, so the answer is within one of them.
+    const guess = this.next(Math.max(due, now - (second - due)));
+    return this.#bisect(guess !== null && guess <= now ? guess : second, now);
+  }
+
+  /** There may be millions of times between the two. */
+  #bisect(due: number, now: number): number {
     let latest = due;
     // No due time is in (end, now].
     for (let end = now, from = due; latest < end; from = Math.floor((latest + end) / 2)) {

@@ -30,7 +30,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
   ],
   next_run_timestamp_seconds: [
     "When its next run is due; absent if there is none",
-    ({ nextAt }) => seconds(nextAt ?? undefined),
+    ({ nextAt, pausedAt }) => (pausedAt === undefined ? seconds(nextAt ?? undefined) : undefined),
   ],
   last_error_timestamp_seconds: [
     "When an attempt last failed; absent if none has",

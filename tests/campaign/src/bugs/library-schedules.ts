@@ -138,7 +138,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-repair-stays-ahead",
     "A repair corrects the next time that is shown, but not the last that has run",
-    ["schedules/operations", "after: now, next: now", "next: now"],
+    ["schedules/run-control", "after: now, next: now", "next: now"],
     "schedules.repair:",
   ),
   bug(
