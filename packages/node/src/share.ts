@@ -164,7 +164,8 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
 
   constructor(parts: ClientParts<S, C, Q>, worker: Worker, settings: WorkerSettings) {
     const { dir, discover, members = {} } = settings;
-    // Other members keep log time going, and would answer while this directory is frozen.
+    // Only a cluster of one reads the note. In a larger one, other members would answer while this
+    // file system is frozen, and the write of the note would then block this process.
     const isAlone = discover === undefined && Object.keys(members).length <= 1;
     const note = new WorkerNote(dir, parts.platform);
     const platform = {

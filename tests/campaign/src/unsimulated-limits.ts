@@ -153,6 +153,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/schedules.md",
     sentence: "it keeps the run beyond `ttlMs`, until its process ends or you cancel the run.",
   },
+  "retry-ended-by-older-process": {
+    condition: "a process of version 0.8 or older makes the last attempt of a retry",
+    page: "reference/holdfast-versions.md",
+    sentence: "its time may still count as failed, so don't retry it again.",
+  },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
     page: "reference/stability.md",

@@ -52,8 +52,8 @@ export class HistoryBudget {
   }
 
   /**
-   * If the budget hasn't even one row for each schedule, that of a success would only be deleted
-   * again. The record itself still tells of the last run.
+   * With more schedules than the budget has rows, the next count would delete the row of a success,
+   * so this leaves it out. The record itself still has the last run.
    */
   fitted(update: Update): Update {
     if (this.#countSchedules() <= ROWS_MAX) return update;
@@ -78,7 +78,7 @@ export class HistoryBudget {
 /** The rows that should stay longest come first. */
 function byWorth(rows: readonly Key[]): Key[] {
   const counts = new Map<string, { failures: number; others: number }>();
-  // One write may have a failure that version 0.8 has left, and its retry, whose key is higher.
+  // A failure of version 0.8 may be stored together with its retry. The retry has the higher key.
   const newestFirst = rows.toSorted(
     (one, other) => other.modRevision - one.modRevision || compareBytes(other.key, one.key),
   );

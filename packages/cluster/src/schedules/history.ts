@@ -36,11 +36,11 @@ export interface PastRun {
   readonly stoppedBy?: "time-limit" | "cancel" | "signal";
   /** An operator has asked for this run with `retry`. */
   readonly isRetry?: boolean;
-  /** When a later run for the time of this failure has succeeded. */
+  /** Set on a failure whose due time has succeeded since: the end of that run. */
   readonly succeededAt?: number;
 }
 
-/** A row as it is stored. The n-th run has the place 2n, and a stretch before it 2n - 1. */
+/** A row as it is stored. The n-th run has the place 2n, and a stretch after it 2n + 1. */
 interface Row extends PastRun {
   readonly place: number;
 }
@@ -55,7 +55,7 @@ const RINGS = {
   s: NEWEST_ROWS,
   f: NEWEST_ROWS + OLDER_FAILURES,
   // A successful retry must outlast the failure that it answers, or that time could run again.
-  // While a failure is kept, as many earlier and as many later ones can be retried.
+  // During the life of a failure's row, up to 40 older and 40 newer failures can be retried.
   r: 2 * (NEWEST_ROWS + OLDER_FAILURES),
 } as const;
 
@@ -170,7 +170,7 @@ function withRowsOfRecord(record: ScheduleRecord, stored: readonly Row[]): Row[]
   return rows;
 }
 
-/** Operators may have started runs between a stretch and the run that has stored it. */
+/** Only a run on time stores a stretch, which may be older than the extra runs before that. */
 function moveStretchesBack(newestFirst: readonly Row[]): Row[] {
   const rows: Row[] = [];
   for (const row of newestFirst) {

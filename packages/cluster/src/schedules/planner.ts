@@ -34,7 +34,7 @@ export class Planner {
   #seenAfter: number | undefined;
   /** The `after` of the last record that had the plan of this process. */
   #plannedAfter: number | undefined;
-  /** The `resumedAt` of the record, and that time as far as this process's clock can confirm it. */
+  /** The record's `resumedAt`. `at` is earlier if the operator's clock was ahead of this one. */
   #resumed: { readonly stored: number; readonly at: number } | undefined;
 
   constructor(timetable: Timetable, policy: Policy, now: number) {

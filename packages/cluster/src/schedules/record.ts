@@ -82,8 +82,9 @@ export interface EndedRun {
   /** The process of the last attempt, if the run has failed. Absent before version 0.8. */
   readonly holder?: string | undefined;
   readonly stoppedBy?: RunStop | undefined;
-  /** The start of its first attempt, and the count of runs with it. Absent before version 0.9. */
+  /** The start of its first attempt. Absent before version 0.9. */
   readonly beganAt?: number | undefined;
+  /** The value of `runs` when it had ended. Absent before version 0.9. */
   readonly nth?: number | undefined;
 }
 

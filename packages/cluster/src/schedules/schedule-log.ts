@@ -142,7 +142,7 @@ export class ScheduleLog {
     this.#warn(name, `${late}, as it starts only ${STARTING_MAX} runs at once: ${remedy}`);
   }
 
-  /** `noted` is what the record had before, which some process has logged then. */
+  /** Logs `skipped` if it goes beyond `noted`, the stretch that the record already had. */
   checkSkipped(name: string, noted: Stretch | undefined, skipped: Stretch | undefined): void {
     if (skipped === undefined || skipped.to <= (noted?.to ?? Number.NEGATIVE_INFINITY)) return;
     this.#forgetOldCauses();

@@ -118,7 +118,7 @@ export function aheadMs({ after, run, error }: ScheduleRecord, now: number): num
   return ms > SKEW_MS ? ms : 0;
 }
 
-/** The time of a pause doesn't count, unless the operator's clock was wrong. */
+/** Lateness counts from the end of the last pause, unless that is stored far in the future. */
 function lateMsOf(
   { pausedAt, resumedAt = 0 }: ScheduleRecord,
   at: number | null,

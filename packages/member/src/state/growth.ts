@@ -22,8 +22,8 @@ export interface Growth {
 /** The key of a lock is a name, and its value names a process. Larger ones are data. */
 const LOCK_PART_BYTES_MAX = 1024;
 /**
- * This much of the histories of schedules doesn't count, so they never make a write fail. Their
- * writers keep them well below it, and delete them if a write is refused all the same.
+ * The histories of schedules don't count against the quota up to this size, so they never make a
+ * write fail. The processes that write them keep them smaller.
  */
 const HISTORY_BYTES_MAX = 2.5e6;
 /** On the heap, with its copy in a snapshot. An alarm counts as much. */

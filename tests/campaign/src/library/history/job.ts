@@ -16,6 +16,8 @@ export interface Call extends Attempt {
 
 const TTL_MS = 5000;
 const POLL_MS = 20;
+/** With more, rows could leave the history while its reader waits for a member. */
+const UNREAD_MAX = 12;
 
 export class Job {
   readonly name: string = NAME;
@@ -24,6 +26,8 @@ export class Job {
   readonly calls: Call[] = [];
   /** While this is set, no task ends except by its signal. */
   isHeld = false;
+  /** How many calls there were when the last successful read of the history began. */
+  callsRead = 0;
   /** Is told of each call before the task works. */
   onCall: (call: Call) => void = () => {};
   readonly #schedule: Schedule;
@@ -69,7 +73,8 @@ export class Job {
     this.onCall(call);
     const { dice } = program;
     await program.sleep(dice.chance(7) ? 3 * this.everyMs : dice.spreadWhole(1, 200));
-    while (this.isHeld && !run.signal.aborted) await program.sleep(POLL_MS);
+    const mustWait = (): boolean => this.isHeld || this.calls.length > this.callsRead + UNREAD_MAX;
+    while (mustWait() && !run.signal.aborted) await program.sleep(POLL_MS);
     call.mayOverlap = true;
     run.signal.throwIfAborted();
     if (dice.chance(this.#failsPercent)) {

@@ -27,7 +27,9 @@ export class SeenHistory {
   read(): Promise<readonly PastRun[]> {
     const { schedules } = this.#schedule.operator.cluster;
     const reading = this.#reading.then(async () => {
+      const calls = this.#job.calls.length;
       this.#take(await schedules.history(this.#job.name, PATIENT));
+      this.#job.callsRead = calls;
       return this.newest;
     });
     this.#reading = reading;
