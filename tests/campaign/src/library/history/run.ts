@@ -28,16 +28,19 @@ export async function playHistory(setting: Setting): Promise<void> {
   for (const host of schedule.workers) job.declare(host);
   await schedule.reaches("history: the schedule is stored", "name", job.name);
 
-  let isOver = false;
   const repeat = async (step: () => Promise<unknown>): Promise<void> => {
-    while (!isOver) await step();
+    while (seen.rows.length < ROWS_MIN) await step();
   };
+  let isOver = false;
   const poll = async (): Promise<void> => {
-    await Promise.all([seen.read(), clock.sleep(POLL_MS)]);
-    isOver ||= seen.rows.length >= ROWS_MIN;
+    while (!isOver) await Promise.all([seen.read(), clock.sleep(POLL_MS)]);
   };
-  await Promise.all([poll, () => operator.act(), () => disturb(schedule, job)].map(repeat));
-  await operator.finish();
+  const work = async (): Promise<void> => {
+    await Promise.all([repeat(() => operator.act()), repeat(() => disturb(schedule, job))]);
+    await operator.finish();
+    isOver = true;
+  };
+  await Promise.all([poll(), work()]);
   judge.say(undefined, `has seen ${seen.rows.length} rows`);
   seen.checkWhole();
   world.end();
