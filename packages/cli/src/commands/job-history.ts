@@ -87,7 +87,9 @@ function rowOf(run: PastRun): readonly string[] {
     beganAt === null || endedAt === null ? "-" : tookText(endedAt - beganAt),
     String(attempts || "-"),
     cell(holder ?? "-"),
-    cell(error ?? "-"),
+    cell(
+      error !== null && run.outcome === "ok" ? `in an earlier attempt: ${error}` : (error ?? "-"),
+    ),
   ];
 }
 

@@ -59,7 +59,7 @@ export async function machineOf(servers: WatchedServers): Promise<MachineState> 
   throw new RpcError("unavailable", refusal ?? NO_ANSWER);
 }
 
-/** A member that has restarted has forgotten its losses, and only the holder's may know of one. */
+/** Each member knows only the losses that it has seen since its start, so all are asked. */
 function otherLosses(known: readonly WorkProblem[], pages: readonly StorePage[]): WorkProblem[] {
   const isLoss = ({ state }: WorkProblem): boolean => state === "lost";
   const names = new Set(known.filter(isLoss).map(({ name }) => name));
