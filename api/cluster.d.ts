@@ -241,6 +241,10 @@ export class Refused extends Error {
     constructor(message: string);
 }
 
+export interface RetryOptions extends KvCallOptions {
+    readonly dueAt?: number | CalendarDate | undefined;
+}
+
 export interface ScheduleOptions extends LeaseOptions {
     readonly missed?: "latest" | "all" | "none" | undefined;
     readonly attempts?: number | undefined;
@@ -398,10 +402,6 @@ interface Purpose {
     readonly isState?: boolean;
     readonly isPlain?: boolean;
     readonly depthMax?: number;
-}
-
-interface RetryOptions extends KvCallOptions {
-    readonly dueAt?: number | CalendarDate | undefined;
 }
 
 interface Schema {
