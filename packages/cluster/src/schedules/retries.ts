@@ -63,7 +63,7 @@ function withRetry(record: ScheduleRecord, dueAt: number, now: number): Schedule
   return (run.retryAt ?? now) > now ? { ...record, run: { ...run, retryAt: now } } : undefined;
 }
 
-/** Who sees a run fail its attempts after a good one means that run, and not some old failure. */
+/** If the last run has succeeded and the current one is failing, the operator means that one. */
 function lastFailure({ run, last }: ScheduleRecord, rows: readonly PastRun[]): number | undefined {
   const failing = run !== undefined && run.failures > 0 ? run.dueAt : undefined;
   const failed = rows.find(isOpenFailure)?.dueAt;
