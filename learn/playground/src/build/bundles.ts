@@ -23,7 +23,8 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   [/virtual.dist.src.(disk|network).damage\.js$/, []],
   [/virtual.dist.src.network.stream\.js$/, []],
   [/replica.dist.src.legacy.(convert|format-1)\.js$/, []],
-  [/store.(space.entry-loader|wal.read-entries)\.js$/, []],
+  [/upkeep.entry-loader\.js$/, []],
+  [/store.wal.read-entries\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
   [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
   [/store.packs.(keep-damaged|patches)\.js$/, []],
@@ -36,9 +37,15 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
 
 const WITHOUT_UNUSED: Plugin = {
   name: "without-unused",
-  setup: ({ onLoad }) => {
+  setup: ({ onLoad, onEnd }) => {
+    // A module that has moved would otherwise return to the bundle unnoticed.
+    const unmatched = new Set(LEFT_OUT.map(([filter]) => filter));
+    onEnd(() => ({
+      errors: [...unmatched].map((filter) => ({ text: `No module matches ${filter}` })),
+    }));
     for (const [filter, questions] of LEFT_OUT) {
       onLoad({ filter }, ({ path }) => {
+        unmatched.delete(filter);
         const exported = readFileSync(path, "utf8").matchAll(/^export (?:async )?\S+ (\w+)/gm);
         const body = (name: string): string =>
           questions.includes(name) ? "return false" : `throw new Error("${name} is left out")`;
