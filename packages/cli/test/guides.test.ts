@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { eventually, startCli, tmpDir } from "@holdfast/testkit";
-import { connect, type OpenOptions, open } from "holdfast";
+import { connect, type OpenOptions, open, share } from "holdfast";
 import { assertShown, Guide, hasMessage } from "./guide.ts";
 import { GuideCluster } from "./guide-cluster.ts";
 import { GuideReplicas } from "./guide-replicas.ts";
@@ -115,9 +115,9 @@ describe("recovery.md", TOGETHER, () => {
     const { text: look } = backups.section("Test a backup")("const restored");
     const program = cluster.local(look.replace("scratch", "restored"));
     const printed: unknown[] = [];
-    const quietly = (options: OpenOptions<object, object, object>) => open({ ...options, log });
+    const quietly = (options: OpenOptions<object, object, object>) => share({ ...options, log });
     const console = { log: (total: unknown) => printed.push(total) };
-    await new AsyncFunction("open", "counter", "console", program)(quietly, counter, console);
+    await new AsyncFunction("share", "counter", "console", program)(quietly, counter, console);
     assert.deepEqual(printed, [0]);
     await beginAlone(cluster, output, { hasMachine: true });
   });
@@ -136,9 +136,11 @@ describe("recovery.md", TOGETHER, () => {
     // A program starts with an empty disk, and backs up its new cluster.
     const program = `${here(backups.section("Change the schedule")("const").text)} return cluster;`;
     const again = (options: OpenOptions<object, object, object>) =>
-      open({ ...options, dir: tmpDir(t), log });
-    const empty = await new AsyncFunction("open", program)(again);
-    await eventually("it has a backup", () => empty.status().backup.file !== undefined);
+      share({ ...options, dir: tmpDir(t), log });
+    const backupsIn = (): string[] => readdirSync(to).filter((name) => name.endsWith(".snap"));
+    const earlier = backupsIn();
+    const empty = await new AsyncFunction("share", program)(again);
+    await eventually("it has a backup", () => backupsIn().some((name) => !earlier.includes(name)));
     await empty.close();
 
     const chosen = `--cluster ${clusterId}`;

@@ -23,7 +23,7 @@ interface Difference extends Record<Role, unknown> {
 
 const DIFFERENCES: Record<string, Difference> = {
   "only `open` has the calls of members": {
-    reference: { "api.md": /\[calls of members\]\(#calls-of-members-only\) need `open`/ },
+    reference: { "api.md": /These calls need `open`, and so does \[`serve`\]/ },
     open: ["peek", "explain", "members"],
     host: [],
     worker: [],

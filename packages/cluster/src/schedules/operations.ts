@@ -109,7 +109,7 @@ export class Schedules {
    *
    * @example
    * ```ts
-   * console.log("Retrying", new Date(await cluster.schedules.retry("backup")));
+   * await cluster.schedules.retry("backup").catch((error) => console.log(String(error)));
    * ```
    */
   retry(...args: [name: string, options?: RetryOptions]): Promise<number> {
