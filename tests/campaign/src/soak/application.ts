@@ -15,12 +15,11 @@ export interface Usage {
   readonly pipes: number;
 }
 
-/** The answer of `/seen`: what the watches of a member have reported last, and its backups. */
+/** The answer of `/seen`: what the watches of a member have reported last. */
 export interface Seen {
   readonly total: number;
   readonly round: number;
   readonly sweptAt: number;
-  readonly backup: { readonly ageMs?: number; readonly everyMs: number; readonly failures: number };
 }
 
 /**
@@ -50,8 +49,7 @@ app.post("/carts", async ({ body: { round, bytes } }) => {
   await cluster.lock("cart " + round, () => cluster.kv.put("carts/" + round, cart, { ttlMs: 5000 }));
   for await (const total of cluster.watch.total()) return { total };
 });
-app.post("/lead", ({ body: { id } }) => cluster.members.lead(id).then(() => ({})));
-app.get("/seen", () => ({ ...seen, sweptAt: jobs.get("sweptAt"), backup: cluster.status().backup }));
+app.get("/seen", () => ({ ...seen, sweptAt: jobs.get("sweptAt") }));
 app.get("/usage", () => {
   gc();
   const compiled = getHeapCodeStatistics();

@@ -5,6 +5,7 @@ import { mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "no
 import { join } from "node:path";
 import {
   CertificateAuthority,
+  CLI,
   eventually,
   freeAddresses,
   freePorts,
@@ -71,6 +72,21 @@ export class Instance {
       .finally(() => this.#calls.delete(call));
     assert.equal(status, 200, `${path} of member ${this.id} has answered ${status}: ${text}`);
     return JSON.parse(text) as T;
+  }
+
+  /** Makes this member the leader, with the command that an operator would use. */
+  async lead(): Promise<void> {
+    const tls = ["--tls-certificate", "tls.crt", "--tls-key", "tls.key", "--tls-ca", "ca.crt"];
+    const command = [process.execPath, CLI, "member", "lead", String(this.id), ...tls];
+    const program = new Program(command, { cwd: this.#dir, env: this.#env });
+    assert.equal((await program.ended()).code, 0, program.output);
+  }
+
+  /** The metrics whose names begin with `holdfast_backup_`, by the rest of their names. */
+  async backupMetrics(): Promise<ReadonlyMap<string, number>> {
+    const { text } = await httpCall(this.#url("/metrics"));
+    const lines = text.matchAll(/^holdfast_backup_(\w+)\S* (\S+)$/gm);
+    return new Map(Array.from(lines, ([, name = "", value]) => [name, Number(value)]));
   }
 
   /** The size of the data and the backups. */

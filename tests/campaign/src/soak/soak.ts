@@ -82,7 +82,7 @@ export class Soak {
       await this.#checkBackground();
       for (const instance of this.#instances.slice(dueMs < this.#durationMs ? 1 : 0)) {
         // Otherwise member 1 would soon lead forever, and only followers would be restarted.
-        if (instance.id === 2) await instance.call("/lead", { id: 2 });
+        if (instance.id === 2) await instance.lead();
         await instance.stop();
         await instance.start();
         this.restarts++;
@@ -98,9 +98,11 @@ export class Soak {
       await eventually(
         `watches, schedule and backups of member ${instance.id} go on`,
         async () => {
-          const { backup, ...seen } = await instance.call<Seen>("/seen");
-          assert.equal(backup.failures, 0, `A backup of member ${instance.id} has failed`);
-          const isBackedUp = (backup.ageMs ?? Number.POSITIVE_INFINITY) < 2 * backup.everyMs;
+          const seen = await instance.call<Seen>("/seen");
+          const backup = await instance.backupMetrics();
+          assert.ok(!backup.get("failures_total"), `A backup of member ${instance.id} has failed`);
+          const ageSeconds = backup.get("age_seconds") ?? Number.POSITIVE_INFINITY;
+          const isBackedUp = ageSeconds < 2 * (backup.get("interval_seconds") ?? 0);
           return seen.total > total && seen.round > round && seen.sweptAt > now && isBackedUp;
         },
         this.#roundMs,
