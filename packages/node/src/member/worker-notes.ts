@@ -92,8 +92,8 @@ export class WorkerNote {
   }
 
   /**
-   * See `Platform.onLeasesKept`. The write is synchronous, as a busy thread pool would leave the note
-   * outdated. It follows an answer of the member, so it doesn't wait for a frozen file system.
+   * See `Platform.onLeasesKept`. The write is synchronous, as a busy thread pool would leave the
+   * note outdated. It follows an answer of the member, so it doesn't wait for a frozen file system.
    * Never throws.
    */
   readonly touch = (): void => {
