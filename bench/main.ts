@@ -66,7 +66,7 @@ Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
-  build a release to compare with (--from VERSION, default 0.6): release
+  build a release to compare with (--from VERSION, default: the last): release
 --from VERSION also adds that release to clients, workers, grpc, growth and puts.
 --redis FILE adds redis-server to clients and workers.
 --postgres DIR adds the Postgres with initdb in DIR to clients.

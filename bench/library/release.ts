@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { buildRelease, stage, WORKING_TREE } from "@holdfast/compatibility";
+import { buildRelease, RELEASES, stage, WORKING_TREE } from "@holdfast/compatibility";
 import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
@@ -11,7 +11,7 @@ import { median, quantile } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
 
-const RELEASE = process.env["RELEASE"] || "0.7";
+const RELEASE = process.env["RELEASE"] || String([...RELEASES.keys()].at(-1));
 /** Only the rows that have all of these words. */
 const ONLY = (process.env["ONLY"] ?? "").split(",").filter(Boolean);
 /** Short, so that both clusters meet the same state of a shared machine. */
