@@ -185,6 +185,12 @@ export const EXEMPTIONS = {
     page: "reference/guarantees.md",
     sentence: "calls may time out and leases may end.",
   },
+  "busy-follower-keeps-client": {
+    check: "minority: its clients are served",
+    condition: "a put times out at a follower whose event loop is busy, and succeeds when repeated",
+    page: "reference/guarantees.md",
+    sentence: "a client's write may time out before the client moves to the leader.",
+  },
   "lease-at-busy-leader": {
     check: "minority: locks stay",
     condition: "the lease has ended while a busy leader stayed because of a cut",

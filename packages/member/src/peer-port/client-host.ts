@@ -13,8 +13,6 @@ export interface ClientHost {
   readonly isLed: boolean;
   /** It follows another member, but has no space for the log. Clients go elsewhere then too. */
   readonly isFull?: boolean;
-  /** How long the member's event loop usually keeps its work waiting. */
-  readonly loopDelayMs?: number;
   /** How far a follower has got, and how far its leader, if it knows. Undefined on the leader. */
   readonly progress?:
     | { readonly applied: Index; readonly leaderCommit: Index | undefined }

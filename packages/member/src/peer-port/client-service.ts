@@ -19,13 +19,9 @@ const LOST_CHECKS_OF_LEADER = 2;
 /**
  * A follower is behind if it hasn't applied what was committed this many checks ago, whatever the
  * cause. It counts checks instead of time, so that a single pause of its process moves no client.
+ * A busy event loop alone doesn't count: all watchers would move, and could fill the leader's link.
  */
 const BEHIND_CHECKS = 3;
-/**
- * A busy event loop delays those checks too, so it can hide that a follower is behind. A client's
- * first write takes over a dozen turns of the loop, and could time out with a longer delay.
- */
-const LOOP_DELAY_MS_MAX = 100;
 const NO_LEADER = "This member has no leader";
 const NO_SPACE = "This member has no space left on its disk";
 
@@ -89,14 +85,11 @@ export class ClientService {
   }
 
   #checkProgress(): void {
-    const { progress, loopDelayMs = 0 } = this.#host;
+    const { progress } = this.#host;
     const goal = this.#commits.shift() ?? 0;
     this.#commits.push(progress?.leaderCommit ?? 0);
     this.#isBehind =
-      progress !== undefined &&
-      (progress.leaderCommit === undefined ||
-        progress.applied < goal ||
-        loopDelayMs > LOOP_DELAY_MS_MAX);
+      progress !== undefined && (progress.leaderCommit === undefined || progress.applied < goal);
   }
 
   #check(): void {

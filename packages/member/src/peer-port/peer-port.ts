@@ -85,10 +85,6 @@ export class PeerPort implements ClientHost {
     return isDiskFull && role !== "leader";
   }
 
-  get loopDelayMs(): number {
-    return this.#administration.health.loop.typicalMs;
-  }
-
   get progress(): ClientHost["progress"] {
     const { role, applied } = this.#replica.coreStatus();
     return role === "leader" ? undefined : { applied, leaderCommit: this.#replica.leaderCommit };

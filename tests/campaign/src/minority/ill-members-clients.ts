@@ -16,13 +16,14 @@ const EVENT_MS = 3000;
 
 /**
  * Connects the clients. Call the result when the illness begins: it takes `settlingMs`, checks all
- * clients, and closes them. `staysBusy` tells whether the member is a busy leader that must stay.
+ * clients, and closes them. `staysBusy` tells whether the member is a busy leader that must stay,
+ * and `followsBusy` whether it is a busy follower.
  */
 export async function connectClients(
   connect: Connect,
   checker: Checker,
   expect: Expect,
-  staysBusy: () => boolean,
+  { staysBusy, followsBusy }: Readonly<Record<"staysBusy" | "followsBusy", () => boolean>>,
 ): Promise<(settlingMs: number) => Promise<void>> {
   const { clock } = checker;
   const [busy, idle, watcher] = [connect("busy"), connect("idle"), connect("watcher")];
@@ -35,6 +36,8 @@ export async function connectClients(
   const put = ({ kv }: ReturnType<Connect>, key: string): Promise<unknown> =>
     kv.put(key, "").catch((error: unknown) => {
       const isLate = /answered in time/.test(String(error));
+      if (checker.judge.excuses("busy-follower-keeps-client", isLate && followsBusy()))
+        return kv.put(key, "");
       if (!checker.judge.excuses("busy-leader-stays", isLate && staysBusy())) throw error;
       return kv.put(key, "", PATIENT);
     });

@@ -61,9 +61,11 @@ export class MinorityRun {
     await this.#beginLastingCalls();
     const heal = await this.#cutFollowers(first, second);
     const staysBusy = (): boolean => heal !== undefined && this.#leadsBusy;
+    const followsBusy = (): boolean => this.#case.illness === "busy event loop" && !this.#leadsBusy;
     const expect = this.#expect.bind(this);
     const checkClients =
-      ill.connect && (await connectClients(ill.connect, this.#checker, expect, staysBusy));
+      ill.connect &&
+      (await connectClients(ill.connect, this.#checker, expect, { staysBusy, followsBusy }));
 
     judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();
