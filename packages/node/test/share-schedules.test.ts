@@ -1,8 +1,10 @@
 /** Which worker runs a schedule, and the warning after a hot reload. */
 
 import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
+import { eventually, freeMembers, Program, tmpDir } from "@holdfast/testkit";
 import { connect, open, share } from "holdfast";
 import { moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT, SharedDirectory } from "./share-scene.ts";
@@ -63,6 +65,37 @@ test("schedules-8 a script that imports the service's schedules gets none of its
 
   await runsIn(ran, "service");
   await runsIn(ran, "service");
+});
+
+test("schedules-8 so does a script whose file has the service's name in another folder", async (t) => {
+  const cwd = tmpDir(t);
+  const code = `
+    import { share } from ${JSON.stringify(moduleUrl("index"))};
+    const cluster = await share({ dir: "data" });
+    cluster.schedule("charge", { everyMs: 300 }, () => console.log("ran"));
+    await cluster.schedules.list();
+    console.log("declared");`;
+  const started = async (folder: string): Promise<Program> => {
+    mkdirSync(join(cwd, folder));
+    writeFileSync(join(cwd, folder, "index.mjs"), code);
+    const program = new Program([process.execPath, join(folder, "index.mjs")], { t, cwd });
+    await program.prints(/declared/);
+    return program;
+  };
+  const service = await started("server");
+  await service.prints(/ran/);
+  await started("scripts");
+
+  const runs = (): number => service.stdout.split("ran").length;
+  const before = runs();
+  await eventually("six runs in the service", () => runs() >= before + 6);
+});
+
+test("a schedule adds nothing to the global object, which test runners check for leaks", async (t) => {
+  await using cluster = await open({ dir: tmpDir(t), log: NO_LOG });
+  cluster.schedule("report", LATER, () => {});
+  const ours = Reflect.ownKeys(globalThis).filter((key) => /holdfast/i.test(String(key)));
+  assert.deepEqual(ours, []);
 });
 
 function warningsOf(t: TestContext) {

@@ -153,6 +153,16 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/schedules.md",
     sentence: "it keeps the run beyond `ttlMs`, until its process ends or you cancel the run.",
   },
+  "paused-worker-keeps-locks": {
+    condition: "such a worker holds names that it has asked for since the run began",
+    page: "reference/schedules.md",
+    sentence: "It also keeps the first 256 locks and `once` names that it has asked for since",
+  },
+  "script-with-same-entry": {
+    condition: "a short script has the entry file of the service, and declares its schedules",
+    page: "reference/schedules.md",
+    sentence: "Arguments aren't compared, so a script with the service's entry file can get a run.",
+  },
   "retry-ended-by-older-process": {
     condition: "a process of version 0.8 or older makes the last attempt of a retry",
     page: "reference/holdfast-versions.md",

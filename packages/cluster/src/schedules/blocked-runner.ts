@@ -8,19 +8,29 @@ import type { Signal } from "@holdfast/replica";
 import type { Platform } from "../recipes/platform.ts";
 import { pause } from "../waiting/signals.ts";
 
-/** A lease has more than this left when its holder blocks, even with the shortest TTL. */
+/** The time between renewals. Even the shortest lease has more left when its holder blocks. */
 const RENEW_MS = 1500;
+/**
+ * The task may block inside a lock or a `once`, which must not pass to another worker either. A
+ * handle's lease ids are consecutive, so those leases follow the lease of the run.
+ */
+const LATER_LEASES = 256;
 
-/** Renews the lease for `runner` whenever that is blocked, until `ended` fires. Never rejects. */
+/** Renews the run's leases whenever `runner` is blocked, until `ended` fires. Never rejects. */
 export async function renewWhileBlocked(
   { clock, store, coworker }: Pick<Platform, "clock" | "store" | "coworker">,
   runner: string,
   lease: bigint,
   ended: Signal,
 ): Promise<void> {
+  const later = [{ id: lease + 1n, count: LATER_LEASES }];
   for (await pause(clock, RENEW_MS, ended); !ended.aborted; await pause(clock, RENEW_MS, ended)) {
     if ((await coworker?.offers?.isBlocked(runner)) !== true) continue;
-    // If this renewal fails, the next one may still be in time.
-    await store.execute({ kind: "lease-keep-alive", id: lease }, { signal: ended }).catch(() => {});
+    // The run's own lease is renewed apart, because access rules may forbid renewing a later one.
+    // If a renewal fails, the next one may still be in time.
+    await Promise.allSettled([
+      store.execute({ kind: "lease-keep-alive", id: lease }, { signal: ended }),
+      store.execute({ kind: "lease-renew", runs: later }, { signal: ended }),
+    ]);
   }
 }

@@ -82,8 +82,8 @@ export class Schedule {
   #offered: string | undefined;
   /** The attempt for which this process has last waited for the name. */
   #offeredAgain: string | undefined;
-  /** The worker that has last accepted such an offer. */
-  #leftTo: string | undefined;
+  /** A worker has accepted an offer. Any worker may then step in for it, and have later runs. */
+  #hasLeftRuns = false;
 
   constructor(host: ScheduleHost, parts: ScheduleParts) {
     this.#host = host;
@@ -184,7 +184,7 @@ export class Schedule {
     // While the name is taken, only the passing of time can change that.
     if (platform.whenSettled !== undefined && this.#standbys === 0)
       return platform.whenSettled(rank > 0 ? moveUp : end);
-    // The pause is shorter by the time that an offer may take after it.
+    // An offer takes time too, so the pause before one is shorter.
     const spread = this.#mayOffer(this.copy.record) ? 1 : 2;
     return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw()), end);
   }
@@ -282,7 +282,7 @@ export class Schedule {
     return this.#runner.takeTurn(free, () => this.#offersAgain());
   }
 
-  /** Other workers may have started while the host waited for the name. This happens only once. */
+  /** Other workers may have started while the host waited, so each attempt gets a second offer. */
   #offersAgain(): boolean {
     const { record } = this.copy;
     if (record === undefined || this.#offeredAgain === nextAttemptIn(record)) return false;
@@ -332,9 +332,10 @@ export class Schedule {
       if (!(await this.copy.swap({ record: { ...record, runner } }, unwanted))) return true;
     }
     this.#offered = nextAttemptIn(record);
-    this.#leftTo = runner;
-    if (runner !== undefined) this.#hasStoodBy = false;
-    return runner !== undefined;
+    if (runner === undefined) return false;
+    this.#hasLeftRuns = true;
+    this.#hasStoodBy = false;
+    return true;
   }
 
   async #stepIn(record: ScheduleRecord): Promise<void> {
@@ -365,7 +366,7 @@ export class Schedule {
     this.#holder = { token, watch };
     const runner = this.copy.record?.runner;
     try {
-      if (runner !== undefined && runner === this.#leftTo)
+      if (runner !== undefined && this.#hasLeftRuns)
         void renewWhileBlocked(this.#host.platform, runner, BigInt(`0x${lease}`), watch);
       for await (const { events } of this.#host.platform.store.watch(request, watch)) {
         if (events.length > 0) break;

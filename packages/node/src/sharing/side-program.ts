@@ -3,10 +3,10 @@
  * schedules and end a moment later, so a run that the host left to it would be cut short.
  */
 
-import { basename } from "node:path";
+import { relative } from "node:path";
 
-/** The entry file of this process. Its folder may differ between two releases of one program. */
-export const PROGRAM: string = basename(process.argv[1] ?? "");
+/** The entry file of this process. */
+export const PROGRAM: string = entryFile();
 
 /** Another program than the host's counts as a service once it has lived this long. */
 const SERVICE_MS = 30_000;
@@ -14,4 +14,15 @@ const SERVICE_MS = 30_000;
 /** Whether a worker that has called `share` this long ago will probably outlast a run. */
 export function isService(hostsProgram: string | undefined, ageMs: number): boolean {
   return hostsProgram === PROGRAM || ageMs >= SERVICE_MS;
+}
+
+/** The path is relative, because each release of a program may have its own folder. */
+function entryFile(): string {
+  const [, file = ""] = process.argv;
+  try {
+    return relative(process.cwd(), file);
+  } catch {
+    // The working directory has been deleted.
+    return file;
+  }
 }

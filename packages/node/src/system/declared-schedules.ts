@@ -8,7 +8,10 @@ import type { Platform } from "@holdfast/cluster/internal";
 /** Returns the tasks that a handle has for a name. */
 type Tasks = (name: string) => readonly object[];
 
-/** A hot reload may evaluate this module again too, so the table belongs to the global object. */
+/**
+ * A hot reload may evaluate this module again too, so the table is kept on `process`. Some test
+ * runners would report a new property of the global object as a leak.
+ */
 const TABLE = Symbol.for("holdfast.scheduleTasks");
 
 /**
@@ -17,7 +20,7 @@ const TABLE = Symbol.for("holdfast.scheduleTasks");
  */
 export function scheduleNotes(cluster: string): NonNullable<Platform["shareTasks"]> {
   return (own, ended) => {
-    const shared: { [TABLE]?: Map<string, Set<Tasks>> } = Object(globalThis);
+    const shared: { [TABLE]?: Map<string, Set<Tasks>> } = Object(process);
     shared[TABLE] ??= new Map();
     const table = shared[TABLE];
     const handles = table.get(cluster) ?? new Set();

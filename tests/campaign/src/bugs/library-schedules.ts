@@ -231,7 +231,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-blocked-runs-twice",
     "A task that blocks the worker to which it was left begins again in another one",
-    ["schedules/schedule", "runner === this.#leftTo", "false"],
+    ["schedules/schedule", "&& this.#hasLeftRuns", "&& false"],
+    "runs: a task that blocks",
+  ),
+  runsBug(
+    "schedule-blocked-loses-inner-lock",
+    "A task that blocks the worker to which it was left loses the lock that it has taken",
+    ["schedules/blocked-runner", "id: lease + 1n", "id: lease + 1000n"],
     "runs: a task that blocks",
   ),
   runsBug(

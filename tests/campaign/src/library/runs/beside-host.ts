@@ -13,6 +13,7 @@ const PROMPT_MS = 190;
 /** The longest pause of a process that stands by. */
 const STANDBY_MS = 750;
 const BLOCKED_MS = 12_000;
+const INNER_LOCK = "taken by the task";
 /** By then a process that finds the name taken has joined its queue. */
 const QUEUED_MS = 16_000;
 const LEAVES = "runs: the host leaves them to a responsive worker";
@@ -25,6 +26,7 @@ export async function besideHost(schedule: Schedule, sharing: Sharing): Promise<
   const parts = [episode.moves, episode.faults, episode.faults, episode.retries, episode.outage];
   for (const part of dice.shuffled(parts)) await part.call(episode);
   await episode.blocks();
+  await episode.standInBlocks();
   await episode.waits();
   const firsts = schedule.attempts.filter(({ run }) => run.attempt === 1);
   const times = firsts.map(({ run }) => +run.dueAt);
@@ -36,7 +38,8 @@ class BesideHost {
   readonly #sharing: Sharing;
   #host: Host;
   #failsInWorkers = false;
-  #blocksOnce = false;
+  /** Set until the next attempt in another worker than the host, which then blocks in a lock. */
+  #onBlock: (() => void) | undefined;
 
   constructor(schedule: Schedule, sharing: Sharing) {
     this.#schedule = schedule;
@@ -122,13 +125,31 @@ class BesideHost {
   /** The host leaves a run to a worker, and the task blocks that worker beyond its TTL. */
   async blocks(): Promise<void> {
     await this.moves();
-    this.#blocksOnce = true;
-    const attempts = (await this.#next(2)).map(({ run }) => run.attempt);
-    this.#schedule.cluster.expect(
-      "runs: a task that blocks runs once",
-      Math.max(...attempts) === 1,
-      attempts,
-    );
+    await this.#expectBlockedOnce();
+  }
+
+  /** The runner and the host are late for a run, so a third worker steps in without an offer. */
+  async standInBlocks(): Promise<void> {
+    const runner = programOf(await this.#runner());
+    await this.#schedule.cluster.clock.sleep(EVERY_MS - 500);
+    for (const one of [runner, programOf(this.#host)])
+      one.after(0, () => one.process.spend(EVERY_MS));
+    await this.#expectBlockedOnce();
+  }
+
+  async #expectBlockedOnce(): Promise<void> {
+    const { cluster, operator, attempts } = this.#schedule;
+    const from = attempts.length;
+    const blockedAt = await new Promise<number>((resolve) => {
+      this.#onBlock = () => resolve(cluster.clock.now());
+    });
+    const lease = await operator.cluster.lock(INNER_LOCK);
+    const waitedMs = cluster.clock.now() - blockedAt;
+    await lease.release();
+    cluster.expect("runs: a task that blocks keeps its lock", waitedMs >= BLOCKED_MS, waitedMs);
+    await this.#next(1);
+    const numbers = attempts.slice(from).map(({ run }) => run.attempt);
+    cluster.expect("runs: a task that blocks runs once", Math.max(...numbers) === 1, numbers);
   }
 
   /** The name is taken, as by a dead worker. The others start while the host is in its queue. */
@@ -148,11 +169,16 @@ class BesideHost {
   #declare(host: Host): void {
     const task: Task = () => {
       if (this.#failsInWorkers && host !== this.#host) throw new Error("The disk is full");
-      if (!this.#blocksOnce) return undefined;
-      this.#blocksOnce = false;
-      programOf(host).process.spend(BLOCKED_MS);
-      // A simulated process blocks only after its current turn, so the task needs another one.
-      return programOf(host).sleep(1);
+      const [program, onBlock] = [programOf(host), this.#onBlock];
+      if (onBlock === undefined || host === this.#host) return undefined;
+      this.#onBlock = undefined;
+      const block = (): Promise<void> => {
+        onBlock();
+        program.process.spend(BLOCKED_MS);
+        // A simulated process blocks only after its current turn, so the task needs another one.
+        return program.sleep(1);
+      };
+      return program.cluster.lock(INNER_LOCK, block, { ttlMs: 5000 });
     };
     this.#schedule.declare(host, { everyMs: EVERY_MS }, task, { ttlMs: 5000, retryMs: 50 });
     this.#sharing.reconnect();
