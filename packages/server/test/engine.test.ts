@@ -177,6 +177,15 @@ const STORIES: Record<string, Story> = {
     assert.ok(wire.body(1).equals(pattern(1 << 20)));
   },
 
+  async "needs few turns of the event loop for a response that fits the window"(wire) {
+    await wire.begin([w.INITIAL_WINDOW, 2 ** 30]);
+    await wire.send(w.grant(0, 8 << 20), open(1), last(1));
+    wire.at(0).exchange.end(0, "", pattern(4 << 20));
+    let turns = 0;
+    await until("it ends", () => ++turns > 0 && wire.hasEnded(1));
+    assert.ok(turns < 32, `${turns} turns`);
+  },
+
   async "grants a paused stream no window"(wire) {
     const request = wire.client.request(GRPC);
     request.on("error", () => {});

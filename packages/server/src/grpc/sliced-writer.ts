@@ -9,7 +9,7 @@
 import type { ServerHttp2Stream } from "node:http2";
 
 /** Each slice costs a turn of the event loop, and delays the other streams by its length. */
-const SLICE_BYTES = 64 << 10;
+const SLICE_BYTES_MIN = 64 << 10;
 
 export class SlicedWriter {
   readonly #stream: ServerHttp2Stream;
@@ -35,7 +35,7 @@ export class SlicedWriter {
   write(bytes: Uint8Array): boolean {
     this.#enqueue(bytes);
     this.#flush();
-    return this.heldBytes < Math.min(SLICE_BYTES, this.#stream.writableHighWaterMark);
+    return this.heldBytes < Math.min(SLICE_BYTES_MIN, this.#stream.writableHighWaterMark);
   }
 
   /** Ends the stream after `last`. `onFinish` is the callback of that `end`. */
@@ -50,12 +50,23 @@ export class SlicedWriter {
     this.#queuedBytes += bytes.length;
   }
 
+  /**
+   * A slice may fill the connection's window. Every version of Node sends that much ahead of a
+   * later response, so smaller slices would only cost turns of a busy event loop.
+   */
+  #sliceBytes(): number {
+    // Reading the window is a native call, which small responses don't need.
+    if (this.#queuedBytes <= SLICE_BYTES_MIN) return SLICE_BYTES_MIN;
+    return Math.max(SLICE_BYTES_MIN, this.#stream.session?.state.remoteWindowSize ?? 0);
+  }
+
   #flush(): void {
     const stream = this.#stream;
-    while (stream.writableLength < SLICE_BYTES) {
+    const sliceBytes = this.#sliceBytes();
+    while (stream.writableLength < sliceBytes) {
       const bytes = this.#queue.shift();
       if (bytes === undefined) break;
-      const slice = bytes.subarray(0, SLICE_BYTES - stream.writableLength);
+      const slice = bytes.subarray(0, sliceBytes - stream.writableLength);
       if (slice.length < bytes.length) this.#queue.unshift(bytes.subarray(slice.length));
       this.#queuedBytes -= slice.length;
       stream.write(slice, this.#onWritten);
