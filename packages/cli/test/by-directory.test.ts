@@ -8,6 +8,7 @@ import { CertificateAuthority, eventually, freePorts, startCli, tmpDir } from "@
 import { open, share } from "holdfast";
 import { findMember, RunningMember } from "holdfast/internal";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
+import { guessCluster } from "../src/remote/guess.ts";
 import { runHere } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -70,6 +71,19 @@ test("a guess is named in a terminal, and to a script only if there were two clu
   assert.equal(await said(true, { HOLDFAST_DIR: "data" }), "");
   assert.equal(await said(true, {}, [ofOther], { dir: "data" }), "");
   assert.equal(await said(true, { HOLDFAST_MEMBERS: ofOther }), "");
+});
+
+test("a guess doesn't wait for a host in etcd's variables that never answers", async (t) => {
+  await using local = await open({ dir: tmpDir(t), log });
+  const [address = "", { env }] = [local.status().address, process];
+  t.after(() => {
+    process.env = env;
+  });
+  process.env = { ETCD_LISTEN_PEER_URLS: "http://gone.invalid:2380" };
+  const guess = await guessCluster([address], async (_, isLocal) =>
+    isLocal ? 1 : new Promise(() => {}),
+  );
+  assert.deepEqual(guess?.place, { kind: "local", addresses: [address] });
 });
 
 test("commands reach a member with TLS, whose certificate isn't for loopback", async (t) => {

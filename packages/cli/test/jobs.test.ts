@@ -56,6 +56,7 @@ test("an operator starts runs, and sees them run, retry, fail and succeed", asyn
   );
   await run("failed");
   assert.match(`${await row()}`, /\|failed\|\d+ s ago, failed\|2\|/);
+  assert.equal((await jobs()).stdout.match(/^.*failed.*$/gm)?.length, 1, "a script counts these");
   assert.match(member.metrics(), /^holdfast_schedule_failed\{schedule="re\\\\u\{1b\}.*"\} 1$/m);
   let finish = (): void => {};
   const finished = new Promise<void>((resolve) => {

@@ -165,7 +165,8 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
   const notes = [
     isUnattended && UNATTENDED,
     isStuck && STUCK,
-    all.some(({ state }) => state === "failed") && FAILED,
+    // Scripts search this output for the word "failed".
+    process.stdout.isTTY && all.some(({ state }) => state === "failed") && FAILED,
     all.some(({ pausedAt }) => pausedAt !== undefined) && PAUSED,
   ];
   return [table(HEADER, rows), ...notes.filter(Boolean)].join("\n\n");

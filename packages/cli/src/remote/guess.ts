@@ -5,6 +5,7 @@
 
 import { connect } from "node:net";
 import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   DEFAULT_DIR,
   findMember,
@@ -32,6 +33,8 @@ export interface Guess {
 type Identify = (address: string, isLocal: boolean) => Promise<number | undefined>;
 
 const ANSWER_MS = 1000;
+/** etcd's variables may name a host that is long gone, which must not delay every command. */
+const VARIABLE_GRACE_MS = 250;
 
 /**
  * Undefined if there is no cluster in any of the places. A wrong guess can change the wrong
@@ -88,7 +91,12 @@ async function otherCluster(
   identify: Identify,
 ): Promise<Place | undefined> {
   if (others.length === 0) return undefined;
-  const [own, ...ids] = await Promise.all([chosen, ...others].map((one) => idOf(one, identify)));
+  const ofChosen = idOf(chosen, identify);
+  const late = ofChosen.then(() => sleep(VARIABLE_GRACE_MS, undefined, { ref: false }));
+  const ofOthers = others.map((one) =>
+    one.kind === "etcd" ? Promise.race([idOf(one, identify), late]) : idOf(one, identify),
+  );
+  const [own, ...ids] = await Promise.all([ofChosen, ...ofOthers]);
   return others.find((_, at) => own !== undefined && (ids[at] ?? own) !== own);
 }
 
