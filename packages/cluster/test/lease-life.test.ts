@@ -147,6 +147,15 @@ test("close without the cluster ends, and stops all tries", () =>
     assert.equal(clock.timers, 0);
   }));
 
+test("close without a name to free leaves the port only its usual wait for a silent cluster", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    await recipes.locked("order", () => {});
+    await scene.sleep(100);
+    port.link.cutUntil = Number.POSITIVE_INFINITY;
+    assert.equal(Math.round(await recipes.close()), 3000);
+  }));
+
 test("locks-5 a grant that arrives after its call has failed is revoked", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();

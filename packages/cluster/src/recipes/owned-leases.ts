@@ -232,7 +232,9 @@ export class OwnedLeases {
     await this.#forEach(leases, (lease) => lease.fire("ends, as the cluster is being closed"));
     const grace = new Deadline(clock, { timeoutMs: graceMs, signal: this.#stopped });
     await settles(clock, Promise.all(working.map(({ lease }) => lease.untilTaskEnds())), grace);
-    const deadline = new CloseDeadline(clock, calledAt);
+    // The minimum wait is only for recording tasks and freeing names.
+    const minimumFrom = leases.length > 0 ? calledAt : Number.NEGATIVE_INFINITY;
+    const deadline = new CloseDeadline(clock, minimumFrom);
     const onAnswer = (): unknown => this.#stopped.aborted || deadline.restart();
     for (const { ended, lastWrite } of this.#leases) {
       void ended.then(onAnswer);
