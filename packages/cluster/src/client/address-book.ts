@@ -41,8 +41,8 @@ export class AddressBook {
    * The addresses to dial, in order, to reach another member than the one at `current`.
    *
    * An address that is no member's own may be a load balancer, where each dial can reach another
-   * member. A firewall may also block all other ways. So such a `current` address takes turns with
-   * the candidates, and appears once for each member.
+   * member. A firewall may also block all other ways. So if `current` is such an address, it is
+   * inserted between the candidates, as many times as there are members.
    */
   alternativesTo(
     current: string | undefined,

@@ -51,7 +51,7 @@ export class Calls {
   readonly #hedges: Hedges;
   readonly #formers: FormerMembers;
   readonly #record: ServiceRecord;
-  /** The newest call, except for hedged ones and the client's own, which keep no order. */
+  /** The newest call that must stay in order. Hedged calls and the client's own calls needn't. */
   #lastOrderedId = 0;
   /** A lagging member's answer to that call, while the call waits to be sent again. */
   #heldRefusal: Packet | undefined;
@@ -307,7 +307,7 @@ export class Calls {
     const open = sent.filter(([, { item, retryAt }]) => item === undefined && retryAt === 0);
     if (open.length === 0) return undefined;
     for (const [id, { item }] of sent) if (item) line.send(encodePacket(id, "cancel"));
-    // The client's own calls have no deadline, but no caller has chosen to wait that long.
+    // The client's own calls have no deadline, and would keep the old connection open forever.
     const deadlines = open.map(([id, one]) => [id, one.isNeeded ? 0 : one.deadline] as const);
     return this.#formers.keep(line, new Map(deadlines));
   }
@@ -349,8 +349,8 @@ export class Calls {
     this.#alarm.by(waiting.retryAt);
   }
 
-  /** A held write must not take effect after a later call, so it fails with its refusal instead. */
   #noteOrdered(id: number): void {
+    // A held write must not take effect after this call, so it fails with its refusal now.
     this.#endHold();
     this.#lastOrderedId = id;
   }

@@ -48,7 +48,7 @@ export class Hedges {
     // With only one member, a second connection still passes a large call on the first (links-7).
     const { alternatives, members } = this.#link;
     const missing = [...(alternatives.length > 0 ? alternatives : members)];
-    // A load balancer is in the list several times, and each open connection stands for one entry.
+    // A load balancer is listed once for each member, so an open connection removes only one entry.
     for (const { address } of this.#hedges)
       if (missing.includes(address)) missing.splice(missing.indexOf(address), 1);
     this.#dialEach(missing);

@@ -67,7 +67,7 @@ export class Waiting {
   delays = 0;
   /** See `Calls.call`. */
   isNeeded = false;
-  /** It was sent again after a lagging member had refused it. That copy still counts in `tries`. */
+  /** A lagging member has refused it, and it was sent again. `tries` includes the refused try. */
   wasRefused = false;
   /** It also goes to other members at this time; Infinity once it has, or if it never does. */
   hedgeAt: number = Number.POSITIVE_INFINITY;

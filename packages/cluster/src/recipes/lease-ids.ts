@@ -12,7 +12,7 @@ import { holderIn } from "./queue.ts";
 export interface LeaseOwner {
   readonly holder: string;
   readonly firstLeaseId: bigint;
-  /** If set, only leases whose TTL is at most this long count, in ms (locks-18). */
+  /** How long the handle has been dead. Leases with a longer TTL are left alone (locks-18). */
   readonly goneMs?: number;
 }
 

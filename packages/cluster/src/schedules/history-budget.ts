@@ -92,7 +92,7 @@ function byWorth(rows: readonly Key[]): Key[] {
   return ranked.sort((one, other) => one.rank - other.rank).map(({ row }) => row);
 }
 
-/** The slot of a schedule's oldest row is also the one that its next run takes. */
+/** A schedule's next run reuses the slot of its oldest row, and that new row must stay. */
 function deleteIfSame({ key, modRevision }: Key): Operation {
   const compare = [{ key, target: "mod", result: "equal", operand: modRevision }] as const;
   return { kind: "txn", compare, success: [{ kind: "delete-range", key }] };

@@ -55,7 +55,7 @@ const RINGS = {
   s: NEWEST_ROWS,
   f: NEWEST_ROWS + OLDER_FAILURES,
   // A successful retry must outlast the failure that it answers, or that time could run again.
-  // During the life of a failure's row, up to 40 older and 40 newer failures can be retried.
+  // Meanwhile, every failure that is kept before or after that one may be retried too.
   r: 2 * (NEWEST_ROWS + OLDER_FAILURES),
 } as const;
 
@@ -170,7 +170,7 @@ function withRowsOfRecord(record: ScheduleRecord, stored: readonly Row[]): Row[]
   return rows;
 }
 
-/** Only a run on time stores a stretch, which may be older than the extra runs before that. */
+/** A stretch is stored with the next timed run, so it may belong before earlier extra runs. */
 function moveStretchesBack(newestFirst: readonly Row[]): Row[] {
   const rows: Row[] = [];
   for (const row of newestFirst) {

@@ -21,7 +21,7 @@ export interface KeySpaceOptions {
   readonly slabBytes?: number | undefined;
   /** @internal Chooses the keys with a lease that `lockBytes` counts. */
   readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
-  /** @internal Chooses those of them that `optionalBytes` counts too. */
+  /** @internal Chooses the lock keys that `optionalBytes` also counts. */
   readonly isOptionalKey?: (key: Uint8Array) => boolean;
 }
 

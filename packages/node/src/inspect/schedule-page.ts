@@ -40,7 +40,7 @@ const SHOWN_MAX = 100;
 const PAGE_KEYS = 250;
 /** `metrics()` can't wait for a later turn, so a longer search goes on at the next call. */
 const SEARCH_MS = 50;
-/** The page searches for as long, but in slices. */
+/** The live page can wait, so it spends its `SEARCH_MS` in slices of this length. */
 const SLICE_MS = 10;
 
 /** Picks the schedules to show: those in trouble first, then paused ones, then by their names. */

@@ -41,7 +41,10 @@ import { newSignature } from "../disk/signature.ts";
 
 /** Added to the name of a worker's socket, it gives the name of its note. */
 const NOTE = ".txt";
-/** Both uptimes, signature, first lease id, holder. The place comes last, so a torn note fails. */
+/**
+ * A note has the machine's uptime by two clocks, a signature, the first lease id, the holder, and
+ * the result of `placeOf`. That comes last and has a fixed length, so a torn note doesn't match.
+ */
 const LINE = /^(\d{15}) (\d{15}) (\S+) ([\da-f]{1,16}) (.+) ([\da-f]{32})\n$/;
 /** A note is written again once it is this old. */
 const REWRITE_MS = 300;

@@ -54,7 +54,7 @@ export class Takeover {
   #isClosed = false;
   /** The member has stopped. This process runs none again, unless an access was refused. */
   #hasStopped = false;
-  /** How often that was the cause. A member that starts well and then stops must back off, too. */
+  /** How often a refused access has stopped the member. Such restarts must back off, too. */
   #deniedStops = 0;
   #closeOptions: CloseOptions | undefined;
   /** This worker tries once the directory has been free for this time. */
@@ -70,7 +70,7 @@ export class Takeover {
   /** A worker that has failed gets another turn only after another process has succeeded. */
   noteHost({ rank, member }: Notice): void {
     if (member !== undefined) this.#failures = 0;
-    // This worker could connect, so the files that it couldn't use probably have its owner again.
+    // This worker could connect, so the files probably belong to its user again.
     if (member !== undefined && !this.#hasStopped && isDenied(this.error)) this.error = undefined;
     if (this.#failures > 0) return;
     this.#turnMs = rank === 0 ? 0 : Math.min(FIRST_MS + (rank - 1) * NEXT_MS, TURN_MS_MAX);

@@ -82,8 +82,8 @@ export class TlsTransport implements Transport {
   }
 
   /**
-   * A server doesn't say which connection it has secured, so the remote address has to. A caller
-   * from the data directory has no address, and gets a server of its own.
+   * A TLS server doesn't say which connection it has secured, so callers are matched by their
+   * remote address. A caller from the data directory has none, and gets a server of its own.
    */
   #serverFor(socket: Socket, caller: Acceptance): Server {
     const credentials = this.#tls.current;
