@@ -89,23 +89,30 @@ test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and 
   assert.deepEqual(missing, []);
 });
 
-/** The seeds in `likely` only shorten the search. */
-async function reachesItsMarks(profile: Profile, likely: readonly number[]) {
-  let missing = RECIPE_MARKS[profile.recipe ?? ""] ?? assert.fail();
-  for (const seed of new Set([...likely, ...Array.from({ length: 100 }, (_, at) => at + 1)])) {
-    const { outcome } = await passes(seed, profile);
+async function reachesItsMarks(recipe: string, run: (seed: number) => Promise<RunResult>) {
+  let missing = RECIPE_MARKS[recipe] ?? assert.fail();
+  for (let seed = 1; seed <= 100 && missing.length > 0; seed++) {
+    const { outcome } = await run(seed);
     missing = missing.filter((mark) => !outcome?.marks.includes(mark));
-    if (missing.length === 0) break;
   }
   assert.deepEqual(missing, []);
 }
 
 test("application-19 application-20 deployments of changed code pass, and reach each of their checks", async () => {
-  await reachesItsMarks({ recipe: "deploys" }, []);
+  await reachesItsMarks("deploys", (seed) => passes(seed, { recipe: "deploys" }));
 });
 
 test("schedules pass and reach each of their checks, while rules change and processes close", async () => {
-  await reachesItsMarks({ recipe: "schedules", faults: ["close" as never] }, [8, 83]);
+  const profile = { recipe: "schedules", faults: ["close" as never] };
+  // A task outlasts `close` only on a client, and is checked only if no other fault follows soon.
+  const calm = { members: 1, clients: 4, isAimed: true, faultGapMs: 8000, strikes: [] };
+  await reachesItsMarks("schedules", async (seed) => {
+    if (seed % 2 === 1) return await passes(seed, profile);
+    const plan = { ...engine.plan(seed, profile), ...calm, upgrade: "none" };
+    const result = await runOnThread("library", plan, { twice: false, isWatched: false });
+    assert.equal(result.failure, undefined, `seed ${seed}: ${result.failure?.message}`);
+    return result;
+  });
 });
 
 test("operators change the members, adopt a file, read large values and import keys", async () => {
