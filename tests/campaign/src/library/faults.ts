@@ -289,6 +289,7 @@ export class Faults {
     return this.#lasting(program, async () => {
       program.process.pause();
       if (isAsleep) program.clock.drift(STANDSTILL_PPM);
+      else program.stalls++;
       await this.#wait(forMs);
       program.clock.drift(program.driftPpm);
       program.process.resume();
@@ -304,6 +305,7 @@ export class Faults {
     this.#jumpedAt = now;
     calm.disturb(program);
     program.clock.jump(this.#dice.between(500, 5000));
+    program.stalls++;
   }
 
   async #setDate(program: Program): Promise<void> {

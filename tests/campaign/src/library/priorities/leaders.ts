@@ -22,6 +22,8 @@ const AT_ONCE_MS = 2000;
 const STALE_MS = 2500;
 /** Three of the longest election timeouts. */
 const ELECTION_MS = 6000;
+/** After this many pauses a leader may count as slow, and hand over whatever the priorities are. */
+const PAUSES_MIN = 3;
 /** Above all priorities that plans have. */
 export const HIGH = 20;
 
@@ -164,7 +166,7 @@ export class Leaders {
     while (!isDone() && this.#scene.now < deadline) await this.#scene.world.clock.sleep(TICK_MS);
   }
 
-  #observed(leader: Program, { subject }: MachineEvent): void {
+  #observed(leader: Program, { subject, text }: MachineEvent): void {
     const { now, judge, calm } = this.#scene;
     if (subject === "") {
       this.#changed.add(leader);
@@ -185,7 +187,8 @@ export class Leaders {
     const upMs = now - (this.#openedAt.get(target) ?? now);
     const isStable = own === 0 || upMs >= STABLE_MS * (1 - 2 * DRIFT) || upMs < TICK_MS;
     const detail = (): string => `from priority ${own} to ${other}, up for ${upMs} ms`;
-    const isRight = (other > own || isStale) && isStable;
+    const isSlow = text.endsWith("a faster event loop") && leader.stalls >= PAUSES_MIN;
+    const isRight = (other > (isSlow ? 0 : own) || isStale) && isStable;
     judge.expect("priority: only to a better, stable member", isRight, leader, detail);
   }
 }

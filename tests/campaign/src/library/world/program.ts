@@ -47,6 +47,8 @@ export class Program {
   steadySince: number = Number.POSITIVE_INFINITY;
   /** Until this time it may not have noticed that it stood still. */
   noticesAt = 0;
+  /** How often its timers have been late, because it was paused or its steady clock has jumped. */
+  stalls = 0;
   /** When `close` was called; Infinity before. */
   closingAt: number = Number.POSITIVE_INFINITY;
   /** That of `close`, unless it is the default. */

@@ -345,7 +345,10 @@ export class World {
     program.handle = new ClusterHandle({ port, platform, machine: declared, close });
     // A cluster of one leads already, and its leases would notice the jump.
     const size = origin === undefined ? plan.members : replica.members.voters.length;
-    if (this.has("aged") && size > 1) program.clock.jump(STARTING_MS);
+    if (this.has("aged") && size > 1) {
+      program.clock.jump(STARTING_MS);
+      program.stalls++;
+    }
     events.opened?.(program);
   }
 
