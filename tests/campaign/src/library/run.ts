@@ -207,7 +207,10 @@ class Run {
     await this.#until("lock: no key stays without its call", LAG_MS, () => {
       return world.programs.flatMap((one) => holders.queues.keysOf(one.name))[0]?.key;
     });
-    for (const program of world.programs) calls.checkSignals(program);
+    // A write with a TTL may be refused at once, while the grant of its lease is still on its way.
+    await this.#until("call: leaves no listener", LAG_MS, () =>
+      world.programs.map((one) => calls.listeningOf(one)).find((text) => text !== undefined),
+    );
     await this.#close(world.hosts.filter(({ node }) => node === 0));
     // As the operating system does with connections that have been silent for long.
     for (const connection of world.connections) if (connection.isStalled) connection.reset();

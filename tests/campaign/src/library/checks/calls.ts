@@ -115,6 +115,13 @@ export class Calls {
     }
   }
 
+  /** The first call of this process whose signal still has a listener. */
+  listeningOf(program: Program): string | undefined {
+    return this.#signals.find(
+      (one) => one.program === program && getEventListeners(one.signal, "abort").length > 0,
+    )?.text;
+  }
+
   /** For when all calls of this process have ended, and its leases are released. */
   checkSignals(program: Program): void {
     for (const { text, signal } of this.#signals.filter((one) => one.program === program)) {
