@@ -59,7 +59,10 @@ function machineOf(cluster: ScriptedCluster, host: Host): Machine {
     allowStops() {
       cluster.stops = [];
     },
-    throttle: (bytesPerSecond) => world.network.slow([...outgoing, ...incoming], bytesPerSecond),
+    throttle(bytesPerSecond) {
+      world.network.slow([...outgoing, ...incoming], bytesPerSecond);
+      dropLargeCopies(world, bytesPerSecond);
+    },
     cutOneWay: () => world.network.cut(dice.pick([outgoing, incoming])),
     loseLargePackets: (fate) => loseLargePackets(world, host, fate),
     cutFrom(other) {
@@ -78,6 +81,19 @@ function machineOf(cluster: ScriptedCluster, host: Host): Machine {
         network.filter = filter;
       };
     },
+  };
+}
+
+/**
+ * The simulator sometimes sends a packet twice. A real connection never does, and a copy that fills
+ * a thin link for seconds without its sender's knowledge would be a fault of its own.
+ */
+function dropLargeCopies({ network, scheduler }: World, bytesMin: number): void {
+  let last = "";
+  network.filter = (from, to, lane, { length }) => {
+    const before = last;
+    last = length < bytesMin ? "" : `${scheduler.now} ${from} ${to} ${lane} ${length}`;
+    return last === "" || last !== before;
   };
 }
 
