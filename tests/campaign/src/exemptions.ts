@@ -191,6 +191,12 @@ export const EXEMPTIONS = {
     page: "reference/guarantees.md",
     sentence: "a client's write may time out before the client moves to the leader.",
   },
+  "balancer-chooses-crashing-member": {
+    check: "minority: its clients are served",
+    condition: "a put through a balancer without health checks times out during a crash loop",
+    page: "reference/guarantees.md",
+    sentence: "if a load balancer keeps choosing a member in a crash loop.",
+  },
   "lease-at-busy-leader": {
     check: "minority: locks stay",
     condition: "the lease has ended while a busy leader stayed because of a cut",

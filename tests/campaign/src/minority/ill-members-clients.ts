@@ -10,20 +10,27 @@ import type { Connect } from "./testbed.ts";
 
 export type Expect = (check: string, isKept: boolean, detail: unknown) => void;
 
+/** The states of the ill member that can excuse a put which times out. */
+interface IllMember {
+  /** It is a busy leader that must stay. */
+  readonly staysBusy: () => boolean;
+  readonly followsBusy: () => boolean;
+  readonly keepsCrashing: boolean;
+}
+
 const CALL_GAP_MS = 1000;
 /** A member with a busy event loop needs several turns to pass an event on. */
 const EVENT_MS = 3000;
 
 /**
  * Connects the clients. Call the result when the illness begins: it takes `settlingMs`, checks all
- * clients, and closes them. `staysBusy` tells whether the member is a busy leader that must stay,
- * and `followsBusy` whether it is a busy follower.
+ * clients, and closes them.
  */
 export async function connectClients(
   connect: Connect,
   checker: Checker,
   expect: Expect,
-  { staysBusy, followsBusy }: Readonly<Record<"staysBusy" | "followsBusy", () => boolean>>,
+  { staysBusy, followsBusy, keepsCrashing }: IllMember,
 ): Promise<(settlingMs: number) => Promise<void>> {
   const { clock } = checker;
   const [busy, idle, watcher] = [connect("busy"), connect("idle"), connect("watcher")];
@@ -36,6 +43,9 @@ export async function connectClients(
   const put = ({ kv }: ReturnType<Connect>, key: string): Promise<unknown> =>
     kv.put(key, "").catch((error: unknown) => {
       const isLate = /answered in time/.test(String(error));
+      const mayBeBack = keepsCrashing && kv === remote.kv;
+      if (checker.judge.excuses("balancer-chooses-crashing-member", isLate && mayBeBack))
+        return kv.put(key, "", PATIENT);
       if (checker.judge.excuses("busy-follower-keeps-client", isLate && followsBusy()))
         return kv.put(key, "");
       if (!checker.judge.excuses("busy-leader-stays", isLate && staysBusy())) throw error;

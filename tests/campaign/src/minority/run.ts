@@ -63,9 +63,9 @@ export class MinorityRun {
     const staysBusy = (): boolean => heal !== undefined && this.#leadsBusy;
     const followsBusy = (): boolean => this.#case.illness === "busy event loop" && !this.#leadsBusy;
     const expect = this.#expect.bind(this);
+    const state = { staysBusy, followsBusy, keepsCrashing: this.#case.illness === "crash loop" };
     const checkClients =
-      ill.connect &&
-      (await connectClients(ill.connect, this.#checker, expect, { staysBusy, followsBusy }));
+      ill.connect && (await connectClients(ill.connect, this.#checker, expect, state));
 
     judge.say(ill.program(), `falls ill: ${this.#title}`);
     if (illness.isFatal) ill.allowStops();
