@@ -46,6 +46,12 @@ export const EXEMPTIONS = {
     page: "reference/limits.md",
     sentence: "A checkpoint that hangs keeps even deleted values in memory.",
   },
+  "tiny-volume": {
+    check: "space: a put is done or refused",
+    condition: "a snapshot takes over 40 % of a full volume below 6 MB, and doubling that helps",
+    page: "reference/limits.md",
+    sentence: "A volume of less than 6 MB can stay full",
+  },
   "missed-writes": {
     check: "space: the store stays within the memory",
     condition:

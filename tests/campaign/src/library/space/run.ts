@@ -39,6 +39,7 @@ const SMALL_MEMORY = {
 };
 /** That store may have 1.7 MB. The rest is for the writes that are admitted before a report. */
 const RESIDENT_BYTES_MAX = 3.5e6;
+const TINY_VOLUME_BYTES = 6e6;
 const LARGE_VOLUME_BYTES = 200e6;
 /** The size of a crowded volume, as a multiple of what the other files leave. */
 const CROWDING = 8;
@@ -57,6 +58,8 @@ export class SpaceRun {
   #returned: { readonly node: number; readonly upToRevision: number } | undefined;
   /** The revisions that this member has applied since. A snapshot skips revisions. */
   readonly #caughtUp = new Set<number>();
+  /** The hosts whose volumes have been doubled. */
+  readonly #enlarged = new Set<Host>();
   #puts = 0;
 
   constructor(plan: LibraryPlan, space: Space, scheduler: Scheduler, judge: Judge) {
@@ -131,7 +134,7 @@ export class SpaceRun {
     const { squeeze, volumeBytes } = this.#space;
     const faults = host.disk?.faults ?? { capacityBytes: 0 };
     const isEmpty = squeeze === "crowded" && host.starts === 1;
-    const bytes = isEmpty ? CROWDING * volumeBytes : volumeBytes;
+    const bytes = (isEmpty ? CROWDING : this.#enlarged.has(host) ? 2 : 1) * volumeBytes;
     faults.capacityBytes = this.#isOfMemory ? LARGE_VOLUME_BYTES : bytes;
     const availableBytes = faults.capacityBytes;
     const sizeBytes = squeeze === "crowded" ? CROWDING * volumeBytes : availableBytes;
@@ -213,9 +216,27 @@ export class SpaceRun {
     );
     this.#judge.say(caller, `puts ${key}: ${error ?? "done"}`);
     const isRefused = error instanceof NotDone && error.reason === "no-space";
+    if (error !== undefined && !isRefused && this.#enlargeIfTiny(caller)) {
+      // The put that has timed out may still take effect, so it must end before the next one.
+      await this.#world.clock.sleep(RECOVERY_MS);
+      return await this.#put(key);
+    }
     this.#expect("space: a put is done or refused", error === undefined || isRefused, error);
     this.#operations[isRefused ? "failed" : "ok"]++;
     return error === undefined;
+  }
+
+  /** Applies the manual's remedy, once, if a snapshot takes nearly half of a tiny, full volume. */
+  #enlargeIfTiny(program: Program): boolean {
+    const { volumeBytes } = this.#space;
+    const host = this.#world.hosts.find((one) => one.program === program);
+    const status = program.member?.parts?.replica.status();
+    if (host?.disk === undefined || status === undefined || this.#enlarged.has(host)) return false;
+    const isTiny = volumeBytes < TINY_VOLUME_BYTES && status.snapshotBytes > 0.4 * volumeBytes;
+    if (!this.#judge.excuses("tiny-volume", isTiny && status.isDiskFull)) return false;
+    this.#enlarged.add(host);
+    host.disk.faults.capacityBytes = 2 * volumeBytes;
+    return true;
   }
 
   #valueOf(number: number): string {
@@ -231,8 +252,11 @@ export class SpaceRun {
   }
 
   async #catchUp(): Promise<void> {
-    for (const { cluster } of this.#world.programs) {
-      const error = await cluster.kv.get("none", { timeoutMs: RECOVERY_MS }).catch(String);
+    for (const program of this.#world.programs) {
+      const read = (): Promise<unknown> =>
+        program.cluster.kv.get("none", { timeoutMs: RECOVERY_MS }).catch(String);
+      let error = await read();
+      if (error !== undefined && this.#enlargeIfTiny(program)) error = await read();
       this.#expect("space: all members catch up", error === undefined, error);
     }
   }
