@@ -68,6 +68,8 @@ export class OverloadRun {
   /** A leader may have unloaded entries that it had yet to apply. */
   #hasOverflowed = false;
   #elections = 0;
+  /** The last entry that the newest leader had when it was elected. */
+  #inheritedIndex = 0;
 
   constructor(plan: LibraryPlan, overload: Overload, scheduler: Scheduler, judge: Judge) {
     this.#judge = judge;
@@ -78,6 +80,7 @@ export class OverloadRun {
       elected: (program) => {
         judge.say(program, "leads the cluster");
         this.#elections++;
+        this.#inheritedIndex = program.member?.parts?.replica.coreStatus().lastIndex ?? 0;
       },
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
@@ -175,15 +178,19 @@ export class OverloadRun {
     return await this.#measure(forMs).finally(() => end.abort(null));
   }
 
-  /** The backlog is the CPU time of the entries that are committed, and not yet applied. */
+  /**
+   * The backlog is the CPU time of the entries that are committed, and not yet applied. Entries
+   * from before the leader's election don't count, because a follower can't refuse any.
+   */
   async #checkBacklog(signal: AbortSignal): Promise<void> {
     const { clock, members } = this.#world;
     while (!signal.aborted) {
       const all = members.map(({ member }) => member.parts?.replica.status());
       const { commit = 0, applied = 0 } = all.find((one) => one?.role === "leader") ?? {};
+      const from = Math.min(commit, Math.max(applied, this.#inheritedIndex));
       do await clock.sleep(100);
       while (this.#index < commit);
-      const backlogMs = (this.#costsMs[commit] ?? 0) - (this.#costsMs[applied] ?? 0);
+      const backlogMs = (this.#costsMs[commit] ?? 0) - (this.#costsMs[from] ?? 0);
       const isShort = backlogMs < BACKLOG_MS_MAX;
       this.#expect("overload: the backlog of the leader is short", isShort, `${backlogMs} ms`);
     }

@@ -134,7 +134,8 @@ export class SpaceRun {
     const { squeeze, volumeBytes } = this.#space;
     const faults = host.disk?.faults ?? { capacityBytes: 0 };
     const isEmpty = squeeze === "crowded" && host.starts === 1;
-    const bytes = (isEmpty ? CROWDING : this.#enlarged.has(host) ? 2 : 1) * volumeBytes;
+    const leftBytes = this.#enlarged.has(host) ? 2 * volumeBytes : volumeBytes;
+    const bytes = isEmpty ? CROWDING * volumeBytes : leftBytes;
     faults.capacityBytes = this.#isOfMemory ? LARGE_VOLUME_BYTES : bytes;
     const availableBytes = faults.capacityBytes;
     const sizeBytes = squeeze === "crowded" ? CROWDING * volumeBytes : availableBytes;
