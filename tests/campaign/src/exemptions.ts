@@ -133,6 +133,12 @@ export const EXEMPTIONS = {
     page: "guide/containers.md",
     sentence: "or stops the newer ones several seconds late.",
   },
+  "query-before-first-command": {
+    check: "members: a difference is noticed",
+    condition: "a query has changed the initial state, and no member has run a command yet",
+    page: "reference/comparing.md",
+    sentence: "A query's changes go unnoticed until the first command.",
+  },
   "difference-across-versions": {
     check: "members: a difference is noticed",
     condition: "members run different versions of a machine without `previous`",

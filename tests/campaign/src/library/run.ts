@@ -196,6 +196,7 @@ class Run {
     const { world, calls, holders } = scene;
     const members = world.programs.filter(({ node }) => node > 0);
     scene.isOver = true;
+    if (scene.machineState.needsCommand) await write(scene, world.dice.pick(members));
     await this.#until("call: ends by its deadline", RECOVERY_MS, () =>
       world.programs
         .flatMap((one) => calls.pendingOf(one))

@@ -67,12 +67,21 @@ export class MachineState {
     const isMixed = members.some(({ program }) => program.version !== first.program.version);
     const isApart = isMixed && this.#world.plan.upgrade === "alone";
     const isSaid = members.some(({ member }) => member.machine.problems.length > 0);
-    this.#judge.expect(
-      "members: a difference is noticed",
-      isSaid || !differs || this.#judge.excuses("difference-across-versions", isApart),
-      undefined,
-      () => "no",
-    );
+    const isKept =
+      isSaid ||
+      !differs ||
+      this.#judge.excuses("difference-across-versions", isApart) ||
+      this.#judge.excuses("query-before-first-command", this.#isInitial);
+    this.#judge.expect("members: a difference is noticed", isKept, undefined, () => "no");
+  }
+
+  /** Whether a query has changed a state that the members won't compare before a command. */
+  get needsCommand(): boolean {
+    return this.#isInitial && this.#world.members.some(({ member }) => member.state.stray !== 0);
+  }
+
+  get #isInitial(): boolean {
+    return this.#world.members.every(({ member }) => !member.machine.digests.hasHistory);
   }
 
   /** Why the members aren't known to be equal yet. If that lasts, an operator chooses one. */
