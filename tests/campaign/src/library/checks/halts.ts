@@ -77,7 +77,8 @@ export class Halts {
 
   /** Returns since when this member has had a successor, or infinity. */
   #noteSuccessor(program: Program, others: readonly Running[]): number {
-    if (others.some((one) => one.member.isHalted)) this.#successorAt.delete(program);
+    if (others.length === 0 || others.some((one) => one.member.isHalted))
+      this.#successorAt.delete(program);
     else if (!this.#successorAt.has(program))
       this.#successorAt.set(program, this.#world.scheduler.now);
     return this.#successorAt.get(program) ?? Number.POSITIVE_INFINITY;
