@@ -56,7 +56,7 @@ export class OverloadRun {
   readonly #outcomes: Outcomes = new Map();
   /** The places in sessions that have an entry. */
   readonly #places = new Set<string>();
-  /** For each index, the CPU time that all entries up to it have cost. */
+  /** For each index, the CPU time that the entries up to it have cost, except settling ones. */
   readonly #costsMs = [0];
   /** What the commands of the application cost on a member at the moment. */
   #commandMs: (node: number) => number;
@@ -238,7 +238,9 @@ export class OverloadRun {
     process.spend(commandMs);
     this.#noteLogMemory(member, index);
     if (index <= this.#index) return;
-    const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
+    // The leader must admit the entries that settle timed-out calls, however many (overload-6).
+    const isSettling = command?.kind === "settle";
+    const entryMs = isSettling ? 0 : (this.#world.plan.costs?.members?.entryMs ?? 0);
     this.#costsMs[index] = (this.#costsMs[this.#index] ?? 0) + entryMs + commandMs;
     this.#index = index;
     if (command === undefined || !("seq" in command)) return;
