@@ -210,6 +210,11 @@ class Salvage<S extends SalvageSource> {
     const [{ end, examined }] = this.#sources;
     if (meta.index >= before) return undefined;
     if (isSame(meta, end)) return StoredEntries.none(meta);
+    // If the operator drops all entries after one of its own snapshots, the log needn't have them.
+    const isOwn = this.#places.some(
+      (place) => place.source === this.#sources[0] && indexOf(place) === meta.index,
+    );
+    if (isOwn && meta.index === before - 1) return StoredEntries.none(meta);
     const newest = examined.log?.entries;
     if (newest === undefined) return undefined;
     for (const { log } of this.#sources.map((source) => source.examined)) {
