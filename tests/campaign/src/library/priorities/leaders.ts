@@ -35,6 +35,8 @@ export class Leaders {
   readonly #openedAt = new WeakMap<Program, number>();
   readonly #changedAt = new Map<number, number>();
   readonly #changed = new WeakSet<Program>();
+  /** The hand-overs by leaders that had been paused often enough to count as slow. */
+  #slowHandOvers = 0;
 
   constructor(scene: Scene) {
     this.#scene = scene;
@@ -102,10 +104,12 @@ export class Leaders {
   async stay(): Promise<boolean> {
     const { world, judge, calm } = this.#scene;
     if (this.#members.some(isDiffering)) return false;
-    const { elections } = calm;
+    // A leader still counts as slow for some seconds after its last pause.
+    const count = (): number => calm.elections - this.#slowHandOvers;
+    const before = count();
     await world.clock.sleep(STABLE_MS + 2 * AT_ONCE_MS);
-    const moves = (): string => `${calm.elections - elections} more elections`;
-    judge.expect("priority: the best member stays", calm.elections === elections, undefined, moves);
+    const moves = (): string => `${count() - before} more elections`;
+    judge.expect("priority: the best member stays", count() <= before, undefined, moves);
     return true;
   }
 
@@ -188,6 +192,7 @@ export class Leaders {
     const isStable = own === 0 || upMs >= STABLE_MS * (1 - 2 * DRIFT) || upMs < TICK_MS;
     const detail = (): string => `from priority ${own} to ${other}, up for ${upMs} ms`;
     const isSlow = text.endsWith("a faster event loop") && leader.stalls >= PAUSES_MIN;
+    if (isSlow) this.#slowHandOvers++;
     const isRight = (other > (isSlow ? 0 : own) || isStale) && isStable;
     judge.expect("priority: only to a better, stable member", isRight, leader, detail);
   }
