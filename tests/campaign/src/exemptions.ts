@@ -293,6 +293,12 @@ export const EXEMPTIONS = {
     page: "reference/limits.md",
     sentence: "If the holder or the leader also stands still for seconds, a lease can end.",
   },
+  "unpaced-backlog": {
+    check: "overload: the backlog of the leader is short",
+    condition: "the excess consists of settling entries, or of entries from before the election",
+    page: "internals/protocol.md",
+    sentence: "Those entries, and any from before its election, can make its backlog longer.",
+  },
   "full-log-lease": {
     check: "overload: a lease outlasts it",
     condition: "unapplied entries have filled the leader's memory for the log",

@@ -210,7 +210,7 @@ class Salvage<S extends SalvageSource> {
     const [{ end, examined }] = this.#sources;
     if (meta.index >= before) return undefined;
     if (isSame(meta, end)) return StoredEntries.none(meta);
-    // If the operator drops all entries after one of its own snapshots, the log needn't have them.
+    // If `before` drops all entries after a snapshot of the first source, none are needed.
     const isOwn = this.#places.some(
       (place) => place.source === this.#sources[0] && indexOf(place) === meta.index,
     );

@@ -56,8 +56,10 @@ export class OverloadRun {
   readonly #outcomes: Outcomes = new Map();
   /** The places in sessions that have an entry. */
   readonly #places = new Set<string>();
-  /** For each index, the CPU time that the entries up to it have cost, except settling ones. */
+  /** For each index, the CPU time that all entries up to it have cost. */
   readonly #costsMs = [0];
+  /** The same without the entries that settle timed-out calls, which a leader must admit. */
+  readonly #pacedMs = [0];
   /** What the commands of the application cost on a member at the moment. */
   #commandMs: (node: number) => number;
   #paused: Program | undefined;
@@ -178,10 +180,7 @@ export class OverloadRun {
     return await this.#measure(forMs).finally(() => end.abort(null));
   }
 
-  /**
-   * The backlog is the CPU time of the entries that are committed, and not yet applied. Entries
-   * from before the leader's election don't count, because a follower can't refuse any.
-   */
+  /** The backlog is the CPU time of the entries that are committed, and not yet applied. */
   async #checkBacklog(signal: AbortSignal): Promise<void> {
     const { clock, members } = this.#world;
     while (!signal.aborted) {
@@ -190,8 +189,11 @@ export class OverloadRun {
       const from = Math.min(commit, Math.max(applied, this.#inheritedIndex));
       do await clock.sleep(100);
       while (this.#index < commit);
-      const backlogMs = (this.#costsMs[commit] ?? 0) - (this.#costsMs[from] ?? 0);
-      const isShort = backlogMs < BACKLOG_MS_MAX;
+      const backlogMs = (this.#costsMs[commit] ?? 0) - (this.#costsMs[applied] ?? 0);
+      const pacedMs = (this.#pacedMs[commit] ?? 0) - (this.#pacedMs[from] ?? 0);
+      const isShort =
+        backlogMs < BACKLOG_MS_MAX ||
+        this.#judge.excuses("unpaced-backlog", pacedMs < BACKLOG_MS_MAX);
       this.#expect("overload: the backlog of the leader is short", isShort, `${backlogMs} ms`);
     }
   }
@@ -238,9 +240,9 @@ export class OverloadRun {
     process.spend(commandMs);
     this.#noteLogMemory(member, index);
     if (index <= this.#index) return;
-    // The leader must admit the entries that settle timed-out calls, however many (overload-6).
-    const isSettling = command?.kind === "settle";
-    const entryMs = isSettling ? 0 : (this.#world.plan.costs?.members?.entryMs ?? 0);
+    const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
+    const pacedMs = command?.kind === "settle" ? 0 : entryMs + commandMs;
+    this.#pacedMs[index] = (this.#pacedMs[this.#index] ?? 0) + pacedMs;
     this.#costsMs[index] = (this.#costsMs[this.#index] ?? 0) + entryMs + commandMs;
     this.#index = index;
     if (command === undefined || !("seq" in command)) return;
