@@ -22,9 +22,10 @@ export class Divergence {
     this.#restart = restart;
     const { faults, cacheBytes } = scene.world.plan;
     if (!faults.includes("flip")) return;
-    this.#spawn(this.#put(CANARY));
+    this.#spawn(() => this.#put(CANARY));
     // This value leaves memory, so comparisons and repairs have to read the disk.
-    if (cacheBytes !== undefined) this.#spawn(this.#put(`${CANARY}-long`, CANARY_VALUE.repeat(4)));
+    if (cacheBytes !== undefined)
+      this.#spawn(() => this.#put(`${CANARY}-long`, CANARY_VALUE.repeat(4)));
   }
 
   get isBusy(): boolean {
@@ -82,7 +83,7 @@ export class Divergence {
         host.isEdited = true;
         await this.#restart(host, isCrash);
       };
-      this.#spawn(deploy());
+      this.#spawn(deploy);
     }
   }
 
@@ -106,7 +107,7 @@ export class Divergence {
       // Members compare their stores only after a change.
       if (world.plan.faults.includes("flip")) await this.#put(`${CANARY}-end`);
     };
-    if (world.plan.differences !== undefined) this.#spawn(finish());
+    if (world.plan.differences !== undefined) this.#spawn(finish);
   }
 
   /** Sums of the amounts of different faults differ. */
@@ -140,9 +141,10 @@ export class Divergence {
     }
   }
 
-  #spawn(work: Promise<void>): void {
+  /** The work counts as pending from its first line on, as `heal` waits for all but itself. */
+  #spawn(work: () => Promise<void>): void {
     this.#pending++;
-    this.#scene.judge.spawn(work.then(() => this.#pending--));
+    this.#scene.judge.spawn(work().then(() => this.#pending--));
   }
 
   #members(): readonly Host[] {
