@@ -75,7 +75,10 @@ export class Calls {
     this.#alarm = new Alarm(options.clock, () => this.#look());
     this.link = new MemberLink(options, {
       connected: () => this.#sendAll(),
-      received: (packet) => this.#onPacket(packet),
+      received: (packet) => {
+        if (this.#large.size > 0) this.#noteArrived(packet[0]);
+        this.#onPacket(packet);
+      },
       isWaiting: () => this.#single > 0,
       isInUse: () => this.#waiting.size > 0,
       offered: (isUrgent) => this.#onOffer(isUrgent),
@@ -198,6 +201,19 @@ export class Calls {
   get #queuedSince(): number {
     const [oldest] = this.#large.values();
     return oldest?.sentAt ?? this.clock.now();
+  }
+
+  /**
+   * The member has answered a call, so the large calls before it have left the connection. They may
+   * still wait at the member, but they no longer keep the client from moving.
+   */
+  #noteArrived(answeredId: number): void {
+    const answered = this.#waiting.get(answeredId);
+    if (answered === undefined) return;
+    for (const [id, { sentAt }] of this.#large) {
+      if (sentAt >= answered.sentAt) return;
+      this.#large.take(id);
+    }
   }
 
   #listen(id: number, waiting: Waiting, signal: Signal): void {
