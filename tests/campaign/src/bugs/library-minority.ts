@@ -82,6 +82,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     "A client that leaves a stuck member doesn't send its open calls again",
     ["cluster/client/calls", "one.isSent &&= one.item !== undefined", ""],
     "its clients are served",
+    "large results arrive",
   ),
   bug(
     "former-member-unheard",
