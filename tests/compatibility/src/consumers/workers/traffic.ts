@@ -12,6 +12,11 @@ export interface TrafficReport {
 
 const CONNECTIONS = 16;
 const BACKOFF_MS = 100;
+/**
+ * If the primary of `node:cluster` lacks CPU time, it may hand a connection to a worker that has
+ * already exited. It then keeps that connection open for good, which would hang the suite.
+ */
+const SILENCE_MS_MAX = 60_000;
 
 /** Sends requests to `url` for as long as `work` lasts. */
 export async function underTraffic(url: string, work: () => Promise<void>): Promise<TrafficReport> {
@@ -44,6 +49,7 @@ function ask(url: string, agent: Agent): Promise<string | undefined> {
       const judge = (body: string) => (statusCode === 200 ? undefined : `${statusCode} ${body}`);
       resolve(text(response).then(judge, String));
     });
+    request.setTimeout(SILENCE_MS_MAX, () => request.destroy(new Error("No response in time")));
     request.on("error", (error: NodeJS.ErrnoException) => {
       // HTTP lets a server close an idle connection while a request is on its way. Load balancers
       // repeat such a request on a new connection.
