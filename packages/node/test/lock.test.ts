@@ -19,7 +19,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { missingOnWindows } from "@holdfast/testkit";
+import { missingOnWindows, missingSetuid } from "@holdfast/testkit";
 import { openDirectoryDisk } from "holdfast/internal";
 import { claimDirectory } from "../src/disk/directory-claims.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
@@ -103,8 +103,9 @@ test("lock: child processes, threads and cluster workers are rejected, too", { s
   await kill(first.process);
 });
 
-test("lock: a process of an unprivileged user gets the same error", async (t) => {
-  if (process.getuid?.() !== 0) return t.skip("only root can become another user");
+test("lock: a process of an unprivileged user gets the same error", {
+  skip: missingSetuid(),
+}, async () => {
   const dir = freshDir();
   for (const path of [scratch, dir]) chmodSync(path, 0o755);
   const lock = await lockDirectory(dir);

@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
-import { installedUrl } from "@holdfast/testkit";
+import { installedUrl, missingSetuid } from "@holdfast/testkit";
 import { nodeFileSystem } from "../src/disk/file-system.ts";
 import { namingOwner } from "../src/disk/permissions.ts";
 import { type Logger, open } from "../src/index.ts";
@@ -88,9 +88,10 @@ async function startAsNobody(dir: string): Promise<string> {
   return (await promisify(execFile)(process.execPath, flags)).stdout;
 }
 
-test("a start on files of root names both users, and works after the remedy", async (context) => {
-  // Only root can give files away. The test above covers the message for other users.
-  if (process.geteuid?.() !== 0) return context.diagnostic("needs root");
+// Only root can give files away. The test above covers the message for other users.
+test("a start on files of root names both users, and works after the remedy", {
+  skip: missingSetuid(),
+}, async () => {
   const dir = join(home, "foreign");
   chmodSync(home, 0o711);
   await warningsOfStart(dir);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { chmodSync, chownSync, lchownSync, lstatSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { eventually, tmpDir } from "@holdfast/testkit";
+import { eventually, missingSetuid, tmpDir } from "@holdfast/testkit";
 import { machine, nextVersion, open } from "holdfast";
 import { NO_LOG, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts";
 
@@ -42,11 +42,9 @@ async function writesAgain(worker: Awaited<ReturnType<typeof startWorker>>): Pro
 }
 
 describe("unlike workers", { concurrency: 3 }, () => {
-  // Only root can start processes as another user.
-  const isRoot = process.geteuid?.() === 0;
+  const skip = missingSetuid();
 
-  test("root takes over last, and leaves no file or socket of its own", async (t) => {
-    if (!isRoot) return t.diagnostic("needs root");
+  test("root takes over last, and leaves no file or socket of its own", { skip }, async (t) => {
     const scene = dirOfUser(t);
     const start = () => startWorker(t, { dir: scene.dir }, { loaded: AS_USER, rest: PUTS });
     const [one, two] = [await start(), await start()];
@@ -73,8 +71,9 @@ describe("unlike workers", { concurrency: 3 }, () => {
     assert.deepEqual([ofRootIn(scene.dir), ofRootIn(backup.dir)], [[], []]);
   });
 
-  test("a worker that may not read the files says so, and goes on after chown", async (t) => {
-    if (!isRoot) return t.diagnostic("needs root");
+  test("a worker that may not read the files says so, and goes on after chown", {
+    skip,
+  }, async (t) => {
     const scene = dirOfUser(t);
     const host = await startWorker(t, { dir: scene.dir }, { loaded: AS_USER });
     const worker = await startWorker(t, { dir: scene.dir }, { loaded: AS_USER, rest: PUTS });
@@ -89,8 +88,7 @@ describe("unlike workers", { concurrency: 3 }, () => {
     assert.equal(worker.stderr.match(/has no member/g)?.length, 1, worker.stderr);
   });
 
-  test("a member that a refused access has stopped starts again", async (t) => {
-    if (!isRoot) return t.diagnostic("needs root");
+  test("a member that a refused access has stopped starts again", { skip }, async (t) => {
     const { dir } = dirOfUser(t);
     const options = { dir, snapshot: { everyEntries: 5 } };
     const worker = await startWorker(t, options, { loaded: AS_USER, rest: PUTS });

@@ -21,7 +21,7 @@ export {
 export { firstEvent, httpCall } from "./http.ts";
 export { CLI, INSTALLED, installedUrl } from "./installed.ts";
 export { LoadClient } from "./load-client.ts";
-export { missing, missingOnWindows, missingOpenssl } from "./missing.ts";
+export { missing, missingOnWindows, missingOpenssl, missingSetuid } from "./missing.ts";
 export { holdNetwork, inNetworkOf, isolated, whyNoNamespaces } from "./namespaces.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export {

@@ -22,3 +22,15 @@ export function missingOpenssl(): string | false {
   const { stdout } = spawnSync("openssl", ["version"]);
   return !/^OpenSSL [3-9]/.test(String(stdout)) && "no OpenSSL 3";
 }
+
+/** Like `missing`, for a test whose processes become another user with `process.setuid`. */
+export function missingSetuid(): string | false {
+  if (process.getuid?.() !== 0) return "only root can become another user";
+  try {
+    // This changes nothing for root. Node 20 refuses it if it was built with a shared libuv.
+    process.setuid?.(0);
+    return false;
+  } catch {
+    return "no setuid in this build of Node";
+  }
+}
