@@ -277,3 +277,24 @@ test("a member that is behind for a moment doesn't make a slow upload start agai
 
     assert.equal(uploads, 1);
   }));
+
+test("the answer to a later call doesn't make a large one go to a second member", () =>
+  withClients(16, async (stage) => {
+    const scene = await atFollower(stage);
+    await add(scene.client);
+    let uploads = 0;
+    stage.onSend = ({ length }) => {
+      if (length > 5e5) uploads++;
+    };
+    // The follower gets no large entry for a while, so it falls behind after the read.
+    const id = ADDRESSES.indexOf(scene.follower) + 1;
+    stage.network.filter = (_from, to, _lane, { length }) => to !== id || length < 1000;
+    stage.clock.setTimer(3000, () => Object.assign(stage.network, { filter: undefined }));
+
+    const put = scene.client.store.execute({ kind: "put", key: KEY, value: new Uint8Array(5e5) });
+    await stage.clock.sleep(0.1);
+    await scene.client.store.range({ key: KEY });
+    await put;
+
+    assert.equal(uploads, 1);
+  }));

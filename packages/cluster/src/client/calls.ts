@@ -76,7 +76,7 @@ export class Calls {
     this.link = new MemberLink(options, {
       connected: () => this.#sendAll(),
       received: (packet) => {
-        if (this.#large.size > 0) this.#noteArrived(packet[0]);
+        if (isNoSpace(packet)) this.#noteLackOfSpace(packet[0]);
         this.#onPacket(packet);
       },
       isWaiting: () => this.#single > 0,
@@ -204,14 +204,15 @@ export class Calls {
   }
 
   /**
-   * The member has answered a call, so the large calls before it have left the connection. They may
-   * still wait at the member, but they no longer keep the client from moving.
+   * The large calls that were sent before a refused one have reached the member, and probably
+   * wait for space. So they no longer count as uploads, which would keep the client from moving.
+   * Other answers are no reason to send those calls again, as the copies could fill a thin link.
    */
-  #noteArrived(answeredId: number): void {
-    const answered = this.#waiting.get(answeredId);
-    if (answered === undefined) return;
+  #noteLackOfSpace(refusedId: number): void {
+    const refused = this.#waiting.get(refusedId);
+    if (refused === undefined) return;
     for (const [id, { sentAt }] of this.#large) {
-      if (sentAt >= answered.sentAt) return;
+      if (sentAt >= refused.sentAt) return;
       this.#large.take(id);
     }
   }
@@ -351,10 +352,10 @@ export class Calls {
   }
 
   /** A member whose disk is stuck has no space, but the others go on without it (space-10). */
-  #mayFitElsewhere({ wasRefused, deadline }: Waiting, [id, word, reason]: Packet): boolean {
-    if (word !== "refused" || reason !== "no-space" || wasRefused) return false;
+  #mayFitElsewhere({ wasRefused, deadline }: Waiting, packet: Packet): boolean {
+    if (!isNoSpace(packet) || wasRefused) return false;
     const hasTime = this.clock.now() + 2 * MOVE_WAIT_MS < deadline;
-    return id === this.#lastOrderedId && this.link.behindMs > 0 && hasTime;
+    return packet[0] === this.#lastOrderedId && this.link.behindMs > 0 && hasTime;
   }
 
   /** The call is sent again as soon as the client has moved, or else to the same member. */
@@ -487,4 +488,8 @@ export class Calls {
 export function tooManyCalls(): CallEnded {
   const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
   return withoutStack(() => new CallEnded(OVERLOADED, message, 0));
+}
+
+function isNoSpace(packet: Packet): boolean {
+  return packet[1] === "refused" && packet[2] === "no-space";
 }
