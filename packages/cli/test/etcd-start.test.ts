@@ -110,6 +110,27 @@ test("a member that is added again gets its new number with its first flags", as
   assert.deepEqual([b.status().id, b.status().clusterId], [4, a.status().clusterId]);
 });
 
+test("a member that has started before it is added again names the setting that it needs", async (t) => {
+  const { home, url, start } = await scene(t);
+  const wipe = (): void => rmSync(join(home, "c"), { recursive: true });
+  const [a, b, old] = await Promise.all([start("a", "abc"), start("b", "abc"), start("c", "abc")]);
+  await healthy(a, b, old);
+  await eventually("it is removed", () => member(a, "remove", { ID: 3 }));
+  await old.close();
+  wipe();
+  const c = await start("c", "abc");
+  const says = (advice: RegExp) =>
+    eventually(`it says ${advice}`, () => advice.test(c.status().trouble ?? ""));
+  await says(/no member 3: run `holdfast member add`/);
+
+  await eventually("it is added", () => member(a, "add", { peerURLs: [url("c")] }));
+
+  await says(/as member 4, not as member 3: empty .* --initial-cluster-state=existing/);
+  await c.close();
+  wipe();
+  await healthy(await start("c", "abc", EXISTING));
+});
+
 test("a directory doesn't start where another cluster, such as a restored one, has added it", async (t) => {
   const { url, start } = await scene(t);
   await (await start("b", "b")).close();

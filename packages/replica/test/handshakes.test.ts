@@ -117,6 +117,22 @@ test("members of a cluster welcome each other", async () => {
   assert.deepEqual(call(two, one, [2, 1]), ["welcome", "welcome"]);
 });
 
+test("a new node says which id it needs if the cluster has added its address under another", async () => {
+  const leader = await start(2, { heardMsAgo: 0 });
+  const added = await start(3, { founding: undefined, address: "host-3:7100" });
+  const troubleAfterCall = (address: string, vacantMs: number | undefined): string => {
+    const hello = { ...decodeHello(leader.handshakes.hello(4)), place: { address, vacantMs } };
+    added.handshakes.greeted(encodeHello(hello), () => false);
+    return added.handshakes.trouble ?? "";
+  };
+  assert.deepEqual(call(added, leader, [3, 2]), ["unknown-name", "unknown-name"]);
+
+  // These calls are for a member that has had this node's IP address.
+  assert.match(troubleAfterCall("host-3:7100", undefined), /member add/);
+  assert.match(troubleAfterCall("host-4:7100", 0), /member add/);
+  assert.match(troubleAfterCall("10.0.0.3:7100", 0), /not as member 3: .* the id 4 \(--id or/);
+});
+
 test("D12 the newest configuration decides which directory a node has, and lets unknown nodes in", async () => {
   const founding = { ...FOUNDING, founders: [...FOUNDING.founders, ...foundedBy([3]).founders] };
   const three = await start(3, { founding });

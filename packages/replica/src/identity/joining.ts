@@ -21,9 +21,9 @@ import { type FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./foundin
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { FOUNDERS_MAX } from "./listening.ts";
 import type { Neighborhood } from "./neighborhood.ts";
-import { isSameAddress } from "./same-address.ts";
+import { areOtherNames, isSameAddress } from "./same-address.ts";
 import { calleeOf } from "./second-cluster.ts";
-import { isWait, type Reply, waitText, weightiest } from "./waits.ts";
+import { isWait, otherNumberText, type Reply, waitText, weightiest } from "./waits.ts";
 
 export interface JoiningOptions extends MeetingOptions {
   readonly neighborhood?: Neighborhood | undefined;
@@ -58,6 +58,8 @@ export class Joining {
   #otherMarkAt = Number.NEGATIVE_INFINITY;
   /** When a cluster that may be its own has last called. */
   #calledAt = Number.NEGATIVE_INFINITY;
+  /** The last call for a member that was added at this node's address under another number. */
+  #added = { number: 0, at: Number.NEGATIVE_INFINITY };
 
   constructor(
     options: JoiningOptions,
@@ -82,9 +84,7 @@ export class Joining {
     // With discovery, the leader learns names and addresses without an operator.
     const isReplacing = why?.verdict === "name-in-use" || why?.verdict === "joining";
     if (neighborhood && identity.clusterId === 0 && !isReplacing) return neighborhood.trouble;
-    if (why !== undefined && (isReplacing || !neighborhood)) {
-      return waitText(why, identity.number, this.#mayBeLost);
-    }
+    if (why !== undefined && (isReplacing || !neighborhood)) return this.#waitText(why, since);
     if (identity.clusterId !== 0) {
       const mayBeAnswered = why !== undefined || this.unasked.size > 0;
       return mayBeAnswered ? SET_ASIDE : `${SET_ASIDE}${IF_NO_MAJORITY}`;
@@ -102,6 +102,13 @@ export class Joining {
     const who = missing.length === 0 ? "the other members" : listed(missing);
     const waiting = `is waiting for ${who}: a new cluster starts once all its members are running`;
     return this.#calledAt >= since ? `${waiting}${ONLY_CALLED}` : waiting;
+  }
+
+  #waitText(why: Reply, since: number): string {
+    const { identity, foundingMark } = this.#options;
+    return why.verdict === "unknown-name" && this.#added.at >= since
+      ? otherNumberText(identity.number, this.#added.number, foundingMark !== undefined)
+      : waitText(why, identity.number, this.#mayBeLost);
   }
 
   /** What members of a cluster have recently answered to this node's own calls. */
@@ -135,6 +142,7 @@ export class Joining {
       return "founding";
     }
     if (neighborhood !== undefined) return this.#judgeNeighbor(hello, founding, neighborhood);
+    this.#noteAddition(hello);
     this.#noteCaller(hello, founding);
     const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
     if (identity.clusterId === 0 && !isMarked) {
@@ -202,6 +210,18 @@ export class Joining {
     if (hello.place === undefined || this.#calleeOf(hello) === "this") return true;
     // An operator who adds a member may spell its address differently.
     return hello.place.vacantMs !== undefined && this.#wait !== undefined;
+  }
+
+  /**
+   * Notes a call for a new member with another number. `etcdctl member add` never reuses a number,
+   * so a member that was removed and added again gets such calls. This only changes `trouble`.
+   */
+  #noteAddition({ to, place }: Hello): void {
+    const { identity, clock } = this.#options;
+    if (identity.clusterId !== 0 || numberOf(to) === identity.number) return;
+    if (place?.vacantMs === undefined) return;
+    if (areOtherNames(place.address, this.#contacts.ownAddress)) return;
+    this.#added = { number: numberOf(to), at: clock.now() };
   }
 
   /**

@@ -69,3 +69,17 @@ export function waitText({ verdict, listing }: Reply, number: NodeId, mayBeLost:
     : `is new, and the cluster knows member ${number} at another address: start it there, ` +
         `or run \`holdfast member replace ${number} --at ADDRESS\` with its new address`;
 }
+
+/**
+ * The predicate for a node whose address the cluster has added under another number. The settings
+ * of etcd have no number, so with those the node must be told to ask the cluster for it.
+ */
+export function otherNumberText(own: NodeId, added: NodeId, hasEtcdSettings: boolean): string {
+  const remedy = hasEtcdSettings
+    ? "--initial-cluster-state=existing"
+    : `the id ${added} (--id or HOLDFAST_ID), also in its list of members`;
+  return (
+    `is new, but the cluster has added its address as member ${added}, not as member ${own}: ` +
+    `empty its directory, and restart it with ${remedy}`
+  );
+}

@@ -201,7 +201,8 @@ async function awaitListing(
     if (++unlisted < UNLISTED_ANSWERS_MAX) continue;
     const all = roster.members.map((one) => one.address).join(", ");
     throw new CliError(
-      `The cluster has no member at ${address}, only at ${all}: run etcdctl member add first`,
+      `The cluster has no member at ${address}, only at ${all}: run etcdctl member add first; ` +
+        "if one of those is this member, write its address that way in initial-cluster",
     );
   }
 }
