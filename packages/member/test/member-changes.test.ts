@@ -33,3 +33,12 @@ test("a member that was removed while another one joins can be added again", () 
     ["n1", "n2", "n3"],
   );
 });
+
+test("replacing a member gives up both directories, so a withdrawal doesn't undo that", () => {
+  const members = { ...base, voters: [1, 2, OLD] };
+  const { nodes: after } = requestOf(members, { do: "replace", id: 3, address: "db9:1" }, () => 7);
+  assert.deepEqual(
+    after.map(({ storeId, address }) => `${storeId} ${address}`),
+    ["1 db1:2380", "2 db2:2380", "0 db9:1", "0 db9:1"],
+  );
+});

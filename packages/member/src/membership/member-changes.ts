@@ -255,10 +255,10 @@ function withChanged(
   address: string,
 ): MembersRequest {
   const isOther = (id: NodeId): boolean => id !== known.id;
-  const withRecord = (record: NodeRecord): MembersRequest => ({
+  const withRecords = (changed: (node: NodeRecord) => NodeRecord): MembersRequest => ({
     voters,
     learners,
-    nodes: nodes.map((node) => (node === known ? record : node)),
+    nodes: nodes.map(changed),
   });
   switch (change.do) {
     case "remove":
@@ -272,9 +272,13 @@ function withChanged(
       }
       return { voters: [...voters, known.id], learners: learners.filter(isOther), nodes };
     case "update":
-      return withRecord({ ...known, address });
+      return withRecords((node) => (node === known ? { ...node, address } : node));
     case "replace":
-      return withRecord({ ...known, storeId: 0, address });
+      // If a replacement is in flight, the directory that it replaces is given up too. Otherwise
+      // a withdrawal would bring back that directory and its address.
+      return withRecords((node) =>
+        node.name === known.name ? { ...node, storeId: 0, address } : node,
+      );
     default:
       // From another release.
       throw new MembersError(`Unknown change of the members: ${(change as MemberChange).do}`);
