@@ -35,10 +35,18 @@ interface Transfer extends CopyEntry {
   readonly chunks: Uint8Array[] | undefined;
   readonly steps: Step[];
   stepBytes: number;
+  /** The log time of its last entry. */
+  time: number;
 }
 
-/** A transfer without a chunk for this long has lost its source. */
-export const SILENCE_MS = 10_000;
+/** Nothing waits for a transfer that has had no chunk for this long, by the local clock. */
+const SILENCE_MS = 10_000;
+/**
+ * A transfer is dropped after this much log time without a chunk. The local clock must not decide
+ * that: a chunk can be committed after an outage, and a replay of the log sees no such pause. Some
+ * members would then take the copy, and others wouldn't.
+ */
+const ABANDONED_MS = 60_000;
 const STEP_BYTES_MAX = 128 << 20;
 const STEP_OVERHEAD_BYTES = 200;
 
@@ -66,9 +74,12 @@ export class Copies {
 
   /** Whether a copy is on its way to this member, or from it to all. */
   get isBusy(): boolean {
-    if (this.#transfer === undefined) return false;
-    if (this.#options.clock.now() - this.#heardAt > SILENCE_MS) this.drop();
-    return this.#transfer !== undefined;
+    return this.#transfer !== undefined && this.#options.clock.now() - this.#heardAt <= SILENCE_MS;
+  }
+
+  /** Drops a transfer that has lost its source. Call it before each entry of the ledger. */
+  expire({ time }: Moment): void {
+    if (time - (this.#transfer?.time ?? time) > ABANDONED_MS) this.drop();
   }
 
   drop(): void {
@@ -91,7 +102,8 @@ export class Copies {
     const { part, source, target } = entry;
     const isSource = source === member?.id && at.index > member.liveAfter;
     if (target === ALL || target === member?.id) {
-      this.#transfer = { ...entry, at, chunks: isSource ? undefined : [], steps: [], stepBytes: 0 };
+      const chunks = isSource ? undefined : [];
+      this.#transfer = { ...entry, at, chunks, steps: [], stepBytes: 0, time: at.time };
       this.#heardAt = this.#options.clock.now();
     }
     if (isSource && entry.isSaved === true && !this.#options.saved.take()) return undefined;
@@ -104,6 +116,7 @@ export class Copies {
     const transfer = this.#transfer;
     if (transfer?.at.index !== copy) return undefined;
     const { chunks } = transfer;
+    transfer.time = at.time;
     this.#heardAt = this.#options.clock.now();
     if (chunks !== undefined && nth !== chunks.length) this.#failed(transfer, "a chunk is missing");
     else if (bytes !== undefined) chunks?.push(bytes);

@@ -142,6 +142,7 @@ export class ApplicationPart {
 
   #carryOut(entry: LedgerEntry, at: Moment): Promise<void> | undefined {
     const { copies, digests, saved } = this.#options.agreement;
+    copies.expire(at);
     switch (entry.kind) {
       case "copy":
         return copies.begin(entry, at);
