@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
+import { readAnswer } from "@holdfast/cluster/internal";
+import { withClients } from "./client-scene.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const bank = machine({
@@ -50,3 +52,29 @@ for (const outageMs of [15_000, 300_000]) {
       assert.equal(await back.cluster.ask.euros(), answered);
     }));
 }
+
+test("application-15 a repaired member doesn't repeat a result that its wrong state has computed", () =>
+  withClients(1, async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    const { application } = stage.connect();
+    await application.run("deposit", 1, {});
+    // The full folder keeps the member in quarantine.
+    const files = stage.files.get(idOf(odd))?.set("full", []);
+    odd.state.euros = -1000;
+    await leader.cluster.do.deposit(1);
+    await stage.clock.sleep(3000);
+    assert.equal(odd.parts.agreement.lineage.basis.state, "outvoted");
+
+    const call = application.run("deposit", 1, { timeoutMs: 60_000 }).then(readAnswer);
+    const status = () => leader.replica.status();
+    while (status().lastIndex === status().commit) await stage.clock.sleep(0.05);
+    stage.isOpen = false;
+    for (const [connection, ends] of stage.connections) connection.break(ends);
+    files?.delete("full");
+    await stage.clock.sleep(20_000);
+    assert.equal(odd.state.euros, 13);
+    stage.route = () => `host${idOf(odd)}:${idOf(odd)}`;
+    stage.isOpen = true;
+
+    await assert.rejects(call, { name: "Unknown" });
+  }));

@@ -13,7 +13,7 @@ import { Digests } from "./digests.ts";
 import { EFFECTS } from "./effects.ts";
 import { LastWrite, type SavedWrite } from "./last-write.ts";
 import { PARTS, type Past } from "./ledger-entries.ts";
-import { Lineage, type SavedLineage } from "./lineage.ts";
+import { isWrong, Lineage, type SavedLineage } from "./lineage.ts";
 import { Barrier, type Quarantine } from "./quarantine.ts";
 import { ReplacedCopies } from "./replaced-copies.ts";
 import { SavedState } from "./saved-state.ts";
@@ -177,12 +177,15 @@ export class Agreement {
     const { observe } = this.#options;
     const known = this.verdicts.replay;
     if (isSaved && known !== undefined) observe(codeChanged(known.commands));
-    if (isSaved) this.#forgetResults();
+    if (isSaved || isWrong(this.lineage.basis.state)) this.#forgetResults();
     this.saved.drop();
     this.record.copied(index);
   }
 
-  /** The replay has computed them with the new code, so they don't fit the saved state. */
+  /**
+   * Makes the sessions forget the results that the replaced state has computed. That state was
+   * wrong, so a caller that asks again must get `Unknown` instead of such a result.
+   */
   #forgetResults(): void {
     this.start?.forgetResults(this.#options.resultPrefix());
   }
