@@ -42,12 +42,8 @@ export { LockCensus, type SeenName, waitedMs } from "./keyspace/lock-census.ts";
 export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
-export {
-  ApplicationMachine,
-  type ApplicationMachineOptions,
-  KEPT_BYTES_MAX,
-  type Proposal,
-} from "./machine/application-machine.ts";
+export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
+export type { ApplicationMachineOptions } from "./machine/application-options.ts";
 export {
   type Call,
   copyForQuery,
@@ -59,6 +55,7 @@ export {
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
 export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
+export type { Proposal } from "./machine/ledger.ts";
 export {
   compacted,
   compactedPastDamage,

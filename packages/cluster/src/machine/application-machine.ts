@@ -8,21 +8,27 @@ import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { isRefused, NotDone, Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Holder } from "../port.ts";
-import { areEqual } from "../values/value-bytes.ts";
-import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
-import { encodeAnswer, encodeNotDone, encodeRefusal, textOf } from "./answer-bytes.ts";
+import { decodeChunks } from "../values/value-codec.ts";
+import { encodeAnswer, encodeNotDone, encodeRefusal } from "./answer-bytes.ts";
+import type { ApplicationMachineOptions } from "./application-options.ts";
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
-import type { LoggedRelease } from "./command-context.ts";
 import { GuardedState } from "./guarded-state.ts";
 import { lostValidators } from "./inherited.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
-import { type Observe, unstorable } from "./machine-events.ts";
+import {
+  type Agreed,
+  encodeLedger,
+  type LedgerNote,
+  type Proposal,
+  type SavedLedger,
+} from "./ledger.ts";
+import { beginCheck, OutcomeReporter } from "./outcome-checks.ts";
 import { type Release, undoAdvice } from "./release.ts";
-import { type Outcome, runCommand } from "./run-command.ts";
-import { firingDate, type Scheduled, Timers } from "./timers.ts";
+import { runCommand } from "./run-command.ts";
+import { firingDate, Timers } from "./timers.ts";
 import {
   type Founding,
   firstState,
@@ -34,59 +40,6 @@ import {
   upgradeFailure,
 } from "./upgrade.ts";
 import { OLD_STATE, releaseOf, STATE, type UpgradeEntry, Version } from "./version.ts";
-
-export interface ApplicationMachineOptions {
-  /** Whether a lease is held, according to the store on the same log. Default: it never is. */
-  readonly isHeld?: (holder: Holder) => boolean;
-  /**
-   * Throws at each mistake that a member would only report or not notice: a command that throws,
-   * changes the state before it refuses, or leaves it unstorable. Slow. Default false.
-   */
-  readonly isChecked?: boolean;
-  readonly observe?: Observe;
-  /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
-  readonly pause?: () => Promise<void>;
-  /** The memory that a snapshot may use for that now. Default 64 MiB. */
-  readonly aheadBytes?: (() => number) | undefined;
-  /** Gets the name of each command before it runs, and undefined after it, with its entry. */
-  readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
-  /** While it is true, a saved state will replace this one. So no command stops the machine. */
-  readonly isProvisional?: () => boolean;
-  /** Gets the input of each command before the command can change it. */
-  readonly onInput?: (input: unknown) => void;
-  /** Gets the outcome of each command, with its entry. */
-  readonly onOutcome?: (name: string, outcome: Outcome, input: unknown, index: number) => void;
-}
-
-/** What a member has found that all members have. */
-export interface Proposal extends Release, Founding {
-  /** Runs an `upgrade` although it has failed before. */
-  readonly isRetry?: boolean;
-  /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
-  readonly failure?: string | undefined;
-  /** The member's wall clock. Absent while one runs version 0.3, whose `upgrade` gets no `at`. */
-  readonly date?: number | undefined;
-}
-
-/** What the ledger says that all members have. */
-export interface Agreed extends LoggedRelease {
-  /** The last version whose `upgrade` has failed. */
-  readonly failed?: number;
-}
-
-/** Something of its own that a member keeps in the ledger's snapshots. Version 0.3 skips it. */
-export interface LedgerNote<T> {
-  readonly saved: T;
-  restored(saved: T | undefined): void;
-}
-
-type SavedLedger<T> = [
-  agreed: Agreed | undefined,
-  timers: Scheduled[],
-  offset?: number,
-  note?: T,
-  isUnused?: true,
-];
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
 const OVERTAKEN = new NotDone(
@@ -122,8 +75,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   isUnused = true;
   current: GuardedState;
   readonly #options: ApplicationMachineOptions;
-  /** The commands after which this process has looked whether the state can be stored. */
-  readonly #tried = new Set<string>();
+  readonly #outcomes: OutcomeReporter;
   #builtIns = new BuiltIns();
   /** What `running` was at the last look. */
   #lastRunning = 0;
@@ -132,6 +84,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
     checkMachine(declared);
     this.#options = options;
+    this.#outcomes = new OutcomeReporter(options);
     this.newest = new Version(declared);
     this.release = releaseOf(this.newest);
     this.current = new GuardedState(this.newest, this.newest.firstState());
@@ -315,11 +268,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       skip: (raise, { index }) => {
         this.indexOffset = raise(index + this.indexOffset) - index;
       },
-      snapshot: () => {
-        const { agreed, timers, indexOffset } = this;
-        const saved: SavedLedger<T | undefined> = [agreed, timers.all(), indexOffset, note?.saved];
-        return encodeChunks(this.isUnused ? [...saved, true] : saved);
-      },
+      snapshot: () => encodeLedger(this, note?.saved),
       restore: async (chunks) => {
         const [agreed, timers, indexOffset = 0, saved, isUnused = false] = (await decodeChunks(
           chunks,
@@ -404,14 +353,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
     const { isChecked = false, onRunning, onInput, onOutcome } = this.#options;
     this.isUnused = false;
-    const isUnchanged = isChecked ? this.#comparer() : undefined;
+    const check = isChecked ? beginCheck(name, this.current, timers) : undefined;
     const occasion = { moment, indexOffset, date, version, nth, agreed, timers, isRunning: true };
     onInput?.(call.input);
     onRunning?.(name, moment.index);
     const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
     onRunning?.(undefined, moment.index);
-    if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
-    else this.#report(name, outcome, moment);
+    if (check !== undefined) check(outcome);
+    else this.#outcomes.report(name, outcome, this.current, moment.index);
     onOutcome?.(name, outcome, call.input, moment.index);
     return outcome.answer;
   }
@@ -440,43 +389,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   #isAllowed(holder: Holder | undefined): boolean {
     return holder === undefined || this.#options.isHeld?.(holder) === true;
   }
-
-  #report(name: string, outcome: Outcome, { index }: Moment): void {
-    const { observe } = this.#options;
-    if (outcome.kind === "failed") {
-      const { thrown } = outcome;
-      const stops = this.current.version.declared.onThrow === "stop";
-      if (stops && this.#options.isProvisional?.() !== true) throw failure(name, thrown);
-      const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
-      observe?.({ kind: "command-failed", subject: name, text, thrown });
-    } else if (!this.#tried.has(name)) {
-      this.#tried.add(name);
-      const flaw = this.current.flaw();
-      if (flaw !== undefined) observe?.(unstorable(flaw.message));
-    }
-  }
-
-  /** Returns what tells whether the state and the timers are still as they are now. */
-  #comparer(): () => boolean {
-    const before = this.current.bytes(Number.POSITIVE_INFINITY);
-    const { digest } = this.timers;
-    return () =>
-      digest === this.timers.digest &&
-      (before === undefined || areEqual(before, this.current.bytes(before.length)));
-  }
-
-  #judge(name: string, outcome: Outcome, isUnchanged: () => boolean): void {
-    const flaw = this.current.flaw();
-    if (flaw !== undefined) throw failure(name, flaw);
-    if (outcome.kind === "done") return;
-    if (!isUnchanged()) {
-      const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
-      throw new Error(
-        `Command ${shown(name)} ${how}, but had changed the state: check first, then change`,
-      );
-    }
-    if (outcome.kind === "failed") throw failure(name, outcome.thrown);
-  }
 }
 
 /**
@@ -489,9 +401,4 @@ function notAgreed(name: string): Uint8Array {
 
 function removedCommand(): never {
   throw new Error("The machine has no such command any more");
-}
-
-/** The replica adds what to do about it. */
-function failure(name: string, cause: unknown): Error {
-  return new Error(`Command ${shown(name)}: ${textOf(cause)}`, { cause });
 }

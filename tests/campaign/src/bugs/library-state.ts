@@ -43,7 +43,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["§7"],
     changes: [
       {
-        file: "cluster/machine/application-machine.js",
+        file: "cluster/machine/ledger.js",
         find: "agreed, timers.all(),",
         put: "agreed, [],",
       },

@@ -1,0 +1,28 @@
+/** The options of `ApplicationMachine`: how a member observes and paces the user's machine. */
+
+import type { Holder } from "../port.ts";
+import type { Observe } from "./machine-events.ts";
+import type { Outcome } from "./run-command.ts";
+
+export interface ApplicationMachineOptions {
+  /** Whether a lease is held, according to the store on the same log. Default: it never is. */
+  readonly isHeld?: (holder: Holder) => boolean;
+  /**
+   * Throws at each mistake that a member would only report or not notice: a command that throws,
+   * changes the state before it refuses, or leaves it unstorable. Slow. Default false.
+   */
+  readonly isChecked?: boolean;
+  readonly observe?: Observe;
+  /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
+  readonly pause?: () => Promise<void>;
+  /** The memory that a snapshot may use for that now. Default 64 MiB. */
+  readonly aheadBytes?: (() => number) | undefined;
+  /** Gets the name of each command before it runs, and undefined after it, with its entry. */
+  readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
+  /** While it is true, a saved state will replace this one. So no command stops the machine. */
+  readonly isProvisional?: () => boolean;
+  /** Gets the input of each command before the command can change it. */
+  readonly onInput?: (input: unknown) => void;
+  /** Gets the outcome of each command, with its entry. */
+  readonly onOutcome?: (name: string, outcome: Outcome, input: unknown, index: number) => void;
+}

@@ -1,0 +1,56 @@
+/**
+ * The entries and the snapshot format of the ledger. The ledger is what members keep beside the
+ * user's state: the version and the commands that they have all agreed on, and the timers.
+ */
+
+import { encodeChunks } from "../values/value-codec.ts";
+import type { LoggedRelease } from "./command-context.ts";
+import type { Release } from "./release.ts";
+import type { Scheduled, Timers } from "./timers.ts";
+import type { Founding } from "./upgrade.ts";
+
+/** What a member has found that all members have. */
+export interface Proposal extends Release, Founding {
+  /** Runs an `upgrade` although it has failed before. */
+  readonly isRetry?: boolean;
+  /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
+  readonly failure?: string | undefined;
+  /** The member's wall clock. Absent while one runs version 0.3, whose `upgrade` gets no `at`. */
+  readonly date?: number | undefined;
+}
+
+/** What the ledger says that all members have. */
+export interface Agreed extends LoggedRelease {
+  /** The last version whose `upgrade` has failed. */
+  readonly failed?: number;
+}
+
+/** Something of its own that a member keeps in the ledger's snapshots. Version 0.3 skips it. */
+export interface LedgerNote<T> {
+  readonly saved: T;
+  restored(saved: T | undefined): void;
+}
+
+/** The ledger in a snapshot. Earlier releases wrote only the first fields. */
+export type SavedLedger<T> = [
+  agreed: Agreed | undefined,
+  timers: Scheduled[],
+  offset?: number,
+  note?: T,
+  isUnused?: true,
+];
+
+/** The fields of `ApplicationMachine` that belong to the ledger. */
+interface Ledger {
+  readonly agreed: Agreed | undefined;
+  readonly timers: Timers;
+  readonly indexOffset: number;
+  readonly isUnused: boolean;
+}
+
+/** Encodes the ledger and the member's note as a `SavedLedger`. */
+export function encodeLedger<T>(ledger: Ledger, note: T): Iterable<Uint8Array> {
+  const { agreed, timers, indexOffset, isUnused } = ledger;
+  const saved: SavedLedger<T> = [agreed, timers.all(), indexOffset, note];
+  return encodeChunks(isUnused ? [...saved, true] : saved);
+}

@@ -1,0 +1,74 @@
+/**
+ * Looks at the outcome of each command for mistakes in the user's code. A member reports a command
+ * that throws, or leaves a state that can't be stored. A checked machine is for tests, so it throws
+ * instead, and also finds a command that changes the state before it refuses.
+ */
+
+import { shown } from "../known-options.ts";
+import { areEqual } from "../values/value-bytes.ts";
+import { textOf } from "./answer-bytes.ts";
+import type { ApplicationMachineOptions } from "./application-options.ts";
+import type { GuardedState } from "./guarded-state.ts";
+import { unstorable } from "./machine-events.ts";
+import type { Outcome } from "./run-command.ts";
+import type { Timers } from "./timers.ts";
+
+/** Reports the mistakes that a member can find cheaply. */
+export class OutcomeReporter {
+  readonly #options: ApplicationMachineOptions;
+  /** The commands after which this process has looked whether the state can be stored. */
+  readonly #tried = new Set<string>();
+
+  constructor(options: ApplicationMachineOptions) {
+    this.#options = options;
+  }
+
+  /** Call it after the command of entry `index`. Throws if the machine has `onThrow: "stop"`. */
+  report(name: string, outcome: Outcome, state: GuardedState, index: number): void {
+    const { observe } = this.#options;
+    if (outcome.kind === "failed") {
+      const { thrown } = outcome;
+      const stops = state.version.declared.onThrow === "stop";
+      if (stops && this.#options.isProvisional?.() !== true) throw failure(name, thrown);
+      const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
+      observe?.({ kind: "command-failed", subject: name, text, thrown });
+    } else if (!this.#tried.has(name)) {
+      this.#tried.add(name);
+      const flaw = state.flaw();
+      if (flaw !== undefined) observe?.(unstorable(flaw.message));
+    }
+  }
+}
+
+/**
+ * Call it before a command of a checked machine, as it encodes the whole state for a comparison.
+ * The returned function takes the command's outcome, and throws at any mistake.
+ */
+export function beginCheck(
+  name: string,
+  state: GuardedState,
+  timers: Timers,
+): (outcome: Outcome) => void {
+  const before = state.bytes(Number.POSITIVE_INFINITY);
+  const { digest } = timers;
+  const isUnchanged = (): boolean =>
+    digest === timers.digest &&
+    (before === undefined || areEqual(before, state.bytes(before.length)));
+  return (outcome) => {
+    const flaw = state.flaw();
+    if (flaw !== undefined) throw failure(name, flaw);
+    if (outcome.kind === "done") return;
+    if (!isUnchanged()) {
+      const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
+      throw new Error(
+        `Command ${shown(name)} ${how}, but had changed the state: check first, then change`,
+      );
+    }
+    if (outcome.kind === "failed") throw failure(name, outcome.thrown);
+  };
+}
+
+/** The error that stops the machine. It has no remedy, because the replica adds one. */
+function failure(name: string, cause: unknown): Error {
+  return new Error(`Command ${shown(name)}: ${textOf(cause)}`, { cause });
+}
