@@ -14,12 +14,13 @@ import { Arrivals } from "./arrivals.ts";
 import type { Attempt } from "./attempt.ts";
 import { FormerMembers } from "./former-members.ts";
 import { Hedges } from "./hedges.ts";
+import { HeldWrite, isNoSpace } from "./held-write.ts";
 import type { Line } from "./line.ts";
 import type { MemberLinkOptions } from "./link-events.ts";
 import { MemberLink } from "./member-link.ts";
 import { Move } from "./move.ts";
+import { MovePolicy, ROUND_TRIP_MS_MAX } from "./move-policy.ts";
 import { encodeLimited, encodePacket, LOST, type Packet, REFUSED } from "./packets.ts";
-import { ServiceRecord } from "./service-record.ts";
 import { CallEnded, type Request, ResultAwaited, Waiting } from "./waiting-call.ts";
 
 export interface CallsOptions extends MemberLinkOptions {
@@ -31,15 +32,11 @@ export interface CallsOptions extends MemberLinkOptions {
 
 /** How many calls may be pending. The rest is refused, as the cluster can't keep up. */
 export const CALLS_MAX = 10_000;
-/** How long a call that a lagging member has refused waits for the client to leave that member. */
-const MOVE_WAIT_MS = 1000;
 /** How long closing waits for pending calls. */
 const SETTLE_MS = 2000;
 /** Until the member is asked again, at least. */
 const RETRY_MS = 50;
 const RETRY_MS_MAX = 800;
-/** An answer that took longer has waited at the member, for example for an election. */
-const ROUND_TRIP_MS_MAX = 250;
 /** Minimum time between two looks at the deadlines. */
 const LOOK_MS = 10;
 
@@ -50,20 +47,13 @@ export class Calls {
   readonly #alarm: Alarm;
   readonly #hedges: Hedges;
   readonly #formers: FormerMembers;
-  readonly #record: ServiceRecord;
-  /** The newest call that must stay in order. Hedged calls and the client's own calls needn't. */
-  #lastOrderedId = 0;
-  /** A lagging member's answer to that call, while the call waits to be sent again. */
-  #heldRefusal: Packet | undefined;
+  readonly #policy: MovePolicy;
+  readonly #held: HeldWrite;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
-  /** The calls that may fill the connection, oldest first. */
-  readonly #large = new SlotMap<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;
   #move: Move | undefined;
-  /** How long the last two answers have taken. The quicker one counts as usual for the member. */
-  readonly #answersMs = { last: 0, before: 0 };
   #onSettled: () => void = () => {};
   #lastId = 0;
   #isClosed = false;
@@ -71,12 +61,14 @@ export class Calls {
   constructor(options: CallsOptions) {
     this.#options = options;
     this.clock = options.clock;
-    this.#record = new ServiceRecord(options.clock);
+    this.#policy = new MovePolicy(options.clock);
+    this.#held = new HeldWrite(options.clock);
     this.#alarm = new Alarm(options.clock, () => this.#look());
     this.link = new MemberLink(options, {
       connected: () => this.#sendAll(),
       received: (packet) => {
-        if (isNoSpace(packet)) this.#noteLackOfSpace(packet[0]);
+        const refused = isNoSpace(packet) ? this.#waiting.get(packet[0]) : undefined;
+        if (refused !== undefined) this.#policy.noteLackOfSpace(refused);
         this.#onPacket(packet);
       },
       isWaiting: () => this.#single > 0,
@@ -111,7 +103,7 @@ export class Calls {
       const id = ++this.#lastId;
       if (hedgeMs === undefined && !isNeeded) this.#noteOrdered(id);
       const waiting = new Waiting(request, this.clock.now() + timeoutMs, resolve, reject);
-      if (hedgeMs !== undefined) waiting.hedgeAt = this.#queuedSince + hedgeMs;
+      if (hedgeMs !== undefined) waiting.hedgeAt = this.#policy.queuedSince + hedgeMs;
       waiting.isNeeded = isNeeded;
       waiting.onPutOff = onPutOff;
       if (signal) this.#listen(id, waiting, signal);
@@ -142,7 +134,7 @@ export class Calls {
       if (accept(value as T)) arrivals.add(value as T);
       else this.link.send(encodePacket(id, "more"));
       waiting.delays = 0;
-      this.#record.noteItem();
+      this.#policy.noteItem();
     };
     this.#add(id, waiting);
     const release = (): void => {
@@ -197,26 +189,6 @@ export class Calls {
     this.link.close();
   }
 
-  /** A new call is as late as the oldest large call, because it queues after that (links-7). */
-  get #queuedSince(): number {
-    const [oldest] = this.#large.values();
-    return oldest?.sentAt ?? this.clock.now();
-  }
-
-  /**
-   * The large calls that were sent before a refused one have reached the member, and probably
-   * wait for space. So they no longer count as uploads, which would keep the client from moving.
-   * Other answers are no reason to send those calls again, as the copies could fill a thin link.
-   */
-  #noteLackOfSpace(refusedId: number): void {
-    const refused = this.#waiting.get(refusedId);
-    if (refused === undefined) return;
-    for (const [id, { sentAt }] of this.#large) {
-      if (sentAt >= refused.sentAt) return;
-      this.#large.take(id);
-    }
-  }
-
   #listen(id: number, waiting: Waiting, signal: Signal): void {
     const onAbort = (): void => this.#giveUp(id, "aborted", "Aborted while waiting for an answer");
     signal.addEventListener("abort", onAbort);
@@ -232,7 +204,7 @@ export class Calls {
 
   #remove(id: number, waiting: Waiting): void {
     this.#waiting.take(id);
-    if (this.#large.size > 0) this.#large.take(id);
+    this.#policy.endUpload(id);
     this.#hedges.delete(id);
     this.#formers.delete(id);
     waiting.release?.();
@@ -253,11 +225,11 @@ export class Calls {
       waiting.failed(new CallEnded("too-large", message, waiting.tries, true));
       return;
     }
-    if (id === this.#heldRefusal?.[0]) [waiting.wasRefused, this.#heldRefusal] = [true, undefined];
+    if (this.#held.take(id) !== undefined) waiting.wasRefused = true;
     waiting.tries++;
     waiting.retryAt = 0;
     waiting.sentAt = now;
-    if (packet.length > LARGE_BYTES && !waiting.item) this.#large.set(id, waiting);
+    if (packet.length > LARGE_BYTES && !waiting.item) this.#policy.noteUpload(id, waiting);
     this.link.send(packet);
   }
 
@@ -280,19 +252,12 @@ export class Calls {
   }
 
   #onOffer(isUrgent: boolean): void {
-    const [all, now] = [[...this.#waiting.values()], this.clock.now()];
-    const oldest = all.find(({ isSent, item }) => isSent && item === undefined);
-    if (this.#record.mustLeave(this.link.behindMs, oldest?.sentAt ?? now)) {
+    const choice = this.#policy.choose([...this.#waiting.values()], this.link.behindMs, isUrgent);
+    if (choice === "at-once") {
       this.link.move();
       this.#sendAll();
-    } else if (all.some(({ delays }) => delays > 0)) {
-      // A postponed call may wait for an upgrade that the leader lacks, and be refused there.
-      this.link.stay();
-    } else {
-      // A large call may be halfway through a thin link, and have no time to start again.
-      const mayBeUploading = now - this.#queuedSince > ROUND_TRIP_MS_MAX;
-      this.#beginMove(isUrgent && (!mayBeUploading || this.#record.areCallsFailing));
-    }
+    } else if (choice === "stay") this.link.stay();
+    else this.#beginMove(choice === "resend");
   }
 
   #beginMove(isUrgent: boolean): void {
@@ -303,7 +268,7 @@ export class Calls {
       const watch = item && request(tries);
       if (watch !== undefined) this.link.sendToOffer(encodePacket(id, ...watch));
     }
-    const usualMs = Math.min(this.#answersMs.last, this.#answersMs.before);
+    const usualMs = this.#policy.usualAnswerMs;
     if (awaited.size === 0) this.#endMove(true, []);
     else this.#move = new Move(this.clock, awaited, usualMs, (...end) => this.#endMove(...end));
   }
@@ -345,37 +310,29 @@ export class Calls {
     }
     if (word === "item") waiting.item?.(first);
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
-    else if (this.#mayFitElsewhere(waiting, packet)) this.#hold(waiting, packet);
+    else if (isNoSpace(packet)) this.#onNoSpace(waiting, packet);
     else this.#finish(waiting, packet);
     if (word === "later") this.#move?.giveUp();
     else this.#move?.answered(id);
   }
 
-  /** A member whose disk is stuck has no space, but the others go on without it (space-10). */
-  #mayFitElsewhere({ wasRefused, deadline }: Waiting, packet: Packet): boolean {
-    if (!isNoSpace(packet) || wasRefused) return false;
-    const hasTime = this.clock.now() + 2 * MOVE_WAIT_MS < deadline;
-    return packet[0] === this.#lastOrderedId && this.link.behindMs > 0 && hasTime;
-  }
-
-  /** The call is sent again as soon as the client has moved, or else to the same member. */
-  #hold(waiting: Waiting, refusal: Packet): void {
-    this.#heldRefusal = refusal;
-    waiting.retryAt = this.clock.now() + MOVE_WAIT_MS;
-    this.#large.take(refusal[0]);
-    this.#alarm.by(waiting.retryAt);
+  #onNoSpace(waiting: Waiting, refusal: Packet): void {
+    if (this.#held.hold(waiting, refusal, this.link.behindMs)) {
+      this.#policy.endUpload(refusal[0]);
+      this.#alarm.by(waiting.retryAt);
+    } else this.#finish(waiting, refusal);
   }
 
   #noteOrdered(id: number): void {
     // A held write must not take effect after this call, so it fails with its refusal now.
     this.#endHold();
-    this.#lastOrderedId = id;
+    this.#held.lastOrderedId = id;
   }
 
-  #endHold(): void {
-    const refusal = this.#heldRefusal;
+  /** Fails the held write with its refusal. With `id`, it does so only if that call is held. */
+  #endHold(id?: number): void {
+    const refusal = this.#held.take(id);
     const waiting = refusal && this.#waiting.get(refusal[0]);
-    this.#heldRefusal = undefined;
     if (refusal !== undefined && waiting !== undefined) this.#finish(waiting, refusal);
   }
 
@@ -384,7 +341,7 @@ export class Calls {
     if (waiting.wasRefused) waiting.tries--;
     const late = word === "refused" && first === LOST ? this.#formers.lateAnswer(id) : undefined;
     this.#remove(id, waiting);
-    if (waiting.item === undefined) this.#noteAnswer(waiting);
+    if (waiting.item === undefined) this.#policy.noteAnswer(waiting.sentAt);
     if (word === "done") waiting.done(first);
     else if (first === REFUSED) waiting.failed(new Refused(String(second)));
     else if (late !== undefined)
@@ -398,11 +355,6 @@ export class Calls {
     if (!isUnknown || this.#options.awaitsNames?.() !== true) return packet;
     const [id, , , message] = packet;
     return [id, "later", OLD_MEMBERS, `${message}: restart the processes that have older code`];
-  }
-
-  #noteAnswer({ sentAt }: Waiting): void {
-    this.#answersMs.before = this.#answersMs.last;
-    this.#answersMs.last = this.clock.now() - sentAt;
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
@@ -442,15 +394,15 @@ export class Calls {
   }
 
   #giveUp(id: number, reason: string, message: string): void {
-    if (id === this.#heldRefusal?.[0]) this.#endHold();
+    this.#endHold(id);
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#drop(id);
     waiting.failed(new CallEnded(reason, message, waiting.tries));
     // A call that waits for its next try has had an answer.
     if (!waiting.isSent || waiting.retryAt > 0 || this.#isClosed) return;
-    this.#record.noteAbandoned(waiting.sentAt);
-    if (this.#record.areCallsFailing) this.link.noteTimeouts();
+    this.#policy.noteAbandoned(waiting.sentAt);
+    if (this.#policy.areCallsFailing) this.link.noteTimeouts();
   }
 
   /** Looks for deadlines that have passed, and for calls to send again. */
@@ -488,8 +440,4 @@ export class Calls {
 export function tooManyCalls(): CallEnded {
   const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
   return withoutStack(() => new CallEnded(OVERLOADED, message, 0));
-}
-
-function isNoSpace(packet: Packet): boolean {
-  return packet[1] === "refused" && packet[2] === "no-space";
 }
