@@ -1,17 +1,16 @@
 /**
  * Keeps a client connected to one member, whichever works. Members pass commands on to the leader,
  * so following it only saves time: a second connection goes there, and may replace the first.
- * A client whose member doesn't get its calls done looks for a better one in the same way, and
- * later for the member that it has left.
+ * `rebalancer.ts` decides when to dial such a connection, and `failure-detector.ts` when a silent
+ * member counts as lost.
  */
 
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { AddressBook, NEXT_MS } from "./address-book.ts";
 import { type Attempt, attemptAt, isBetter, isUrgent, type Purpose } from "./attempt.ts";
-import { EscapeSchedule } from "./escape-schedule.ts";
+import { FailureDetector } from "./failure-detector.ts";
 import type { LinkEvents, MemberLinkOptions } from "./link-events.ts";
-import { MoveSchedule } from "./move-schedule.ts";
 import { Outages } from "./outages.ts";
 import {
   CLIENT_PROTOCOL,
@@ -20,25 +19,17 @@ import {
   type Packet,
   SIGN_OF_LIFE,
 } from "./packets.ts";
-import { ReturnSchedule } from "./return-schedule.ts";
+import { type LinkState, Rebalancer } from "./rebalancer.ts";
 
 const ATTEMPT_MS_MAX = 3000;
 /** Before a second try. */
 const PAUSE_MS = 25;
 const PAUSE_MS_MAX = 2000;
 const CLOSING_PAUSE_MS_MAX = 300;
-const CHECK_MS = 1000;
-/** Checks without any bytes after which an idle client shows that it is alive. */
-const IDLE_CHECKS = 16;
 /** After a restore, the cluster has a new id, as it may lack what this client has seen. */
 const FOREIGN =
   "it belongs to another cluster: if yours was restored from a backup, restart this program; " +
   "otherwise take the address out of `members`";
-/**
- * After more checks without an answer to that, the client looks for another connection: soon enough
- * for calls with their default time limit, if the member's machine has lost its power.
- */
-const LOST_CHECKS = 2;
 const SILENT = "it doesn't answer any more";
 
 export class MemberLink {
@@ -52,9 +43,8 @@ export class MemberLink {
   #current: Attempt | undefined;
   /** To a better member, from its welcome until the client moves or stays. */
   #offer: Attempt | undefined;
-  readonly #returns: ReturnSchedule;
-  readonly #moves: MoveSchedule;
-  readonly #escapes: EscapeSchedule;
+  readonly #rebalancer: Rebalancer;
+  readonly #detector: FailureDetector;
   /** Why each member can't be used: for people, and as a reason if there is one. */
   readonly #problems = new Map<string, readonly [why: string, reason: string | undefined]>();
   /** 0 until a member has said it. Then it never changes. */
@@ -63,11 +53,6 @@ export class MemberLink {
   #failures = 0;
   #pauseMsMax = PAUSE_MS_MAX;
   #dialing: Timer | undefined;
-  #checking: Timer | undefined;
-  /** Checks since the last bytes. */
-  #silentChecks = 0;
-  /** Checks since a sign of life was asked for; undefined if none was. */
-  #unansweredChecks: number | undefined;
   /** The member is silent, so all are dialed. It may only be slow, and still answer first. */
   #isInDoubt = false;
   readonly #outages: Outages;
@@ -78,10 +63,21 @@ export class MemberLink {
     this.#events = events;
     this.#lookUp = options.lookUp;
     this.#addresses = new AddressBook(options.members, options.random);
-    this.#returns = new ReturnSchedule(options.clock);
-    this.#moves = new MoveSchedule(options.clock, options.random);
     this.#outages = new Outages(options.clock);
-    this.#escapes = new EscapeSchedule(options.clock);
+    this.#rebalancer = new Rebalancer(options, this.#addresses, {
+      current: () => this.#current,
+      seek: (address, purpose) => this.#seek(address, purpose),
+      state: () => this.#state(),
+    });
+    this.#detector = new FailureDetector(options.clock, {
+      isWaiting: () => events.isWaiting(),
+      isAtSoundLeader: () => this.#current?.leader === true && this.#failures === 0,
+      ping: () => this.send(SIGN_OF_LIFE),
+      lost: () => this.#doubt(),
+      checked: () => {
+        if (events.isInUse()) this.#rebalancer.look();
+      },
+    });
     this.#beginRound();
     this.#dialIn(0);
   }
@@ -131,21 +127,14 @@ export class MemberLink {
     this.#current?.line?.send(packet);
   }
 
-  /** A call is made. After several at a follower, the leader is dialed. */
+  /** A call is made, which may be a reason to dial a better member. */
   noteCall(): void {
-    const leader = this.#current?.leader;
-    if (leader === true) this.#returns.noteCallAtLeader();
-    if (this.#current?.behindSince !== undefined) this.#escapeIfBehind();
-    else if (this.#maySeek && this.#moves.isDue(leader)) this.#seek(String(leader), "shortcut");
+    this.#rebalancer.noteCall();
   }
 
-  /**
-   * Calls run out of time. The whole cluster may be slow, so the client tries only the leader.
-   * Followers forward to the leader, so moving among them wouldn't help.
-   */
+  /** Calls run out of time, which is a reason to dial the leader. */
   noteTimeouts(): void {
-    const leader = this.#current?.leader;
-    if (typeof leader === "string") this.#escape("timeouts", () => [leader]);
+    this.#rebalancer.noteTimeouts();
   }
 
   /** Between `offered` and `move`. */
@@ -165,9 +154,7 @@ export class MemberLink {
 
   /** Asks the member for a sign of life. Without one, the connection soon counts as lost. */
   probe(): void {
-    if (this.#unansweredChecks !== undefined) return;
-    this.#unansweredChecks = 0;
-    this.send(SIGN_OF_LIFE);
+    this.#detector.probe();
   }
 
   /** The member can't serve this client now, but another one may. */
@@ -206,40 +193,17 @@ export class MemberLink {
 
   close(): void {
     this.#isClosed = true;
-    this.#escapes.endRound();
+    this.#rebalancer.endEscape();
     this.#dialing?.cancel();
-    this.#checking?.cancel();
+    this.#detector.stop();
     for (const attempt of this.#attempts) this.#drop(attempt);
     this.#current = undefined;
   }
 
-  /** A move that isn't urgent waits until the current connection is the only one. */
-  get #maySeek(): boolean {
-    return this.#attempts.size <= 1 && !this.#isInDoubt;
-  }
-
-  #escapeIfBehind(): void {
-    if (this.#current?.behindSince === undefined) return;
-    const { leader } = this.#current;
-    const first = typeof leader === "string" ? [leader] : [];
-    this.#escape("lag", () => [...first, ...this.#addresses.shuffled()]);
-  }
-
-  #escape(purpose: Purpose, candidates: () => readonly string[]): void {
-    if (this.#isInDoubt) return;
-    this.#escapes.beginRound(
-      () => this.#addresses.alternativesTo(this.member, candidates()),
-      (address) => {
-        if (this.#offer === undefined) this.#seek(address, purpose);
-        return this.#offer === undefined;
-      },
-    );
-  }
-
-  #returnIfDue(): void {
-    if (!this.#maySeek) return;
-    const home = this.#returns.next((address) => this.#addresses.known.has(address));
-    if (home !== undefined) this.#seek(home, "return");
+  #state(): LinkState {
+    if (this.#isInDoubt) return "in-doubt";
+    if (this.#offer !== undefined) return "offered";
+    return this.#attempts.size > 1 ? "dialing" : "quiet";
   }
 
   /** The dial waits for a timer, so that it doesn't delay the call that has caused it. */
@@ -251,7 +215,7 @@ export class MemberLink {
 
   /** Any member will do from now on, so the search for a better one ends. */
   #stopSeeking(): void {
-    this.#escapes.endRound();
+    this.#rebalancer.endEscape();
     for (const one of this.#attempts) if (one.purpose && one !== this.#current) this.#drop(one);
     this.#events.withdrawn();
   }
@@ -383,15 +347,14 @@ export class MemberLink {
   }
 
   #adopt(attempt: Attempt): void {
-    this.#returns.noteMember(attempt, this.member);
+    this.#rebalancer.noteMember(attempt);
     this.#retire();
     this.#current = attempt;
     this.#offer = undefined;
-    this.#escapes.endRound();
+    this.#rebalancer.endEscape();
     this.#stopDialing();
     this.#outages.reached();
-    this.#heard();
-    this.#check();
+    this.#detector.start();
     this.#options.observe?.({ kind: "connected", member: attempt.address });
   }
 
@@ -408,7 +371,9 @@ export class MemberLink {
   }
 
   /** The connection stays, as its calls would only be sent again and make the cluster slower. */
-  #doubt({ address }: Attempt): void {
+  #doubt(): void {
+    if (this.#isInDoubt || this.#current === undefined) return;
+    const { address } = this.#current;
     this.#stopSeeking();
     this.#isInDoubt = true;
     this.#next = [...this.alternatives, address];
@@ -429,8 +394,8 @@ export class MemberLink {
       isBehind === true ? (attempt.behindSince ?? this.#options.clock.now()) : undefined;
     if (attempt !== this.#current) return;
     // Only catching up ends the round. Frequent news would otherwise cut every round short.
-    if (attempt.behindSince === undefined) this.#escapes.endRound();
-    if (this.#events.isInUse()) this.#escapeIfBehind();
+    if (attempt.behindSince === undefined) this.#rebalancer.endEscape();
+    if (this.#events.isInUse()) this.#rebalancer.escapeIfBehind();
   }
 
   #end(attempt: Attempt, why: string, reason: string | undefined = attempt.line?.fault?.()): void {
@@ -448,7 +413,7 @@ export class MemberLink {
     this.#current = undefined;
     this.#isInDoubt = false;
     this.#options.observe?.({ kind: "disconnected", member: attempt.address, why });
-    this.#checking?.cancel();
+    this.#detector.stop();
     this.#dialIn(this.#failures === 0 ? 0 : this.#pauseMs());
     this.#failures++;
     this.#stopSeeking();
@@ -463,31 +428,6 @@ export class MemberLink {
 
   #heard(): void {
     if (this.#isInDoubt) this.#stopDialing();
-    this.#silentChecks = 0;
-    this.#unansweredChecks = undefined;
-  }
-
-  /**
-   * Finds connections that neither side has closed. Counts checks instead of time, so that a
-   * process that stood still doesn't blame the member.
-   */
-  #check(): void {
-    // The others replace a silent leader within an election timeout.
-    const isUrgent = this.#current?.leader === true && this.#unansweredChecks !== undefined;
-    const delayMs = isUrgent && this.#failures === 0 ? CHECK_MS / 2 : CHECK_MS;
-    this.#checking?.cancel();
-    this.#checking = this.#options.clock.setTimer(delayMs, () => {
-      this.#silentChecks++;
-      if (this.#unansweredChecks !== undefined) this.#unansweredChecks++;
-      const isDue = this.#silentChecks >= (this.#events.isWaiting() ? 1 : IDLE_CHECKS);
-      const isLost = (this.#unansweredChecks ?? 0) > LOST_CHECKS;
-      if (isLost && !this.#isInDoubt && this.#current !== undefined) this.#doubt(this.#current);
-      if (isDue) this.probe();
-      if (this.#events.isInUse()) {
-        this.#escapeIfBehind();
-        this.#returnIfDue();
-      }
-      this.#check();
-    });
+    this.#detector.heard();
   }
 }

@@ -75,7 +75,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/member-link.js",
+        file: "cluster/client/failure-detector.js",
         find: "(this.#unansweredChecks ?? 0) > LOST_CHECKS",
         put: "false",
       },

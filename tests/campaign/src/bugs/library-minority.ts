@@ -93,7 +93,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "watcher-never-returns",
     "A client that has left a member because of one lag stays away",
-    ["cluster/client/member-link", "this.#returnIfDue();", ""],
+    ["cluster/client/rebalancer", "this.#returnIfDue();", ""],
     "watchers return",
   ),
   bug(
