@@ -6,14 +6,14 @@ import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
-import { CloseDeadline } from "../waiting/close-deadline.ts";
-import { Deadline, noTimeout } from "../waiting/deadline.ts";
+import type { CloseDeadline } from "../waiting/close-deadline.ts";
+import { noTimeout } from "../waiting/deadline.ts";
 import { isBusy, OVERLOADED, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
-import { Turns } from "../waiting/turns.ts";
 import { type Arrival, busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
-import { HeldLease, type Lease, RELEASE_MS } from "./lease.ts";
+import { HeldLease, type Lease } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
+import { isAtWork, LeaseShutdown } from "./lease-shutdown.ts";
 import { LongWaits } from "./long-waits.ts";
 import { type LossCause, lossText } from "./lost-lease.ts";
 import type { Platform, StandIn } from "./platform.ts";
@@ -74,12 +74,9 @@ export class OwnedLeases {
   readonly #longWaits: LongWaits;
   /** The lease whose task is running up to its first `await`. */
   #starting: HeldLease | undefined;
-  readonly #closing = new JoinedSignal();
-  readonly #stopped = new JoinedSignal();
+  readonly #shutdown: LeaseShutdown;
   #failure: Error | undefined;
   #watched = 0;
-  /** The leases whose tasks may still be recorded. Undefined until `close` frees the names. */
-  #recordable: ReadonlySet<HeldLease> | undefined;
 
   constructor(platform: Platform, log: WorkLog) {
     this.log = log;
@@ -88,16 +85,17 @@ export class OwnedLeases {
     this.#waiters = new Waiters(platform);
     this.#longWaits = new LongWaits(platform, this.#leases);
     this.#keeper = new LeaseKeeper(platform);
+    this.#shutdown = new LeaseShutdown(platform, log, this.#leases);
   }
 
   /** Fires when nothing is granted any more. */
   get closing(): Signal {
-    return this.#closing;
+    return this.#shutdown.closing;
   }
 
   /** Fires when the port must not be used any more. */
   get stopped(): Signal {
-    return this.#stopped;
+    return this.#shutdown.stopped;
   }
 
   /** Throws `NotDone` if the port has failed. */
@@ -109,7 +107,7 @@ export class OwnedLeases {
   /** Throws `NotDone` once nothing is granted any more. */
   checkOpen(): void {
     this.checkWell();
-    if (this.#closing.aborted) throw new NotDone("closed", "The cluster was closed");
+    if (this.closing.aborted) throw new NotDone("closed", "The cluster was closed");
   }
 
   /** Rejects with `NotDone`, or with `Refused` by the store. Then the name isn't held. */
@@ -161,12 +159,12 @@ export class OwnedLeases {
    */
   async takeBack(lost: HeldLease): Promise<HeldLease | undefined> {
     // The port is about to stop, so nothing would release the new lease.
-    if (this.#recordable?.has(lost) === false) this.checkOpen();
+    if (this.#shutdown.hasGivenUp(lost)) this.checkOpen();
     const next = this.#newLease({ name: lost.name, options: { ttlMs: lost.ttlS * 1000 } });
     try {
-      await this.#waiters.enqueue(next, 1, noTimeout(this.#stopped));
+      await this.#waiters.enqueue(next, 1, noTimeout(this.stopped));
       const ownIds = new Set(Array.from(this.#leases, ({ id }) => id));
-      if (!(await hasSuccessor(this.#platform, { lost, next, ownIds }, this.#stopped))) return next;
+      if (!(await hasSuccessor(this.#platform, { lost, next, ownIds }, this.stopped))) return next;
     } catch (error) {
       next.drop();
       throw error;
@@ -200,7 +198,7 @@ export class OwnedLeases {
   /** Runs a read that comes before the work. It ends with the given signal, and on close. */
   async read<T>(given: Signal | undefined, read: (signal: Signal) => Promise<T>): Promise<T> {
     this.checkOpen();
-    const signal = new JoinedSignal(given, this.#closing);
+    const signal = new JoinedSignal(given, this.closing);
     try {
       return await read(signal);
     } catch (error) {
@@ -211,107 +209,20 @@ export class OwnedLeases {
     }
   }
 
-  /**
-   * Fires all signals, gives work `graceMs` to end, and only then frees the names (locks-6). Work
-   * that takes longer keeps its name if there is a stand-in, and is logged in any case.
-   * Resolves with the time that is left for further waits for the cluster.
-   */
-  async close(
-    graceMs: number,
-    openStandIn?: () => Promise<StandIn | undefined>,
-  ): Promise<CloseDeadline> {
-    const { clock } = this.#platform;
-    const calledAt = clock.now();
-    this.#closing.fire();
-    const leases = [...this.#leases];
-    const working = leases.flatMap((lease) =>
-      lease.keepMs > 0 ? [{ lease, keepMs: lease.keepMs }] : [],
-    );
-    // Also locks without a task: the work may have taken them.
-    for (const lease of leases) if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
-    await this.#forEach(leases, (lease) => lease.fire("ends, as the cluster is being closed"));
-    const grace = new Deadline(clock, { timeoutMs: graceMs, signal: this.#stopped });
-    await settles(clock, Promise.all(working.map(({ lease }) => lease.untilTaskEnds())), grace);
-    // The minimum wait is only for recording tasks and freeing names.
-    const minimumFrom = leases.length > 0 ? calledAt : Number.NEGATIVE_INFINITY;
-    const deadline = new CloseDeadline(clock, minimumFrom);
-    const onAnswer = (): unknown => this.#stopped.aborted || deadline.restart();
-    for (const { ended, lastWrite } of this.#leases) {
-      void ended.then(onAnswer);
-      lastWrite?.then(onAnswer, () => {});
-    }
-    const recorded = Promise.all(working.map(({ lease }) => lease.released));
-    // A silent cluster may only be electing a leader, and a task whose end isn't recorded runs
-    // again. So the records may take the rest of the grace period.
-    await deadline.wait(recorded, grace, { isPatient: true });
-    const late = working.filter(({ lease }) => isAtWork(lease));
-    const standIn = late.length > 0 ? await openStandIn?.() : undefined;
-    for (const { lease, keepMs } of late) {
-      lease.keepMs = keepMs;
-      this.#warnOfWork(lease, graceMs, standIn !== undefined);
-    }
-    const kept = new Set(standIn === undefined ? [] : late.map(({ lease }) => lease));
-    this.#recordable = new Set([...this.#leases].filter((one) => kept.has(one) || one.lastWrite));
-    await this.#free(
-      [...this.#leases].filter((lease) => !kept.has(lease)),
-      deadline,
-    );
-    if (standIn === undefined) this.#stopped.fire();
-    else void this.#keep([...kept], standIn);
-    return deadline;
+  /** Ends all leases, and resolves with the time that is left: see `LeaseShutdown.close`. */
+  close(graceMs: number, openStandIn?: () => Promise<StandIn | undefined>): Promise<CloseDeadline> {
+    return this.#shutdown.close(graceMs, openStandIn);
   }
 
   /** The port has stopped, so nothing can renew or release the leases. */
   fail(error: Error): void {
     this.#failure ??= error;
-    this.#closing.fire();
-    this.#stopped.fire();
+    this.#shutdown.closing.fire();
+    this.#shutdown.stopped.fire();
     for (const lease of this.#leases) {
       lease.fire(`can't be renewed: ${error.message}`);
       lease.drop();
     }
-  }
-
-  async #free(leases: readonly HeldLease[], deadline: CloseDeadline): Promise<void> {
-    await this.#forEach(leases, (lease) => lease.drop());
-    const ended = Promise.all(leases.map((one) => one.ended));
-    const timeoutMs = Math.max(RELEASE_MS, deadline.minimumMs);
-    await deadline.wait(ended, { timeoutMs, signal: this.#stopped });
-    for (const { name } of leases.filter((one) => one.lastWrite && this.#leases.has(one))) {
-      const problem = `closes before the cluster has confirmed the end of the task of ${shown(name)}`;
-      this.log.warn(
-        "unrecorded",
-        name,
-        `${problem}, so it may run again: make it safe to repeat, or pass graceMs`,
-      );
-    }
-  }
-
-  /** Other events get turns if there are thousands. */
-  async #forEach(leases: readonly HeldLease[], act: (lease: HeldLease) => void): Promise<void> {
-    const turns = new Turns(this.#platform.clock);
-    for (const lease of leases) {
-      act(lease);
-      const turn = turns.pace();
-      if (turn !== undefined) await turn;
-    }
-  }
-
-  async #keep(leases: readonly HeldLease[], standIn: StandIn): Promise<void> {
-    await Promise.all(leases.map((one) => one.released));
-    await this.#free(leases, new CloseDeadline(this.#platform.clock));
-    this.#stopped.fire();
-    await standIn.close();
-  }
-
-  #warnOfWork({ name, keepMs }: HeldLease, graceMs: number, isKept: boolean): void {
-    const limit = Number.isFinite(keepMs) ? `, for at most ${keepMs / 1000} s` : "";
-    const sequel = isKept
-      ? `keeps the name until the task or this process ends${limit}`
-      : "frees the name, so another process may run beside it";
-    const problem = `closes while the task of ${shown(name)} still works after ${graceMs} ms`;
-    const text = `${problem}, and ${sequel}: make the task obey its signal, or raise graceMs`;
-    this.log.warn("late", name, text);
   }
 
   readonly #onLost = (lease: HeldLease, cause: LossCause): void => {
@@ -330,7 +241,7 @@ export class OwnedLeases {
   ): Promise<void> {
     const { name, options, deadline, onTurn } = claim;
     const starts = this.#starts;
-    const signal = new JoinedSignal(options.signal, this.#closing);
+    const signal = new JoinedSignal(options.signal, this.closing);
     const limitMs = deadline.canWait ? deadline.waitMs : Number.POSITIVE_INFINITY;
     const latencyMaxMs = Math.min(onTurn === undefined ? LOCK_MS_MAX : JOB_MS_MAX, limitMs / 3);
     const limits = {
@@ -409,7 +320,7 @@ export class OwnedLeases {
 
   #newLease({ name, options, keepMs = 0, isTerm = false }: Omit<Claim, "deadline">): HeldLease {
     const { ttlMs, signal } = options;
-    const [stopped, keeper, revokes] = [this.#stopped, this.#keeper, this.#revokes];
+    const [stopped, keeper, revokes] = [this.stopped, this.#keeper, this.#revokes];
     const terms = { ttlMs, signal, keepMs, isTerm, stopped, keeper, revokes, onLost: this.#onLost };
     const lease = new HeldLease(this.#platform, name, terms);
     this.#leases.add(lease);
@@ -462,11 +373,6 @@ export class OwnedLeases {
       this.#watched--;
     }
   }
-}
-
-/** The last write of a lease begins when its task has ended. */
-function isAtWork({ isHolding, over, lastWrite }: HeldLease): boolean {
-  return isHolding && !over.aborted && lastWrite === undefined;
 }
 
 function failureOf({ name, signal }: HeldLease, error: unknown): unknown {

@@ -159,7 +159,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-6"],
     changes: [
       {
-        file: "cluster/recipes/owned-leases.js",
+        file: "cluster/recipes/lease-shutdown.js",
         find: "lease.keepMs > 0 ?",
         put: "lease.keepMs < 0 ?",
       },
