@@ -7,7 +7,7 @@
  * as something is due. The others stand by: each waits for a random pause, and steps in only if the
  * record hasn't changed by then. To do that it makes itself the runner, which only one of them can.
  * After a failure there is no runner, and `rotation.ts` ranks the processes. Among the workers of
- * `share`, the one that runs the member first offers each run to the others (`run-offers.ts`).
+ * `share`, the one that runs the member first offers each run to the others (`delegation.ts`).
  */
 
 import { assert } from "@holdfast/raft/internal";
@@ -20,6 +20,7 @@ import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, type Latch, latch } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
 import { renewWhileBlocked } from "./blocked-runner.ts";
+import { Delegation } from "./delegation.ts";
 import { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, holderKey, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
@@ -65,6 +66,8 @@ export class Schedule {
   readonly #host: ScheduleHost;
   readonly #parts: ScheduleParts;
   readonly #runner: Runner;
+  /** Undefined unless this process is a worker of `share`. */
+  readonly #delegation: Delegation | undefined;
   #state: "waiting" | "woken" | "acting" = "waiting";
   #timer: Timer | undefined;
   #mustRead = true;
@@ -78,18 +81,16 @@ export class Schedule {
   /** How often this process has found the name taken since the record has changed. */
   #standbys = 0;
   #hasHadRecord = false;
-  /** The attempt that was last offered to other workers. */
-  #offered: string | undefined;
-  /** The attempt for which this process has last waited for the name. */
-  #offeredAgain: string | undefined;
-  /** A worker has accepted an offer. Any worker may then step in for it, and have later runs. */
-  #hasLeftRuns = false;
 
   constructor(host: ScheduleHost, parts: ScheduleParts) {
     this.#host = host;
     this.#parts = parts;
     this.copy = new FollowedRecord(host.platform, parts.name, () => this.#changed());
     this.#runner = new Runner(host, parts, this.copy);
+    const [{ coworker }, { name, unwanted }] = [host.platform, parts];
+    this.#delegation =
+      coworker &&
+      new Delegation({ name, unwanted, coworker, copy: this.copy, runner: this.#runner });
   }
 
   get code(): object {
@@ -185,7 +186,7 @@ export class Schedule {
     if (platform.whenSettled !== undefined && this.#standbys === 0)
       return platform.whenSettled(rank > 0 ? moveUp : end);
     // An offer takes time too, so the pause before one is shorter.
-    const spread = this.#mayOffer(this.copy.record) ? 1 : 2;
+    const spread = this.#delegation?.mayOffer(this.copy.record) === true ? 1 : 2;
     return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw()), end);
   }
 
@@ -277,17 +278,13 @@ export class Schedule {
   }
 
   async #start(kind: "step-in" | "run", record: ScheduleRecord, free: () => void): Promise<void> {
-    if (this.#mayOffer(record) && (await this.#offer(record))) return;
+    if (this.#delegation?.mayOffer(record) === true) {
+      const outcome = await this.#delegation.offer(record);
+      if (outcome === "accepted") this.#hasStoodBy = false;
+      if (outcome !== "declined") return;
+    }
     if (kind === "step-in") return this.#stepIn(record);
-    return this.#runner.takeTurn(free, () => this.#offersAgain());
-  }
-
-  /** Other workers may have started while the host waited, so each attempt gets a second offer. */
-  #offersAgain(): boolean {
-    const { record } = this.copy;
-    if (record === undefined || this.#offeredAgain === nextAttemptIn(record)) return false;
-    [this.#offered, this.#offeredAgain] = [undefined, nextAttemptIn(record)];
-    return this.#mayOffer(record);
+    return this.#runner.takeTurn(free, () => this.#delegation?.offersAgain() === true);
   }
 
   async #read(): Promise<void> {
@@ -306,36 +303,6 @@ export class Schedule {
     if (!(await this.copy.swap({ record: next }, unwanted))) return;
     planner.stored(next);
     this.#host.log.checkSkipped(name, record?.skipped, next.skipped);
-  }
-
-  /**
-   * Each attempt is offered once, so a worker that accepts and then doesn't act can't stall the
-   * schedule. The attempt after a failure isn't offered, as it must be able to reach the host.
-   */
-  #mayOffer(record: ScheduleRecord | undefined): boolean {
-    const offers = this.#host.platform.coworker?.offers;
-    if (offers === undefined || record === undefined) return false;
-    const { run, last } = record;
-    const isRetry = run === undefined ? last?.hasFailed === true : run.retryAt !== undefined;
-    if (isRetry || this.#runner.hasReturned(record)) return false;
-    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(this.#parts.name);
-  }
-
-  /** Resolves with false if this process should go on with its step. */
-  async #offer(record: ScheduleRecord): Promise<boolean> {
-    const { name, unwanted } = this.#parts;
-    const isTimed = record.run === undefined && record.isRequested !== true && !hasRetries(record);
-    const runner = await this.#host.platform.coworker?.offers?.offer(name, isTimed);
-    if (this.copy.record !== record) return true;
-    if (runner !== undefined && runner !== record.runner) {
-      // If another process has changed the record first, the attempt is offered again.
-      if (!(await this.copy.swap({ record: { ...record, runner } }, unwanted))) return true;
-    }
-    this.#offered = nextAttemptIn(record);
-    if (runner === undefined) return false;
-    this.#hasLeftRuns = true;
-    this.#hasStoodBy = false;
-    return true;
   }
 
   async #stepIn(record: ScheduleRecord): Promise<void> {
@@ -366,7 +333,7 @@ export class Schedule {
     this.#holder = { token, watch };
     const runner = this.copy.record?.runner;
     try {
-      if (runner !== undefined && this.#hasLeftRuns)
+      if (runner !== undefined && this.#delegation?.hasLeftRuns === true)
         void renewWhileBlocked(this.#host.platform, runner, BigInt(`0x${lease}`), watch);
       for await (const { events } of this.#host.platform.store.watch(request, watch)) {
         if (events.length > 0) break;
@@ -383,9 +350,4 @@ export class Schedule {
     const { clock, store } = this.#host.platform;
     return retry(clock, this.#parts.unwanted, (options) => store.range(request, options));
   };
-}
-
-/** Changes whenever an attempt begins or a run ends. */
-function nextAttemptIn({ createdAt, runs, run }: ScheduleRecord): string {
-  return `${createdAt} ${runs} ${run?.token}`;
 }

@@ -219,7 +219,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-stays-in-host",
     "The worker that runs the member keeps a schedule that other workers declare",
-    ["schedules/schedule", "offers.hasTakers(this.#parts.name)", "false"],
+    ["schedules/delegation", "offers.hasTakers(this.#parts.name)", "false"],
     "runs: the host leaves",
   ),
   runsBug(
@@ -231,7 +231,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-blocked-runs-twice",
     "A task that blocks the worker to which it was left begins again in another one",
-    ["schedules/schedule", "&& this.#hasLeftRuns", "&& false"],
+    ["schedules/schedule", "this.#delegation?.hasLeftRuns === true", "false"],
     "runs: a task that blocks",
   ),
   runsBug(
@@ -243,7 +243,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-offers-retries",
     "The worker that runs the member also leaves retries to the workers in which the task has failed",
-    ["schedules/schedule", "isRetry || ", ""],
+    ["schedules/delegation", "isRetry || ", ""],
     "runs: retries rotate",
   ),
   runsBug(
@@ -255,7 +255,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-offers-forever",
     "A run is offered again and again to a worker that accepts it, but can't reach the cluster",
-    ["schedules/schedule", "this.#offered !== nextAttemptIn(record) && ", ""],
+    ["schedules/delegation", "this.#offered !== nextAttemptIn(record) && ", ""],
     "runs: the schedule goes on",
   ),
   historyBug(
