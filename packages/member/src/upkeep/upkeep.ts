@@ -11,47 +11,23 @@ import { Alarm } from "@holdfast/replica/internal";
 import type { Releases } from "../application/releases.ts";
 import { guardTask, stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
-import { type Check, differenceOf, type HashedSlice } from "../consistency/digests.ts";
-import { isQuarantined } from "../consistency/effects.ts";
-import {
-  CHECKSUMS_FORMAT,
-  type CheckEntry,
-  type LedgerEntry,
-  PARTS,
-  type Part,
-} from "../consistency/ledger-entries.ts";
-import type { Cursor, Slice } from "../consistency/state-digest.ts";
+import { PARTS, type Part } from "../consistency/ledger-entries.ts";
 import type { Electorate } from "../consistency/tally.ts";
 import type { View } from "../consistency/verdicts.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import { CheckSchedule, SLICE_MS } from "./check-schedule.ts";
+import { CheckWriter, WRITE_MS } from "./check-writer.ts";
+import { QuarantineTransfer } from "./quarantine-transfer.ts";
 import { Repairs } from "./repairs.ts";
 import { SpareSlabs } from "./spare-slabs.ts";
 import { StateSaver } from "./state-saver.ts";
 
-/** From a change to its check, and between two slices, at least. */
-const SLICE_MS = 200;
-/** A round for a member's start pauses only after a slice that takes longer, and for as long. */
-const URGENT_SLICE_MS = 50;
-/** Between two rounds through the state, and two hashes of the store, at least. */
-const ROUND_MS = 2000;
-/** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
-const REST = 40;
-/**
- * The pause between two hashes of the store is its size divided by this rate. The duration of the
- * last hash wouldn't do: it differs between members, and includes other work.
- */
-const STORE_BYTES_PER_MS = 2000;
 /** Between two looks at whether all members have a new release. */
 const RELEASE_MS = 500;
-/** A follower asks for a check after it has waited for the leader this often. */
-const MISSED_MAX = 3;
 /** Between two comparisons while a difference is open. It may end without a change of state. */
 const AGAIN_MS = 5000;
-/** Between two looks at whether a member that must not serve has become the leader. */
-const HAND_OVER_MS = 250;
 /** After a start, answers wait at most this long for the first comparison. */
 const HOLD_MS = 2000;
-const WRITE_MS = 2000;
 const CLOSE_MS = 300;
 /** The last checks of a replay get their digests in any case, if the state is still the same. */
 const LATE_DIGESTS = 8;
@@ -65,27 +41,19 @@ export class Upkeep {
   readonly #stopped: JoinedSignal;
   readonly #alarm: Alarm;
   readonly #spareSlabs: SpareSlabs;
+  readonly #writer: CheckWriter;
+  readonly #checks: CheckSchedule;
+  readonly #transfer: QuarantineTransfer;
   readonly #departed: () => readonly NodeId[];
   /** The last entry that had run a command when this member had caught up. */
   #replayedUpTo: Index = 0;
-  #self: NodeId | undefined;
-  #sliceAt = 0;
-  #storeAt = 0;
   #againAt = Number.POSITIVE_INFINITY;
   #releaseAt = 0;
-  #handOvers = 0;
-  /** What the times above follow from. */
-  #lastCheck: Check | undefined;
-  #hashedAt = Number.NEGATIVE_INFINITY;
-  /** How often a check was due since the last one. */
-  #missed = 0;
   #hasStarted = false;
   /** A change has set the alarm since the last look. */
   #isAwake = false;
   #isWaking = false;
   #isSettling = false;
-  /** The slices that are still to be compared with how they were before the last queries. */
-  #unverified: Iterator<HashedSlice> | undefined;
 
   constructor(
     calls: MemberCalls,
@@ -101,6 +69,9 @@ export class Upkeep {
     this.#stopped = stopped;
     this.#alarm = new Alarm(calls.clock, () => this.#look());
     this.#spareSlabs = new SpareSlabs(machine.store.store);
+    this.#writer = new CheckWriter(calls, machine, stopped);
+    this.#checks = new CheckSchedule(machine, this.#writer);
+    this.#transfer = new QuarantineTransfer(calls, machine);
     this.repairs = new Repairs(calls, machine, stopped);
     this.saver = new StateSaver(calls, machine);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
@@ -114,10 +85,14 @@ export class Upkeep {
   /** A leader first has the last commands checked, so that a restart can compare its replay. */
   async close(): Promise<void> {
     const { replica, clock } = this.#calls;
-    if (this.#self !== undefined && this.#canCheck && replica.coreStatus().role === "leader") {
+    if (
+      this.#writer.self !== undefined &&
+      this.#canCheck &&
+      replica.coreStatus().role === "leader"
+    ) {
       // Alone it depends on nobody else, and has nothing else to compare with.
       const ms = replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
-      await settles(clock, this.#checkNow(), { timeoutMs: ms });
+      await settles(clock, this.#writer.checkNow(), { timeoutMs: ms });
     }
     this.#stop();
     await this.saver.beforeClose();
@@ -130,7 +105,8 @@ export class Upkeep {
     const from = parts.includes("state") && !isInRound ? [] : undefined;
     const hasStore = parts.includes("store");
     if (parts.includes("state") && isInRound) digests.compareAgain(false);
-    if (from !== undefined || hasStore) void this.#write(this.#checkOf(from, hasStore));
+    if (from !== undefined || hasStore)
+      void this.#writer.write(this.#writer.checkOf(from, hasStore));
   }
 
   #stop(): void {
@@ -157,7 +133,7 @@ export class Upkeep {
     this.#releaseAt = this.#calls.clock.now() + HOLD_MS;
     // This process may have other code than the one before, and than the other members.
     if (hasData && this.#canCheck) {
-      void this.#write(this.#checkEntry([], true), Number.POSITIVE_INFINITY);
+      void this.#writer.write(this.#writer.checkEntry([], true), Number.POSITIVE_INFINITY);
     } else this.#machine.agreement.verdicts.isChecking = false;
     this.#look();
   }
@@ -177,7 +153,7 @@ export class Upkeep {
     const { id } = this.#calls.replica.coreStatus();
     const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
     const untouched = PARTS.filter((part) => !hasHistory[part]);
-    this.#self = id;
+    this.#writer.self = id;
     this.#replayedUpTo = agreement.record.ranAt;
     this.repairs.start(id);
     lineage.start(id, untouched);
@@ -230,11 +206,14 @@ export class Upkeep {
     if (this.#stopped.aborted) return;
     const now = clock.now();
     this.#isAwake = false;
-    void this.#report();
+    void this.#writer.report();
     const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
     times.push(this.#release(now), this.saver.look(now), this.#spareSlabs.look(now));
-    times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
-    if (this.#canCheck) times.push(this.#check(now, role === "leader"));
+    times.push(
+      this.#transfer.look(now, role === "leader", this.#writer.self),
+      this.#compareAgain(now),
+    );
+    if (this.#canCheck) times.push(this.#checks.look(now, role === "leader"));
     this.#machine.snapshots?.reconsider();
     const next = Math.min(...times);
     if (Number.isFinite(next)) this.#alarm.by(next);
@@ -275,8 +254,8 @@ export class Upkeep {
 
   #view(): View {
     const { isConverted, current } = this.#machine.application;
-    assert(this.#self !== undefined, "upkeep: compares before the member has caught up");
-    const { self, voters, peers } = this.#electorate(this.#self);
+    assert(this.#writer.self !== undefined, "upkeep: compares before the member has caught up");
+    const { self, voters, peers } = this.#electorate(this.#writer.self);
     const now = this.#calls.clock.now();
     const view = { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
     const { verdicts, record } = this.#machine.agreement;
@@ -292,33 +271,6 @@ export class Upkeep {
     return { self, voters, peers };
   }
 
-  /** A leader would send its state to members that lag behind (application-15). */
-  #handOver(now: number, isLeader: boolean): number {
-    const halts = this.#machine.agreement.verdicts.differences.filter(isQuarantined);
-    if (halts.length === 0 || !isLeader) this.#handOvers = 0;
-    if (halts.length === 0) return Number.POSITIVE_INFINITY;
-    if (!isLeader) return now + HAND_OVER_MS;
-    const { replica } = this.#calls;
-    const ranked = replica.successors();
-    const bestFirst = (ids: readonly NodeId[]): readonly NodeId[] => [
-      ...new Set([...ranked.filter((id) => ids.includes(id)), ...ids]),
-    ];
-    const right = bestFirst(halts.flatMap(({ others }) => others));
-    // Those may be down or gone by now. Then any voter will do that isn't known to be halted too.
-    const rest = halts.flatMap(({ changed }) =>
-      changed
-        ? replica.members.voters.filter((id) => id !== this.#self && !changed.includes(id))
-        : [],
-    );
-    const first = this.#handOvers++ % Math.max(1, right.length);
-    const successors = [...right.slice(first), ...right.slice(0, first), ...bestFirst(rest)];
-    // A voter that isn't ranked hasn't caught up, so a transfer to it would probably fail.
-    successors.sort((a, b) => Number(ranked.includes(b)) - Number(ranked.includes(a)));
-    // The core refuses a successor that has no vote, or hasn't answered lately.
-    successors.some((to) => replica.request({ kind: "transfer", to }).ok);
-    return now + HAND_OVER_MS;
-  }
-
   #compareAgain(now: number): number {
     const { digests, verdicts } = this.#machine.agreement;
     if (!verdicts.mayEnd(this.#view())) this.#againAt = Number.POSITIVE_INFINITY;
@@ -329,159 +281,4 @@ export class Upkeep {
     }
     return this.#againAt;
   }
-
-  #check(now: number, isLeader: boolean): number {
-    const { digests } = this.#machine;
-    this.#pace();
-    const from = now >= this.#sliceAt ? digests.next : undefined;
-    const hasStore = now >= this.#storeDueAt && digests.hasStoreChanged;
-    if (from !== undefined) this.#sliceAt = now + ROUND_MS;
-    if (hasStore) this.#storeAt = now + ROUND_MS;
-    if ((from !== undefined || hasStore) && (isLeader || this.#mayAsk(from)))
-      void this.#write(this.#checkEntry(from, hasStore));
-    if (digests.next === undefined && now >= this.#sliceAt) this.#verify(now);
-    const hasSlices =
-      digests.next !== undefined || this.#unverified !== undefined || this.#machine.wasAsked;
-    return Math.min(
-      hasSlices ? this.#sliceAt : Number.POSITIVE_INFINITY,
-      digests.hasStoreChanged ? this.#storeDueAt : Number.POSITIVE_INFINITY,
-    );
-  }
-
-  /** The leader doesn't know that this member has skipped a digest, or has a new state. */
-  #mayAsk(from: Cursor | undefined): boolean {
-    const { digests, verdicts } = this.#machine.agreement;
-    const isInFirstRound = verdicts.isChecking && from !== undefined && from.length > 0;
-    return digests.wantsRound || isInFirstRound || ++this.#missed > MISSED_MAX;
-  }
-
-  #checkEntry(from: Cursor | undefined, hasStore: boolean): CheckEntry {
-    const urgentFor = this.#machine.agreement.verdicts.isChecking ? this.#self : undefined;
-    if (from === undefined || urgentFor === undefined) return this.#checkOf(from, hasStore);
-    return { ...this.#checkOf(from, hasStore), urgentFor };
-  }
-
-  /** Only a store with packs can have values on disk. */
-  #checkOf(from: Cursor | undefined, hasStore: boolean): CheckEntry {
-    const isPacked = hasStore && this.#machine.store.store.hasPacks;
-    if (!isPacked || this.#calls.replica.status().format < CHECKSUMS_FORMAT) {
-      return { kind: "check", from, hasStore };
-    }
-    return { kind: "check", from, hasStore: false, hasChecksums: true };
-  }
-
-  get #storeDueAt(): number {
-    const restMs = Math.ceil(this.#machine.store.store.snapshotBytes / STORE_BYTES_PER_MS);
-    return Math.max(this.#storeAt, this.#hashedAt + restMs);
-  }
-
-  /** The next digests are due when the last ones have been paid for. */
-  #pace(): void {
-    const { checks, next, sliceMs, storeHashedAt } = this.#machine.digests;
-    const last = checks.findLast(({ from }) => from !== undefined);
-    if (last !== undefined && last !== this.#lastCheck) {
-      this.#lastCheck = last;
-      const isInRound = next !== undefined && next.length > 0;
-      const restMs = Math.max(isInRound ? SLICE_MS : ROUND_MS, REST * sliceMs);
-      const urgentRestMs = sliceMs > URGENT_SLICE_MS ? sliceMs : 0;
-      this.#sliceAt = last.appliedAt + (isInRound && this.#setsPace ? urgentRestMs : restMs);
-      this.#unverified = undefined;
-      this.#missed = 0;
-    }
-    if (storeHashedAt !== this.#hashedAt) {
-      this.#hashedAt = storeHashedAt;
-      this.#storeAt = storeHashedAt + ROUND_MS;
-      this.#missed = 0;
-    }
-  }
-
-  /**
-   * A member isn't ready before its first round has ended, so it asks for each slice as soon as it
-   * has hashed the one before. If several members have started, only one of them does.
-   */
-  get #setsPace(): boolean {
-    const { digests, verdicts } = this.#machine.agreement;
-    return verdicts.isChecking && !digests.hasSlowPeer && digests.urgentFor === this.#self;
-  }
-
-  /** A query can change the state without any entry. Looking for that needs none either. */
-  #verify(now: number): void {
-    const machine = this.#machine;
-    const { digests } = machine;
-    if (this.#unverified === undefined) {
-      if (!machine.wasAsked) return;
-      machine.wasAsked = false;
-      this.#unverified = digests.slices.values();
-    }
-    const { done, value } = this.#unverified.next();
-    const rest = (ms: number): void => {
-      this.#sliceAt = now + Math.max(ms, REST * digests.sliceMs);
-    };
-    if (done) {
-      this.#unverified = undefined;
-      rest(ROUND_MS);
-      return;
-    }
-    const compare = ({ marks }: Slice): void => {
-      rest(SLICE_MS);
-      if (differenceOf(marks, value.marks) === undefined) return;
-      // Looks again until the check is in the log, as there may be no leader now.
-      machine.wasAsked = true;
-      void this.#write({ kind: "check", from: value.from, hasStore: false });
-    };
-    const slice = digests.digestInTurns(value.from);
-    if (slice instanceof Promise) {
-      rest(ROUND_MS);
-      void slice.then(compare);
-    } else compare(slice);
-  }
-
-  async #checkNow(): Promise<void> {
-    const from = this.#machine.digests.next;
-    if (from !== undefined) await this.#write({ kind: "check", from, hasStore: false });
-    await this.#report();
-  }
-
-  /** Reports what this member hasn't yet. */
-  async #report(): Promise<void> {
-    const { digests, replaced } = this.#machine.agreement;
-    const { checks, liveAfter } = digests;
-    const writes: Promise<void>[] = [];
-    for (const check of checks) {
-      const { index, own, sent, ahead, urgentFor } = check;
-      if (index <= liveAfter || sent.size === own.size || hasNothingYet(check)) continue;
-      const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
-      for (const aspect of marks.keys()) sent.add(aspect);
-      const report = {
-        kind: "report",
-        check: index,
-        member: this.#self ?? 0,
-        ahead,
-        marks,
-        basis: { ...this.#machine.agreement.lineage.basis },
-        past: this.#machine.agreement.past,
-        ...(urgentFor !== undefined && { isUrgent: true }),
-      } as const;
-      // In an idle cluster no other check would follow.
-      const write = (): Promise<void> => this.#write(report, Number.POSITIVE_INFINITY);
-      const noted = replaced.beforeReport((part) => digests.lastReported(part));
-      writes.push(noted?.then(write) ?? write());
-    }
-    await Promise.all(writes);
-  }
-
-  /** A check that gets lost is still due. */
-  async #write(entry: LedgerEntry, timeoutMs = WRITE_MS): Promise<void> {
-    const limits = { timeoutMs, signal: this.#stopped };
-    await this.#calls.propose(this.#machine.ledgerEntry(entry), limits).catch(() => {});
-  }
-}
-
-/**
- * A check of the store alone, with no command before it, has nothing to compare until the store is
- * hashed. Reporting only then saves each member an entry after every lock or run of a schedule.
- */
-function hasNothingYet({ from, urgentFor, own }: Check): boolean {
-  const isOfStore = from === undefined && urgentFor === undefined;
-  return isOfStore && !own.has("store") && own.get("results")?.size === 0;
 }

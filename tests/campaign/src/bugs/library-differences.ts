@@ -115,7 +115,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "outvoted-member-leads",
     title: "A leader that is outvoted doesn't hand over",
     cites: ["application-15"],
-    changes: [change("upkeep/upkeep", "successors.some(", "[].some(")],
+    changes: [change("upkeep/quarantine-transfer", "successors.some(", "[].some(")],
     ...inLibrary("differences", ["members: an outvoted one stops leading"]),
   },
   {
