@@ -5,15 +5,14 @@
 
 import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
-import { openImage, streamImage, streamWithoutPacks } from "../packs/checkpoint.ts";
+import { streamImage, streamWithoutPacks } from "../packs/checkpoint.ts";
 import { type Pack, type PackUser, type Pieces, packName } from "../packs/pack.ts";
 import { PackReader } from "../packs/pack-reader.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
 import type { PatchPacks } from "../packs/patches.ts";
-import { SnapshotDamagedError, SnapshotMissingError } from "../store-errors.ts";
+import { SnapshotDamagedError } from "../store-errors.ts";
 import {
   incomingName,
   incomingPackName,
@@ -21,10 +20,12 @@ import {
   snapshotIndexOf,
   snapshotName,
 } from "./file-names.ts";
-import { type ClusterIdentity, readImageHeader, writeImage } from "./image.ts";
+import { type ClusterIdentity, writeImage } from "./image.ts";
 import type { IncomingSnapshot } from "./incoming-snapshot.ts";
-import { type Chunk, readChunk } from "./read-chunk.ts";
+import { KeptSnapshots } from "./kept-snapshots.ts";
+import type { Chunk } from "./read-chunk.ts";
 import { ReceivedSnapshots } from "./received-snapshots.ts";
+import { SnapshotReads } from "./snapshot-reads.ts";
 import { SpaceMeter } from "./space-meter.ts";
 import type { DamagedSnapshot, HeldSnapshot, Stored } from "./stored.ts";
 
@@ -64,20 +65,17 @@ export class SnapshotStore {
   readonly reader: PackReader;
   readonly #disk: Disk;
   readonly #options: SnapshotOptions;
-  /** Oldest first. */
-  #stored: readonly Stored[];
+  readonly #kept: KeptSnapshots;
+  readonly #reads: SnapshotReads;
   readonly #received: ReceivedSnapshots;
   /** Damaged files that still have the name of a snapshot. */
   readonly #damagedNames: Set<string>;
   /** Those of them that a start may still be able to use (packs-6). */
   readonly #patchableNames = new Set<string>();
-  readonly #held = new Set<HeldSnapshot>();
   #saving: Promise<void> = Promise.resolve();
-  /** Snapshots that have their name, or are about to, but aren't in `#stored` yet. */
+  /** Snapshots that have their name, or are about to, but aren't in `#kept` yet. */
   readonly #installing = new Set<Index>();
-  /** See `giveUpBefore`. */
-  #sufficient: Index = 0;
-  /** The last `dropOld` has failed, so files may be left that `#stored` no longer has. */
+  /** The last `dropOld` has failed, so files may be left that `#kept` no longer has. */
   #hasLeftovers = false;
 
   /** @internal Use `openSnapshots`. */
@@ -92,7 +90,8 @@ export class SnapshotStore {
     this.reader = new PackReader(disk, this.packs);
     this.#disk = disk;
     this.#options = options;
-    this.#stored = [...stored].sort(oldestFirst);
+    this.#kept = new KeptSnapshots(stored, options.kept ?? SNAPSHOTS_KEPT);
+    this.#reads = new SnapshotReads(disk, options, this.#kept, this.packs, this.reader);
     this.damaged = damaged;
     this.#damagedNames = new Set(damaged.map(({ name }) => name));
     this.#received = new ReceivedSnapshots({ ...options, disk, packs: this.packs });
@@ -100,12 +99,12 @@ export class SnapshotStore {
 
   /** The usable snapshots, oldest first. */
   get stored(): readonly Stored[] {
-    return this.#stored;
+    return this.#kept.all;
   }
 
   /** The newest usable snapshot. */
   newest(): SnapshotMeta | undefined {
-    return this.#stored.at(-1)?.meta;
+    return this.#kept.newest();
   }
 
   /**
@@ -114,20 +113,20 @@ export class SnapshotStore {
    * should be kept.
    */
   get logNeededAfter(): Index {
-    return this.#stored.at(-(this.#options.kept ?? SNAPSHOTS_KEPT))?.meta.index ?? 0;
+    return this.#kept.logNeededAfter;
   }
 
   /** @internal Whether `dropOld` has something to remove. */
   get hasUnneeded(): boolean {
-    if (this.#hasLeftovers || (this.packs.hasReleased && this.#stored.length > 0)) return true;
-    if (this.#stored.length < 2) return false;
+    if (this.#hasLeftovers || (this.packs.hasReleased && this.#kept.all.length > 0)) return true;
+    if (this.#kept.all.length < 2) return false;
     const oldest = this.#oldestUseful();
-    return this.#stored.some(({ meta: { index } }) => index < oldest && !this.#isInUse(index));
+    return this.#kept.all.some(({ meta: { index } }) => index < oldest && !this.#isInUse(index));
   }
 
   /** @internal Whether this snapshot is on disk, and not known to be damaged. */
   has(index: Index): boolean {
-    return this.#find(index) !== undefined;
+    return this.#kept.find(index) !== undefined;
   }
 
   /**
@@ -135,20 +134,18 @@ export class SnapshotStore {
    * damaged. The caller must have verified it (space-2).
    */
   giveUpBefore(index: Index): void {
-    this.#sufficient = index;
+    this.#kept.giveUpBefore(index);
   }
 
   /** @internal Backups of the snapshots that were given up no longer keep them, and fail. */
   releaseGivenUp(): void {
-    for (const held of this.#held) {
-      if (held.index < this.#sufficient && this.has(this.#sufficient)) held.release();
-    }
+    this.#kept.releaseGivenUp();
   }
 
   /** Stops using a snapshot that was found damaged. Its file stays until it is replaced. */
   markDamaged(stored: Stored, error: Error): void {
     const { name } = stored;
-    this.#stored = this.#stored.filter((other) => other !== stored);
+    this.#kept.retain((other) => other !== stored);
     this.damaged = [{ name, error }];
     // A file that only couldn't be read may be sound. If it were set aside, a crash could come
     // before its replacement has the name.
@@ -159,14 +156,14 @@ export class SnapshotStore {
   /** @internal Stops using a pack that was found damaged, and all snapshots that list it. */
   markPackDamaged(pack: Pack, error: Error): void {
     this.packs.markDamaged(pack);
-    for (const stored of this.#stored) {
+    for (const stored of this.#kept.all) {
       if (stored.table?.packs.some(({ id }) => id === pack.id)) this.markDamaged(stored, error);
     }
   }
 
   /** Size of a snapshot file, in bytes; 0 if there is no such snapshot. */
   bytesOf(index: Index): number {
-    return this.#find(index)?.bytes ?? 0;
+    return this.#kept.find(index)?.bytes ?? 0;
   }
 
   /**
@@ -185,27 +182,13 @@ export class SnapshotStore {
    * possibly only after the last chunk. So don't rely on any of it before the end. With `areViews`,
    * each chunk overwrites the last.
    */
-  async *stream(index: Index, areViews = false): AsyncGenerator<Uint8Array, void, undefined> {
-    const stored = this.#find(index);
-    if (stored === undefined) throw new SnapshotMissingError(index);
-    yield* streamImage(
-      this.#disk,
-      stored.name,
-      { ...this.#options, patched: stored.patched },
-      areViews,
-    );
+  stream(index: Index, areViews = false): AsyncGenerator<Uint8Array, void, undefined> {
+    return this.#reads.stream(index, areViews);
   }
 
   /** @internal Like `stream`, for the state machine: see `PackSource.areSkipped`. */
-  async *streamToMachine(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void> {
-    const { name = "", table, hasUnreadValues } = this.#find(index) ?? {};
-    if (table === undefined || hasUnreadValues !== true) return yield* this.stream(index, areViews);
-    this.reader.areSkipped = true;
-    try {
-      yield* streamWithoutPacks(this.#disk, name, table);
-    } finally {
-      this.reader.areSkipped = false;
-    }
+  streamToMachine(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void> {
+    return this.#reads.streamToMachine(index, areViews);
   }
 
   /** @internal */
@@ -214,51 +197,26 @@ export class SnapshotStore {
   }
 
   /** Yields the file in chunks. Throws `SnapshotMissingError` if it is gone or can't be read. */
-  async *file(index: Index): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let offset = 0, isDone = false; !isDone; ) {
-      const chunk = await this.chunk(index, offset);
-      if (chunk === undefined) throw new SnapshotMissingError(index);
-      yield chunk.data;
-      offset += chunk.data.length;
-      isDone = chunk.done;
-    }
+  file(index: Index): AsyncGenerator<Uint8Array, void, undefined> {
+    return this.#reads.file(index);
   }
 
   /** For a backup. */
   holdNewest(): HeldSnapshot {
-    const index = this.newest()?.index ?? 0;
-    const held: HeldSnapshot = {
-      index,
-      header: async () => {
-        const stored = this.#find(index);
-        if (stored === undefined) throw new SnapshotMissingError(index);
-        const file = await openImage(this.#disk, stored);
-        return await readImageHeader(file, this.#options.identity).finally(() => file.close());
-      },
-      payload: () => this.stream(index),
-      file: () => this.file(index),
-      release: () => void this.#held.delete(held),
-    };
-    this.#held.add(held);
-    return held;
+    return this.#reads.holdNewest();
   }
 
   /**
    * Reads a chunk of the file for a peer. `undefined` if the snapshot is gone or can't be read.
    * For `announcesPacks`, see `readChunk`.
    */
-  async chunk(
+  chunk(
     index: Index,
     offset: number,
     announcesPacks = false,
     into?: Uint8Array,
   ): Promise<Chunk | undefined> {
-    const stored = this.#find(index);
-    if (stored === undefined || !this.packs.areSoundIn(stored)) return undefined;
-    const chunkBytes = maybe?.("snapshots: send a piece of one byte")
-      ? 1
-      : (into?.length ?? this.#options.chunkBytes);
-    return await readChunk(this.reader, stored, { offset, chunkBytes, announcesPacks, into });
+    return this.#reads.chunk(index, offset, announcesPacks, into);
   }
 
   /**
@@ -298,7 +256,7 @@ export class SnapshotStore {
     return this.#received.inTurn(async () => {
       const incoming = this.#received.checked(meta);
       if (incoming === undefined) {
-        assert(this.#find(meta.index) !== undefined, "snapshots.install: nothing was checked");
+        assert(this.#kept.find(meta.index) !== undefined, "snapshots.install: nothing was checked");
         return;
       }
       await incoming.sync();
@@ -322,7 +280,7 @@ export class SnapshotStore {
 
   async #save(meta: SnapshotMeta, chunks: Pieces): Promise<void> {
     // A crash may have left packs behind that take the space for this one.
-    await this.packs.removeUnlisted(() => this.#stored);
+    await this.packs.removeUnlisted(() => this.#kept.all);
     // The scrubber may take hours to get to a pack, and memory has its last copy until then.
     for (const pack of await this.packs.missing()) {
       this.markPackDamaged(
@@ -412,9 +370,8 @@ export class SnapshotStore {
     } finally {
       this.#installing.delete(meta.index);
     }
-    const others = this.#stored.filter((stored) => stored.meta.index !== meta.index);
     const stored = { meta, clusterId, name, ...content };
-    this.#stored = [...others, stored].sort(oldestFirst);
+    this.#kept.add(stored);
     if (this.newest() === meta) this.packs.releaseAdopted();
     const lost = this.packs.surpriseAmong(content.table?.packs ?? []);
     if (lost !== undefined) {
@@ -443,7 +400,7 @@ export class SnapshotStore {
     try {
       if (oldest > 0) await this.#dropBefore(oldest);
       // Without any snapshot, packs may be all that is left of a state.
-      if (this.#stored.length > 0) await this.packs.removeUnlisted(() => this.#stored);
+      if (this.#kept.all.length > 0) await this.packs.removeUnlisted(() => this.#kept.all);
     } catch (error) {
       this.#hasLeftovers = true;
       throw error;
@@ -452,22 +409,17 @@ export class SnapshotStore {
 
   /** No start will use a snapshot before this index. The newest one is never before it. */
   #oldestUseful(): Index {
-    const sufficient = this.has(this.#sufficient) ? this.#sufficient : 0;
     const logStart = this.logStart();
-    // If all snapshots that the log follows are damaged, `recover` needs the older ones.
-    const followed = (this.newest()?.index ?? 0) >= logStart ? logStart : 0;
-    return Math.max(this.logNeededAfter, followed, sufficient);
+    return this.#kept.oldestUseful(logStart);
   }
 
   #isInUse(index: Index): boolean {
-    return this.isSending(index) || [...this.#held].some((one) => one.index === index);
+    return this.isSending(index) || this.#kept.isHeld(index);
   }
 
   async #dropBefore(oldest: Index): Promise<void> {
     assert(oldest <= (this.newest()?.index ?? 0), "snapshots.dropBefore: the newest would go");
-    this.#stored = this.#stored.filter(
-      ({ meta: { index } }) => index >= oldest || this.#isInUse(index),
-    );
+    this.#kept.retain(({ meta: { index } }) => index >= oldest || this.#isInUse(index));
     for (const name of await this.#disk.list()) {
       const index = snapshotIndexOf(name) ?? oldest;
       if (index >= oldest || this.has(index) || this.#installing.has(index)) continue;
@@ -481,12 +433,4 @@ export class SnapshotStore {
     this.#patchableNames.delete(name);
     this.#damagedNames.delete(name);
   }
-
-  #find(index: Index): Stored | undefined {
-    return this.#stored.find((stored) => stored.meta.index === index);
-  }
-}
-
-function oldestFirst(a: Stored, b: Stored): number {
-  return a.meta.index - b.meta.index;
 }
