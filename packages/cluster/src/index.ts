@@ -22,6 +22,8 @@ export type {
   KvTransaction,
   Text,
 } from "./handle/kv-types.ts";
+export type { NameHolder } from "./handle/recipes.ts";
+export type { RetryOptions, Schedules } from "./handle/schedules.ts";
 export {
   type At,
   type Calls,
@@ -35,13 +37,11 @@ export {
 } from "./machine/machine.ts";
 export { nextVersion } from "./machine/next-version.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
+export type { MapChange } from "./maps/map-changes.ts";
+export type { SharedMap } from "./maps/shared-map.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
-export type { MapChange } from "./recipes/map-changes.ts";
-export type { NameHolder } from "./recipes/recipes.ts";
-export type { SharedMap } from "./recipes/shared-map.ts";
 export type { PastRun } from "./schedules/history.ts";
-export type { RetryOptions, Schedules } from "./schedules/operations.ts";
 export type { ScheduledRun, ScheduleOptions } from "./schedules/schedule-options.ts";
 export type { ScheduleStatus } from "./schedules/status.ts";
 export type { ScheduleTimes } from "./schedules/timetable.ts";

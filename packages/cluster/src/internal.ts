@@ -27,6 +27,7 @@ export { WatchStarts } from "./client/watch-starts.ts";
 export { Coworker } from "./coworkers/coworker.ts";
 export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
 export { callError, isRefused, readFrom } from "./errors.ts";
+export { FailureCounts } from "./failed-calls.ts";
 export type { QueriesOf } from "./handle/cluster.ts";
 export {
   ClusterHandle,
@@ -35,11 +36,13 @@ export {
   type HandlePlatform,
 } from "./handle/cluster-handle.ts";
 export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./handle/contexts.ts";
-export { FailureCounts } from "./handle/failed-calls.ts";
+export { Recipes } from "./handle/recipes.ts";
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
 export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
-export { LockCensus, type SeenName, waitedMs } from "./keyspace/lock-census.ts";
+export { bytesOf } from "./keyspace/keys.ts";
 export { type MapSize, mapsOf } from "./keyspace/overview.ts";
+export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
+export { answerOf, oversizedError } from "./keyspace/store-answer.ts";
 export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
 export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
@@ -76,15 +79,12 @@ export {
 export type { Outcome } from "./machine/run-command.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";
 export { STATE } from "./machine/version.ts";
+export type { Platform, StandIn } from "./platform.ts";
 export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
-export { bytesOf } from "./recipes/keys.ts";
 export { HeldLease } from "./recipes/lease.ts";
 export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
-export type { Platform, StandIn } from "./recipes/platform.ts";
-export { ReadMemory, SMALL_BYTES } from "./recipes/read-memory.ts";
-export { Recipes } from "./recipes/recipes.ts";
-export { answerOf, oversizedError } from "./recipes/store-answer.ts";
+export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
 export { WorkLog } from "./recipes/work-log.ts";
 export { readHistory } from "./schedules/history.ts";
 export { decodeRecord, holderKey, type ScheduleRecord } from "./schedules/record.ts";

@@ -1,7 +1,7 @@
 /** The way from a program to its cluster: through a member in the same process, or as a client. */
 
 import type { Signal } from "@holdfast/replica";
-import type { FailureCounts } from "./handle/failed-calls.ts";
+import type { FailureCounts } from "./failed-calls.ts";
 import type { StorePort } from "./store-port.ts";
 import type { CallOptions } from "./waiting/deadline.ts";
 

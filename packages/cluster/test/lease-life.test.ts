@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { NotDone } from "../src/errors.ts";
+import type { Recipes } from "../src/handle/recipes.ts";
 import type { Lease } from "../src/recipes/lease.ts";
-import type { Recipes } from "../src/recipes/recipes.ts";
 import { fired, play } from "./recipes-scene.ts";
 
 const LONG = { ttlMs: 600_000 };

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Random } from "@holdfast/virtual";
-import { type Change, MapChanges } from "../src/recipes/map-changes.ts";
+import { type Change, MapChanges } from "../src/maps/map-changes.ts";
 import { Meter, sortInSteps } from "../src/waiting/steps.ts";
 import { Turns } from "../src/waiting/turns.ts";
 

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
-import { LockCensus } from "../src/keyspace/lock-census.ts";
+import { bytesOf, isTermLease, leaseIdFor } from "../src/keyspace/keys.ts";
 import { mapsOf } from "../src/keyspace/overview.ts";
-import { bytesOf, isTermLease, leaseIdFor } from "../src/recipes/keys.ts";
+import { LockCensus } from "../src/recipes/lock-census.ts";
 import { Turns } from "../src/waiting/turns.ts";
 
 const turns = new Turns({ now: () => 0, soon: (go: () => void) => go() } as unknown as Clock);

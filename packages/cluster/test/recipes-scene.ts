@@ -2,7 +2,7 @@
 
 import type { CommandResponse, KeyValue } from "@holdfast/kv";
 import { hostPump, NodeClock, Process, Random, Scheduler } from "@holdfast/virtual";
-import { Recipes } from "../src/recipes/recipes.ts";
+import { Recipes } from "../src/handle/recipes.ts";
 import { SimulatedPort, SimulatedStore } from "./simulated-store.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

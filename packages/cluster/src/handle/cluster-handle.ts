@@ -3,25 +3,25 @@
 import { ConfigError } from "@holdfast/raft";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
+import { FailedCalls } from "../failed-calls.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
+import type { SharedMap } from "../maps/shared-map.ts";
+import type { Platform } from "../platform.ts";
 import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
-import type { Platform } from "../recipes/platform.ts";
-import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
-import type { SharedMap } from "../recipes/shared-map.ts";
-import { Schedules } from "../schedules/operations.ts";
 import { bindTimes } from "../schedules/timetable.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { type Contexts, NO_CONTEXTS } from "./contexts.ts";
-import { FailedCalls } from "./failed-calls.ts";
 import { Kv, throwFailure } from "./kv.ts";
 import { heldLease } from "./kv-requests.ts";
 import { type OpenChannel, Publisher } from "./publisher.ts";
+import { GRACE_MS, type NameHolder, Recipes } from "./recipes.ts";
+import { Schedules } from "./schedules.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
 export interface HandlePlatform extends Omit<Platform, "store" | "detach" | "failures"> {

@@ -2,14 +2,14 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { Calls, Input, NoCalls, Output } from "../machine/machine.ts";
+import type { SharedMap } from "../maps/shared-map.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
-import type { NameHolder } from "../recipes/recipes.ts";
-import type { SharedMap } from "../recipes/shared-map.ts";
-import type { Schedules } from "../schedules/operations.ts";
 import type { ScheduledRun, ScheduleOptions } from "../schedules/schedule-options.ts";
 import type { ScheduleTimes } from "../schedules/timetable.ts";
 import type { Kv } from "./kv.ts";
+import type { NameHolder } from "./recipes.ts";
+import type { Schedules } from "./schedules.ts";
 
 /** The queries of a machine, as streams. */
 export type Streams<F> = {

@@ -9,9 +9,9 @@ import { ConfigError } from "@holdfast/raft";
 import { checkTtl } from "../keyspace/call-options.ts";
 import { NO_KEY } from "../keyspace/hidden-keys.ts";
 import type { Write } from "../keyspace/key-space.ts";
+import { bytesOf, pooledBytesOf } from "../keyspace/keys.ts";
 import type { TtlLease, TtlLeases } from "../keyspace/ttl-leases.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
-import { bytesOf, pooledBytesOf } from "../recipes/keys.ts";
 import { HeldLease, type Lease } from "../recipes/lease.ts";
 import {
   type Keys,

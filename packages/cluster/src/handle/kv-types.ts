@@ -3,7 +3,7 @@
 import type { KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
-import { textOf } from "../recipes/keys.ts";
+import { textOf } from "../keyspace/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
 import { showAs } from "../show-as.ts";
 

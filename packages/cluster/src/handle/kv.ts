@@ -10,19 +10,18 @@ import {
   type WatchEvent,
 } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
+import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkCallOptions } from "../keyspace/call-options.ts";
 import { isHidden, NO_KEY } from "../keyspace/hidden-keys.ts";
 import { deletedBy, type KeySpace, keySpaceOf, type Write } from "../keyspace/key-space.ts";
+import { queueOf, textOf } from "../keyspace/keys.ts";
+import { readKeys } from "../keyspace/read-keys.ts";
+import { SMALL_BYTES } from "../keyspace/read-memory.ts";
+import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
 import { checkNames, checkSignal, knownArguments } from "../known-options.ts";
-import type { LeaseSignal } from "../recipes/abort-signal.ts";
-import { queueOf, textOf } from "../recipes/keys.ts";
+import type { Platform } from "../platform.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
-import type { Platform } from "../recipes/platform.ts";
-import { readKeys } from "../recipes/read-keys.ts";
-import { SMALL_BYTES } from "../recipes/read-memory.ts";
-import type { Recipes } from "../recipes/recipes.ts";
-import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
 import { OVERLOADED } from "../waiting/retry.ts";
 import { countOf, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
@@ -38,6 +37,7 @@ import {
   type Text,
 } from "./kv-types.ts";
 import type { Publisher } from "./publisher.ts";
+import type { Recipes } from "./recipes.ts";
 
 /** Watches leave the rest of the memory for reads to maps that grow, and to lists. */
 const WATCHES_SHARE = 3 / 4;

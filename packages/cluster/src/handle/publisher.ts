@@ -4,12 +4,12 @@
  * caller's asynchronous context, and the work of a call runs outside of it.
  */
 
+import type { FailedCalls } from "../failed-calls.ts";
+import { textOf } from "../keyspace/keys.ts";
 import type { Caller } from "../port.ts";
-import { textOf } from "../recipes/keys.ts";
 import type { Lease } from "../recipes/lease.ts";
 import { latch } from "../waiting/signals.ts";
 import { type Contexts, detachSteps, NO_CONTEXTS } from "./contexts.ts";
-import type { FailedCalls } from "./failed-calls.ts";
 
 /** Node's `tracingChannel`. */
 export type OpenChannel = (name: string) => Channel;

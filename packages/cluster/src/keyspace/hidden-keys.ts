@@ -6,7 +6,7 @@
 import type { KeyRange, KeyValue } from "@holdfast/kv";
 import { isSingleKey } from "@holdfast/kv/internal";
 import { concatBytes, startsWith } from "@holdfast/replica/internal";
-import { bytesOf, queueKey, queueOf, textOf } from "../recipes/keys.ts";
+import { bytesOf, queueKey, queueOf, textOf } from "./keys.ts";
 
 /** The leases of marks are the highest 2^36 ids. A random id is among them once in 2^27. */
 export const MARK_LEASE_MIN: bigint = 2n ** 63n - 2n ** 36n;

@@ -5,9 +5,9 @@
 
 import type { KeyRange, KeyValue, Store } from "@holdfast/kv";
 import { isBlank, keyAfter, OWNER } from "@holdfast/kv/internal";
-import { bytesOf, keysBelow, textOf } from "../recipes/keys.ts";
 import type { Turns } from "../waiting/turns.ts";
 import { isHidden, isOfJob, isOldMark } from "./hidden-keys.ts";
+import { bytesOf, keysBelow, textOf } from "./keys.ts";
 
 /** `isWhole` is false if the limit has ended the search. */
 export interface Found<T> {

@@ -7,8 +7,8 @@
  */
 
 import { TTL_MAX_S } from "@holdfast/kv/internal";
+import type { Platform } from "../platform.ts";
 import { JUMP_MS, SPEED_RATIO } from "../recipes/lease.ts";
-import type { Platform } from "../recipes/platform.ts";
 import { MARK_LEASE_MIN } from "./hidden-keys.ts";
 
 /** A lease that may not be in the store yet. */

@@ -7,18 +7,18 @@ import type { Compare, KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import { keysBelow, queueOf, textOf } from "../keyspace/keys.ts";
+import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "../keyspace/queue.ts";
+import type { Read } from "../keyspace/read-keys.ts";
+import { answerOf } from "../keyspace/store-answer.ts";
 import { shown } from "../known-options.ts";
+import type { Platform } from "../platform.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
-import { keysBelow, queueOf, textOf } from "./keys.ts";
 import { CHECK_MS, type HeldLease } from "./lease.ts";
 import { LocalQueue } from "./local-queue.ts";
-import type { Platform } from "./platform.ts";
-import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
-import type { Read } from "./read-keys.ts";
-import { answerOf } from "./store-answer.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */
 const NEWEST_MAX = 100;

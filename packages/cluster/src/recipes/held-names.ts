@@ -2,11 +2,11 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
+import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
+import { holderIn, permitsIn } from "../keyspace/queue.ts";
+import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { isPlainLease, isTermLease, queueOf } from "./keys.ts";
-import { holderIn, permitsIn } from "./queue.ts";
-import { readKeys } from "./read-keys.ts";
 
 /** A name with its queue. A job of `once` that is running counts as a lock. */
 export interface HeldName {

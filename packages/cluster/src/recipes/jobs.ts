@@ -5,6 +5,7 @@ import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { shown } from "../known-options.ts";
+import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { settles } from "../waiting/signals.ts";
@@ -12,7 +13,6 @@ import { type Arrival, busy } from "./acquire.ts";
 import { type HeldLease, type Lease, LeaseEnded } from "./lease.ts";
 import { isDone, leaseOfMark, markDone, withoutMark } from "./marks.ts";
 import type { Claim, OwnedLeases } from "./owned-leases.ts";
-import type { Platform } from "./platform.ts";
 
 /** The number of jobs whose names a handle remembers. */
 const RECENT_MAX = 4096;

@@ -3,9 +3,9 @@
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica/internal";
 import { shown } from "../known-options.ts";
+import type { Platform } from "../platform.ts";
 import { pause } from "../waiting/signals.ts";
 import type { HeldLease, Lease } from "./lease.ts";
-import type { Platform } from "./platform.ts";
 import { errorText, isAbort, isOutage } from "./task-errors.ts";
 import type { WorkLog } from "./work-log.ts";
 

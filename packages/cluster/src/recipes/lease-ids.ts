@@ -5,8 +5,8 @@
 
 import type { Store } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
-import { isTermLease, leaseIdFor, queueOf } from "./keys.ts";
-import { holderIn } from "./queue.ts";
+import { isTermLease, leaseIdFor, queueOf } from "../keyspace/keys.ts";
+import { holderIn } from "../keyspace/queue.ts";
 
 /** What tells the leases of a handle from all others. */
 export interface LeaseOwner {

@@ -3,12 +3,12 @@
 import type { CommandResponse } from "@holdfast/kv";
 import { type PartialRenewal, RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Signal, Timer } from "@holdfast/replica";
+import { answerOf } from "../keyspace/store-answer.ts";
+import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
 import { CHECK_MS, type HeldLease, type Renewed } from "./lease.ts";
 import { LeaseIds } from "./lease-ids.ts";
-import type { Platform } from "./platform.ts";
-import { answerOf } from "./store-answer.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 
 /** Whether a batch has renewed a lease. Undefined if its response leaves that open. */

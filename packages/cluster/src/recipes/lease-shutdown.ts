@@ -6,12 +6,12 @@
  */
 
 import { shown } from "../known-options.ts";
+import type { Platform, StandIn } from "../platform.ts";
 import { CloseDeadline } from "../waiting/close-deadline.ts";
 import { Deadline } from "../waiting/deadline.ts";
 import { JoinedSignal, settles } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
 import { type HeldLease, RELEASE_MS } from "./lease.ts";
-import type { Platform, StandIn } from "./platform.ts";
 import type { WorkLog } from "./work-log.ts";
 
 export class LeaseShutdown {

@@ -6,15 +6,15 @@
 import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Signal, Timer } from "@holdfast/replica";
+import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Unknown } from "../errors.ts";
+import { bytesOf, queueKey } from "../keyspace/keys.ts";
 import { shown } from "../known-options.ts";
+import { detached, type Platform } from "../platform.ts";
 import { showAs } from "../show-as.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
-import type { LeaseSignal } from "./abort-signal.ts";
-import { bytesOf, queueKey } from "./keys.ts";
 import type { LossCause } from "./lost-lease.ts";
-import { detached, type Platform } from "./platform.ts";
 import type { Throttle } from "./throttle.ts";
 
 /**

@@ -9,11 +9,11 @@
  */
 
 import type { Timer } from "@holdfast/replica";
+import { isPlainLease, isTermLease } from "../keyspace/keys.ts";
+import { readHolder } from "../keyspace/queue.ts";
 import { shown } from "../known-options.ts";
-import { isPlainLease, isTermLease } from "./keys.ts";
+import type { Platform } from "../platform.ts";
 import type { HeldLease } from "./lease.ts";
-import type { Platform } from "./platform.ts";
-import { readHolder } from "./queue.ts";
 
 interface Wait {
   readonly name: string;

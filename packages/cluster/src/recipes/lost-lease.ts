@@ -1,7 +1,7 @@
 /** What the log says when a holder loses its lease without having given it up. */
 
+import { isPlainLease, isTermLease } from "../keyspace/keys.ts";
 import { shown } from "../known-options.ts";
-import { isPlainLease, isTermLease } from "./keys.ts";
 
 export type LossCause = "paused" | "unconfirmed" | "deleted";
 

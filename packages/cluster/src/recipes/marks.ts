@@ -5,14 +5,14 @@
 
 import type { Compare, Operation } from "@holdfast/kv";
 import { isOldMark, MARK_LEASE_MIN, markKey } from "../keyspace/hidden-keys.ts";
+import { encodeJson } from "../keyspace/json-value.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import { bytesOf } from "../keyspace/keys.ts";
+import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
 import type { TtlLease } from "../keyspace/ttl-leases.ts";
+import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { encodeJson } from "./json-value.ts";
-import { bytesOf } from "./keys.ts";
 import type { HeldLease } from "./lease.ts";
-import type { Platform } from "./platform.ts";
-import { answerOf, isRefusal } from "./store-answer.ts";
 
 /** Whether the job has a mark. Rejects like `StorePort.range`. */
 export async function isDone(

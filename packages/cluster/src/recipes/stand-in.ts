@@ -5,10 +5,10 @@
  */
 
 import type { Clock } from "@holdfast/replica";
+import type { Platform, StandIn } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import { settles } from "../waiting/signals.ts";
 import { RELEASE_MS } from "./lease.ts";
-import type { Platform, StandIn } from "./platform.ts";
 
 /** Gives leases a platform whose store and timers can be replaced by those of a stand-in. */
 export class StandInSwitch {

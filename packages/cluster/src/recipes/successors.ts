@@ -1,12 +1,12 @@
 /** Finds out whether another process has had a name since its holder lost the lease (locks-12). */
 
 import type { Signal } from "@holdfast/replica";
+import { keysBelow, queueOf, textOf } from "../keyspace/keys.ts";
+import { holderIn, readQueue } from "../keyspace/queue.ts";
+import type { Read } from "../keyspace/read-keys.ts";
+import type { Platform } from "../platform.ts";
 import { noTimeout } from "../waiting/deadline.ts";
-import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease } from "./lease.ts";
-import type { Platform } from "./platform.ts";
-import { holderIn, readQueue } from "./queue.ts";
-import type { Read } from "./read-keys.ts";
 
 /** The time from the key of `lost` to that of `next`, which has joined the same queue. */
 interface Gap {

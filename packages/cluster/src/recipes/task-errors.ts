@@ -1,9 +1,9 @@
 /** What the tasks of leaders and schedules throw. Any value can be thrown, so these never throw. */
 
+import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Refused, Unknown } from "../errors.ts";
 import { isRecord } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
-import type { LeaseSignal } from "./abort-signal.ts";
 import { LeaseEnded } from "./lease.ts";
 
 /** Causes can form a cycle. */

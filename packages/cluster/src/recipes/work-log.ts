@@ -7,8 +7,8 @@
 import type { Timer } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";
+import type { Platform } from "../platform.ts";
 import { STOPPED } from "../waiting/retry.ts";
-import type { Platform } from "./platform.ts";
 
 type Host = Pick<Platform, "clock" | "observe" | "whenSettled" | "atExit">;
 

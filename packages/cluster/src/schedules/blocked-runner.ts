@@ -5,7 +5,7 @@
  */
 
 import type { Signal } from "@holdfast/replica";
-import type { Platform } from "../recipes/platform.ts";
+import type { Platform } from "../platform.ts";
 import { pause } from "../waiting/signals.ts";
 
 /** The time between renewals. Even the shortest lease has more left when its holder blocks. */

@@ -2,7 +2,7 @@
 
 import type { Compare } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
-import type { Platform } from "../recipes/platform.ts";
+import type { Platform } from "../platform.ts";
 import { retry } from "../waiting/retry.ts";
 import { readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
 import { swapRecord, type Update } from "./record-swap.ts";

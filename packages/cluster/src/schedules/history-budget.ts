@@ -7,7 +7,7 @@
 import type { KeyValue, Operation } from "@holdfast/kv";
 import { compareBytes } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
-import { readKeys } from "../recipes/read-keys.ts";
+import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
 import { isOfFailure, OLDER_FAILURES } from "./history.ts";
 import { HISTORY_KEYS, slotIn } from "./record-keys.ts";

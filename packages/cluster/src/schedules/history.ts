@@ -8,7 +8,7 @@
  */
 
 import type { KeyValue, Operation } from "@holdfast/kv";
-import { textOf } from "../recipes/keys.ts";
+import { textOf } from "../keyspace/keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { RUN_STOPS, readRecord, type ScheduleRecord, type Stored, type Stretch } from "./record.ts";

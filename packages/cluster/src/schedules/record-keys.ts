@@ -3,7 +3,7 @@
 import type { KeyRange } from "@holdfast/kv";
 import { concatBytes, startsWith } from "@holdfast/replica/internal";
 import { markKey } from "../keyspace/hidden-keys.ts";
-import { bytesOf, textOf } from "../recipes/keys.ts";
+import { bytesOf, textOf } from "../keyspace/keys.ts";
 
 /**
  * Records lie among the marks of `once`, where no name of a job can. So `kv` of every version hides

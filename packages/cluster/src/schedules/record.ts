@@ -1,8 +1,8 @@
 /** What the store keeps of a schedule: one key with JSON, and the keys of `history.ts`. */
 
 import type { KeyValue } from "@holdfast/kv";
+import { bytesOf, textOf } from "../keyspace/keys.ts";
 import { isRecord } from "../known-options.ts";
-import { bytesOf, textOf } from "../recipes/keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { recordKey } from "./record-keys.ts";

@@ -7,7 +7,7 @@
 import { ConfigError } from "@holdfast/raft";
 import { Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
-import type { Platform } from "../recipes/platform.ts";
+import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { dateOf, utc } from "./dates.ts";
 import { isOpenFailure, type PastRun, readHistory } from "./history.ts";

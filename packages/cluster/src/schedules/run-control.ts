@@ -6,10 +6,10 @@
 
 import type { Compare, KeyValue, Operation } from "@holdfast/kv";
 import { Refused } from "../errors.ts";
+import { bytesOf } from "../keyspace/keys.ts";
+import { answerOf } from "../keyspace/store-answer.ts";
 import { shown } from "../known-options.ts";
-import { bytesOf } from "../recipes/keys.ts";
-import type { Platform } from "../recipes/platform.ts";
-import { answerOf } from "../recipes/store-answer.ts";
+import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { ended } from "./attempts.ts";

@@ -5,9 +5,9 @@
  */
 
 import type { Signal } from "@holdfast/replica";
+import type { Platform } from "../platform.ts";
 import type { HeldLease } from "../recipes/lease.ts";
 import type { OwnedLeases } from "../recipes/owned-leases.ts";
-import type { Platform } from "../recipes/platform.ts";
 import { QueueDeadline } from "../recipes/queue-deadline.ts";
 import { errorText, isAbort } from "../recipes/task-errors.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";

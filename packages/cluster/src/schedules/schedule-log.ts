@@ -2,7 +2,7 @@
 
 import { shown } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
-import type { Platform } from "../recipes/platform.ts";
+import type { Platform } from "../platform.ts";
 import { errorText } from "../recipes/task-errors.ts";
 import { isPassing, type WorkLog } from "../recipes/work-log.ts";
 import { INTERRUPTIONS_MAX, interruptionsOf } from "./attempts.ts";

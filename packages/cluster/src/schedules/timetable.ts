@@ -3,8 +3,8 @@
 import { ConfigError } from "@holdfast/raft";
 import { crc32 } from "@holdfast/replica/internal";
 import { TTL_MAX_MS } from "../keyspace/call-options.ts";
+import { bytesOf } from "../keyspace/keys.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
-import { bytesOf } from "../recipes/keys.ts";
 import { type CalendarDate, dateOf } from "./dates.ts";
 
 /**

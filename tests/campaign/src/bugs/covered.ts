@@ -301,7 +301,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     cites: ["locks-15"],
     changes: [
       {
-        file: "cluster/recipes/grants.js",
+        file: "cluster/keyspace/grants.js",
         find: "await settles(clock, this.#lastJoined, options);",
         put: "",
       },

@@ -297,7 +297,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "close-frees-name-of-late-task",
     "`close` frees the name of a task that is still working after five seconds",
-    ["recipes/recipes", "() => this.#switch.open()", "undefined"],
+    ["handle/recipes", "() => this.#switch.open()", "undefined"],
     "close: a task that outlasts",
   ),
   bug(

@@ -147,7 +147,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/keys.md"],
     changes: [
       {
-        file: "cluster/recipes/map-layout.js",
+        file: "cluster/maps/map-layout.js",
         find: 'return this.#isNested || key.includes("/");',
         put: "return false;",
       },

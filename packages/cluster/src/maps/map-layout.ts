@@ -7,7 +7,7 @@
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
 import { concatBytes, startsWith } from "@holdfast/replica/internal";
 import { isHidden, isOldMark } from "../keyspace/hidden-keys.ts";
-import { bytesOf, keysBelow, textOf } from "./keys.ts";
+import { bytesOf, keysBelow, textOf } from "../keyspace/keys.ts";
 
 /** The place of an item. If both of its keys are in use, the spare one counts. */
 export interface Slot {

@@ -5,6 +5,7 @@ import { ConfigError } from "@holdfast/raft";
 import { NotDone, Refused, readFrom, Unknown } from "../errors.ts";
 import type { KvCallOptions } from "../handle/kv-types.ts";
 import { checkCallOptions, checkTtl } from "../keyspace/call-options.ts";
+import { encodeJson } from "../keyspace/json-value.ts";
 import {
   deletedBy,
   type KeySpace,
@@ -12,21 +13,20 @@ import {
   type Write,
   type Written,
 } from "../keyspace/key-space.ts";
+import { isTooLarge, readKeys } from "../keyspace/read-keys.ts";
+import { SMALL_BYTES } from "../keyspace/read-memory.ts";
 import { knownArguments, shown } from "../known-options.ts";
+import { detached, type Platform } from "../platform.ts";
+import { errorText } from "../recipes/task-errors.ts";
+import type { WorkLog } from "../recipes/work-log.ts";
 import { showAs } from "../show-as.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { retryMs } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { Meter, type Steps } from "../waiting/steps.ts";
-import { encodeJson } from "./json-value.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
-import { detached, type Platform } from "./platform.ts";
-import { isTooLarge, readKeys } from "./read-keys.ts";
-import { SMALL_BYTES } from "./read-memory.ts";
-import { errorText } from "./task-errors.ts";
-import type { WorkLog } from "./work-log.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each

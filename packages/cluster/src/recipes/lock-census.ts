@@ -6,10 +6,10 @@
 
 import type { KeyValue, Store } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
-import { type HeldName, heldName, type NameClaim } from "../recipes/held-names.ts";
-import { isPlainLease, isTermLease, queueOf } from "../recipes/keys.ts";
+import { isOfRecipe, MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
+import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
 import { Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
-import { isOfRecipe, MARK_LEASE_MIN } from "./hidden-keys.ts";
+import { type HeldName, heldName, type NameClaim } from "./held-names.ts";
 
 /** `since` is when it was first seen in its present role, as a holder or as a waiter. */
 interface SeenClaim extends NameClaim {

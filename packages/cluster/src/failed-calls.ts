@@ -5,8 +5,8 @@
 
 import { ConfigError } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { NotDone, REASONS, Refused, Unknown } from "../errors.ts";
-import { OVERLOADED } from "../waiting/retry.ts";
+import { NotDone, REASONS, Refused, Unknown } from "./errors.ts";
+import { OVERLOADED } from "./waiting/retry.ts";
 
 /** In an outage thousands of calls fail at once, and their stacks would block the event loop. */
 const STACKS_PER_SECOND = 500;

@@ -6,9 +6,9 @@
 
 import type { Command, CommandResponse } from "@holdfast/kv";
 import { NotDone } from "../errors.ts";
+import type { Platform } from "../platform.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
-import type { Platform } from "./platform.ts";
 import { answerOf, isRefusal } from "./store-answer.ts";
 
 type Txn = Extract<Command, { readonly kind: "txn" }>;

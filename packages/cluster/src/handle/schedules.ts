@@ -2,20 +2,16 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import { keyAfter } from "@holdfast/kv/internal";
-import type { KvCallOptions } from "../handle/kv-types.ts";
-import type { Publisher } from "../handle/publisher.ts";
 import { checkCallOptions } from "../keyspace/call-options.ts";
+import { readKeys } from "../keyspace/read-keys.ts";
 import { knownArguments } from "../known-options.ts";
+import type { Platform } from "../platform.ts";
 import { checkName } from "../recipes/lease-options.ts";
-import type { Platform } from "../recipes/platform.ts";
-import { readKeys } from "../recipes/read-keys.ts";
-import { type CallOptions, Deadline } from "../waiting/deadline.ts";
-import { settles } from "../waiting/signals.ts";
-import type { CalendarDate } from "./dates.ts";
-import { type PastRun, readHistory } from "./history.ts";
-import { holderKey, readRecord, type Stored, storedIn } from "./record.ts";
-import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "./record-keys.ts";
-import { dueAtOf, requestRetry } from "./retries.ts";
+import type { CalendarDate } from "../schedules/dates.ts";
+import { type PastRun, readHistory } from "../schedules/history.ts";
+import { holderKey, readRecord, type Stored, storedIn } from "../schedules/record.ts";
+import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "../schedules/record-keys.ts";
+import { dueAtOf, requestRetry } from "../schedules/retries.ts";
 import {
   cancelRun,
   noSuchSchedule,
@@ -23,10 +19,14 @@ import {
   repairRecord,
   requestRun,
   setPaused,
-} from "./run-control.ts";
-import type { Schedule } from "./schedule.ts";
-import type { Scheduler } from "./scheduler.ts";
-import { type ScheduleStatus, scheduleStatus } from "./status.ts";
+} from "../schedules/run-control.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import type { Scheduler } from "../schedules/scheduler.ts";
+import { type ScheduleStatus, scheduleStatus } from "../schedules/status.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { settles } from "../waiting/signals.ts";
+import type { KvCallOptions } from "./kv-types.ts";
+import type { Publisher } from "./publisher.ts";
 
 /** Options of `schedules.retry`. */
 export interface RetryOptions extends KvCallOptions {

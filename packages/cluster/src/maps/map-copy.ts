@@ -7,8 +7,8 @@
  */
 
 import type { KeyValue, WatchEvent } from "@holdfast/kv";
+import { decodeJson } from "../keyspace/json-value.ts";
 import { type Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
-import { decodeJson } from "./json-value.ts";
 import type { Change } from "./map-changes.ts";
 import type { MapLayout, Slot } from "./map-layout.ts";
 

@@ -3,13 +3,14 @@
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import { readHolder } from "../keyspace/queue.ts";
+import type { Read } from "../keyspace/read-keys.ts";
 import { shown } from "../known-options.ts";
-import { Scheduler } from "../schedules/scheduler.ts";
-import { retryMs } from "../waiting/retry.ts";
-import { JoinedSignal, pause } from "../waiting/signals.ts";
-import { Jobs } from "./jobs.ts";
-import { runTerms } from "./lead-task.ts";
-import type { HeldLease, Lease, LeaseOptions } from "./lease.ts";
+import { LiveMap, type SharedMap } from "../maps/shared-map.ts";
+import type { Platform } from "../platform.ts";
+import { Jobs } from "../recipes/jobs.ts";
+import { runTerms } from "../recipes/lead-task.ts";
+import type { HeldLease, Lease, LeaseOptions } from "../recipes/lease.ts";
 import {
   checkName,
   checkOptions,
@@ -19,15 +20,14 @@ import {
   type LockOptions,
   type OnceOptions,
   REMEMBER_MS,
-} from "./lease-options.ts";
-import { type Claim, OwnedLeases } from "./owned-leases.ts";
-import type { Platform } from "./platform.ts";
-import { readHolder } from "./queue.ts";
-import { QueueDeadline } from "./queue-deadline.ts";
-import type { Read } from "./read-keys.ts";
-import { LiveMap, type SharedMap } from "./shared-map.ts";
-import { StandInSwitch } from "./stand-in.ts";
-import { WorkLog } from "./work-log.ts";
+} from "../recipes/lease-options.ts";
+import { type Claim, OwnedLeases } from "../recipes/owned-leases.ts";
+import { QueueDeadline } from "../recipes/queue-deadline.ts";
+import { StandInSwitch } from "../recipes/stand-in.ts";
+import { WorkLog } from "../recipes/work-log.ts";
+import { Scheduler } from "../schedules/scheduler.ts";
+import { retryMs } from "../waiting/retry.ts";
+import { JoinedSignal, pause } from "../waiting/signals.ts";
 
 /** Who holds a name. */
 export interface NameHolder {

@@ -1,11 +1,11 @@
 /** What locks, jobs and maps get from their host. */
 
 import type { Clock, Signal, Timer } from "@holdfast/replica";
-import type { Coworker } from "../coworkers/coworker.ts";
-import type { FailedCalls } from "../handle/failed-calls.ts";
-import type { Observe } from "../machine/machine-events.ts";
-import type { StorePort } from "../store-port.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
+import type { Coworker } from "./coworkers/coworker.ts";
+import type { FailedCalls } from "./failed-calls.ts";
+import type { Observe } from "./machine/machine-events.ts";
+import type { StorePort } from "./store-port.ts";
 
 /** What recipes need of the platform. */
 export interface Platform {
