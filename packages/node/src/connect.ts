@@ -14,22 +14,23 @@ import {
   type StandIn,
   type StorePort,
 } from "@holdfast/cluster/internal";
-import { ClientDialer } from "./clients/client-lane.ts";
-import { ClientLog } from "./clients/client-log.ts";
-import { openStandIn } from "./clients/stand-in.ts";
-import { inNodeTerms, NodeConfigError } from "./errors.ts";
-import { addressFlaw } from "./network/address.ts";
-import { lookUpReplicas } from "./network/look-up.ts";
-import { Reporter } from "./network/report.ts";
-import { PLAIN_TCP, type Transport } from "./network/transport.ts";
-import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
+import { addressFlaw } from "./basics/address.ts";
 import {
   type AnyLogger,
   type Logger,
   routineLog,
   standardErrorLog,
   writeLog,
-} from "./observing/logger.ts";
+} from "./basics/logger.ts";
+import { ClientLog } from "./clients/client-log.ts";
+import { openStandIn } from "./clients/stand-in.ts";
+import { inNodeTerms, NodeConfigError } from "./errors.ts";
+import { ClientDialer } from "./network/client-lane.ts";
+import { lookUpReplicas } from "./network/look-up.ts";
+import { openTls } from "./network/open-tls.ts";
+import { Reporter } from "./network/report.ts";
+import { PLAIN_TCP, type Transport } from "./network/transport.ts";
+import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import { checkLog, checkObject } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
@@ -41,8 +42,7 @@ import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { requireRealTimers } from "./system/timers.ts";
-import { openTls } from "./tls/open-tls.ts";
-import type { TlsOptions } from "./tls-credentials.ts";
+import type { TlsOptions } from "./tls/credentials.ts";
 
 /** The options of {@link connect}. None is needed if a variable says where the cluster is. */
 export interface ConnectOptions<S, C, Q, Log = Logger> {

@@ -26,7 +26,18 @@ export {
   unknownOutcome,
 } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
-export { callAt, streamAt } from "./clients/client-call.ts";
+export { type Address, formatAddress, isHidden, parseAddress } from "./basics/address.ts";
+export { writeLog } from "./basics/logger.ts";
+export { framesOf, oneLine, UNPRINTABLE } from "./basics/plain-text.ts";
+export {
+  escaped,
+  itemsIn,
+  lineEndFlaw,
+  pathIn,
+  shown,
+  textIn,
+  trimmed,
+} from "./basics/written.ts";
 export { redirect, storeOf, troubleReasonsOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
@@ -49,6 +60,7 @@ export type {
   StatusPage,
   TermRun,
 } from "./inspect/status-page.ts";
+export type { StatusSummary } from "./inspect/status-summary.ts";
 export type {
   LeasePage,
   ListPage,
@@ -58,14 +70,14 @@ export type {
   WatcherPage,
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
+export { announce } from "./member/announce.ts";
 export { syncFolder } from "./member/copy-folder.ts";
-export { residentBytes, usableBytes } from "./member/memory.ts";
 export { openDiscovering } from "./member/open-discovering.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";
 export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";
 export { type MemberParts, RunningMember } from "./member/running-member.ts";
-export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
+export { callAt, streamAt } from "./network/client-call.ts";
 export { listen } from "./network/listen.ts";
 export { lookUpReplicas } from "./network/look-up.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
@@ -73,10 +85,7 @@ export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { familyText, type MetricType, type Sample } from "./observing/exposition.ts";
 export { Histogram } from "./observing/histogram.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
-export { writeLog } from "./observing/logger.ts";
-export { framesOf, oneLine, UNPRINTABLE } from "./observing/plain-text.ts";
 export { duration, sentence } from "./observing/sentences.ts";
-export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";
 export {
   checkClientTls,
@@ -109,20 +118,11 @@ export {
   nearestName,
   VARIABLE_NAMES,
 } from "./settings/variable-names.ts";
-export {
-  escaped,
-  itemsIn,
-  lineEndFlaw,
-  pathIn,
-  shown,
-  textIn,
-  trimmed,
-} from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
-export { announce } from "./sharing/announce.ts";
 export { findMember, followMember, reachThrough } from "./sharing/find-member.ts";
 export { systemClock } from "./system/clock.ts";
 export { contexts } from "./system/contexts.ts";
+export { residentBytes, usableBytes } from "./system/memory.ts";
 export { performance } from "./system/performance.ts";
 export { softLimit } from "./system/soft-limit.ts";
 export { claimPool } from "./system/thread-pool.ts";
@@ -138,6 +138,7 @@ export {
 } from "./system/timers.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";
 export { serverWith, trustIn } from "./tls/context.ts";
+export { checkServerPem, type Pem } from "./tls/credentials.ts";
 export { protocolFault, protocolOf } from "./tls/rules.ts";
 export {
   certificatesOf,
@@ -147,4 +148,3 @@ export {
   unusedListIn,
 } from "./tls/tls-file.ts";
 export { type Prepared, WatchedTls } from "./tls/watched-tls.ts";
-export { checkServerPem, type Pem } from "./tls-credentials.ts";

@@ -4,22 +4,22 @@ import { networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import type { Machine, NoCalls } from "@holdfast/cluster";
 import type { BackupOptions, MemberSettings } from "@holdfast/member/internal";
+import { anyHost } from "./basics/address.ts";
+import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./basics/logger.ts";
+import { shown } from "./basics/written.ts";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
+import { announce, rejectNamingWorkers } from "./member/announce.ts";
 import type { ClusterMembers } from "./member/members.ts";
 import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
-import { anyHost } from "./network/address.ts";
-import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./observing/logger.ts";
 import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-options.ts";
 import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
 import { hasData } from "./settings/odd-directory.ts";
 import { baseOf, releaseFolderWarning } from "./settings/release-folder.ts";
-import { shown } from "./settings/written.ts";
 import { readOptions } from "./settings/written-options.ts";
-import { announce, rejectNamingWorkers } from "./sharing/announce.ts";
 import { setTimeout } from "./system/timers.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */

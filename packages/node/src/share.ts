@@ -3,7 +3,8 @@
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
 import { Deadline, graceOf, type QueriesOf } from "@holdfast/cluster/internal";
-import { checkBackup } from "./backups/backup-settings.ts";
+import { addressFlaw } from "./basics/address.ts";
+import { type AnyLogger, standardErrorLog } from "./basics/logger.ts";
 import { ClientLog } from "./clients/client-log.ts";
 import {
   type Client,
@@ -14,11 +15,10 @@ import {
 } from "./connect.ts";
 import { checkDiscover } from "./member/open-discovering.ts";
 import { WorkerNote } from "./member/worker-notes.ts";
-import { addressFlaw } from "./network/address.ts";
-import { type AnyLogger, standardErrorLog } from "./observing/logger.ts";
-import { NO_MEMBER_METRICS } from "./observing/metrics-text.ts";
+import { NO_MEMBER_METRICS } from "./metrics/metrics-text.ts";
 import type { NodeStatus } from "./observing/node-status.ts";
 import { checkAhead, type OpenOptions } from "./open.ts";
+import { checkBackup } from "./settings/backup-settings.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import { tlsFor } from "./settings/discover.ts";
 import { baseOf } from "./settings/release-folder.ts";
@@ -27,7 +27,7 @@ import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
-import type { TlsOptions } from "./tls-credentials.ts";
+import type { TlsOptions } from "./tls/credentials.ts";
 
 type Settings = OpenOptions<object, object, object>;
 

@@ -9,7 +9,7 @@ import { describe, mock, type TestContext, test } from "node:test";
 import { CertificateAuthority, eventually, freePorts, receiver, tmpDir } from "@holdfast/testkit";
 import { connect, type Logger, open } from "holdfast";
 import { callAt, openTcpNetwork } from "holdfast/internal";
-import { sourceOf } from "../src/network/address.ts";
+import { sourceOf } from "../src/basics/address.ts";
 import { isConnected, type Limits, PATIENT, QUICK, station } from "./tcp-world.ts";
 
 const log: Logger = { debug() {}, info() {}, warn() {}, error() {} };

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { FailureCounts } from "@holdfast/cluster/internal";
 import { type Command, Store } from "@holdfast/kv";
 import { LockMonitor } from "../src/inspect/lock-monitor.ts";
-import { callMetrics, lockMetrics } from "../src/observing/work-metrics.ts";
+import { callMetrics, lockMetrics } from "../src/metrics/work-metrics.ts";
 
 const TERM = 0x1eadn << 48n;
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -10,8 +10,8 @@ import { joinedId } from "@holdfast/replica/internal";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
 import type { Logger } from "holdfast/replica";
-import { callNode } from "../src/clients/client-call.ts";
 import { numberedStatus } from "../src/member/numbers.ts";
+import { callNode } from "../src/network/client-call.ts";
 import { PLAIN_TCP, type Transport } from "../src/network/transport.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 

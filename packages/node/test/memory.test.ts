@@ -7,8 +7,8 @@ import { promisify } from "node:util";
 import { quotaBytesFor } from "@holdfast/member/internal";
 import { codeKib, freeAddresses, installedUrl, tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
-import { quotaWarning, usableBytes } from "../src/member/memory.ts";
 import { EventLog } from "../src/observing/event-log.ts";
+import { quotaWarning, usableBytes } from "../src/system/memory.ts";
 
 test("the warning of a quota says what fits, and whether more memory helps", () => {
   assert.equal(quotaWarning(64e6, 512e6), undefined);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { anyHost, formatAddress, parseAddress } from "../src/network/address.ts";
+import { anyHost, formatAddress, parseAddress } from "../src/basics/address.ts";
 
 test("parseAddress accepts only host:port and bracketed IPv6", () => {
   assert.deepEqual(parseAddress("localhost:80"), { host: "localhost", port: 80 });

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { framesOf, oneLine } from "../src/basics/plain-text.ts";
 import { ClientLog } from "../src/clients/client-log.ts";
 import { NodeLog } from "../src/observing/node-log.ts";
-import { framesOf, oneLine } from "../src/observing/plain-text.ts";
 
 const HOSTILE = "a\nb\r\x1b[2J\x7f\x85\x9b\u2028\u2029\u202e\u2066\n    at forged (file.js:1:1)";
 const SHOWN = String.raw`a\x0ab\x0d\x1b[2J\x7f\x85\x9b\u{2028}\u{2029}\u{202e}\u{2066}\x0a    at forged (file.js:1:1)`;

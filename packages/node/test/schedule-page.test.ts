@@ -12,7 +12,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { MemberMachine } from "@holdfast/member/internal";
 import { SchedulePicker } from "../src/inspect/schedule-page.ts";
-import { scheduleMetrics } from "../src/observing/schedule-metrics.ts";
+import { scheduleMetrics } from "../src/metrics/schedule-metrics.ts";
 import { systemClock } from "../src/system/clock.ts";
 
 const DOCUMENT = new URL("../../../../docs/reference/metrics.md", import.meta.url);

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { missingOnWindows, tmpDir, WAIT_MAX_MS } from "@holdfast/testkit";
 import { open, share } from "holdfast";
-import { inOrderOfSuccession } from "../src/sharing/announcer.ts";
+import { inOrderOfSuccession } from "../src/host/announcer.ts";
+import { dialHost, listenAsHost } from "../src/host/host-socket.ts";
 import { findMember } from "../src/sharing/find-member.ts";
-import { dialHost, listenAsHost } from "../src/sharing/host-socket.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
 
 function socketIn(dir: string): string {

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 
 const PROGRAM = `
-  import { standardErrorLog } from "${new URL("../src/observing/logger.js", import.meta.url)}";
+  import { standardErrorLog } from "${new URL("../src/basics/logger.js", import.meta.url)}";
   for await (const _ of process.stdin);
   const log = standardErrorLog();
   for (let turn = 0; turn < 3; turn++) {

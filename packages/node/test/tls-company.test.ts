@@ -12,8 +12,8 @@ import { connect as connectTls } from "node:tls";
 import { CertificateAuthority, eventually, freeAddresses, tmpDir } from "@holdfast/testkit";
 import { connect, open, type TlsOptions } from "holdfast";
 import { Reporter } from "../src/network/report.ts";
+import { TlsTransport } from "../src/network/tls-transport.ts";
 import { reasonOf } from "../src/network/transport.ts";
-import { TlsTransport } from "../src/tls/transport.ts";
 
 const HOST = "127.0.0.1";
 

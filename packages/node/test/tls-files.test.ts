@@ -7,9 +7,9 @@ import { test } from "node:test";
 import { Random } from "@holdfast/virtual";
 import { TlsError } from "holdfast";
 import { pemText } from "../src/tls/chain.ts";
+import { pemIn } from "../src/tls/credentials.ts";
 import { authorityOf } from "../src/tls/revocation-list.ts";
 import { listBlocksIn, listsIn, pairOf, parseTlsFile, readBytes } from "../src/tls/tls-file.ts";
-import { pemIn } from "../src/tls-credentials.ts";
 import { pick } from "./arbitrary-json.ts";
 import { CERTIFICATE, KEY, LIST, OTHER_LIST } from "./tls-samples.ts";
 

@@ -20,10 +20,10 @@ import {
 } from "@holdfast/testkit";
 import { connect, open } from "holdfast";
 import { Reporter } from "../src/network/report.ts";
+import { TlsTransport } from "../src/network/tls-transport.ts";
 import { reasonOf } from "../src/network/transport.ts";
 import { NodeLog } from "../src/observing/node-log.ts";
-import { TlsTransport } from "../src/tls/transport.ts";
-import { makeCredentials, pemIn, readContents } from "../src/tls-credentials.ts";
+import { makeCredentials, pemIn, readContents } from "../src/tls/credentials.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 const dir = mkdtempSync(join(tmpdir(), "holdfast-trust-"));

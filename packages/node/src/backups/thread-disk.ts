@@ -13,8 +13,8 @@ import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 import { type CallName, type SpareThread, startSpareThread } from "../disk/spare-thread.ts";
 import { isSamePool } from "../disk/volume.ts";
+import { isOutside } from "../settings/backup-settings.ts";
 import { codeOf } from "../system/error-code.ts";
-import { isOutside } from "./backup-settings.ts";
 
 /** Without O_NONBLOCK, a named pipe in the place of a file would block the thread forever. */
 const READING = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0);

@@ -3,9 +3,9 @@
 import type { LinkEvent, MachineEvent } from "@holdfast/cluster/internal";
 import { NO_NODE } from "@holdfast/raft";
 import { isError } from "@holdfast/replica/internal";
+import { type AnyLogger, writeLog } from "../basics/logger.ts";
 import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
-import { type AnyLogger, writeLog } from "../observing/logger.ts";
 
 const UNSERVED = "finds no member that can serve it, so its calls, watches and maps wait";
 const SLOW =

@@ -2,11 +2,11 @@
 
 import { randomInt } from "node:crypto";
 import { ClientPort, type Dialer, type StandIn } from "@holdfast/cluster/internal";
+import { ClientDialer } from "../network/client-lane.ts";
+import { openTls } from "../network/open-tls.ts";
 import { PLAIN_TCP, type Transport } from "../network/transport.ts";
 import { backgroundClock } from "../system/clock.ts";
-import { openTls } from "../tls/open-tls.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
-import { ClientDialer } from "./client-lane.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 
 /** Resolves with undefined if there are no members to connect to. */
 export async function openStandIn(

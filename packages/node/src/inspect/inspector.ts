@@ -9,7 +9,6 @@ import type { ClusterMembers } from "../member/members.ts";
 import type { EventLog, NumberedEvent } from "../observing/event-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
-import { summaryOf } from "../observing/status-summary.ts";
 import { setImmediate } from "../system/timers.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
 import { inspectStore } from "./inspect-store.ts";
@@ -27,6 +26,7 @@ import type {
   StatusPage,
   StoreCounts,
 } from "./status-page.ts";
+import { summaryOf } from "./status-summary.ts";
 import type { StorePage } from "./store-page.ts";
 
 export interface InspectorParts {

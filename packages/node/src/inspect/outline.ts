@@ -5,7 +5,7 @@
 
 import { types } from "node:util";
 import { firstNamesOf, noteNames } from "@holdfast/cluster/internal";
-import { UNPRINTABLE } from "../observing/plain-text.ts";
+import { UNPRINTABLE } from "../basics/plain-text.ts";
 
 export interface Outline {
   /** Of a property, or the key in a `Map`. Absent for the items of a list. */

@@ -8,10 +8,10 @@ import {
   OutcomeUnknownError,
   ResultLostError,
 } from "@holdfast/replica";
+import { standardErrorLog, writeLog } from "../basics/logger.ts";
 import { NodeConfigError } from "../errors.ts";
-import { standardErrorLog, writeLog } from "../observing/logger.ts";
+import { openNode as openByteNode } from "../member/open-node.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
-import { openNode as openByteNode } from "../open-node.ts";
 import { checkOptions } from "../settings/check-options.ts";
 import type * as current from "../settings/node-options.ts";
 import { type BoundMachine, bindMachine, type TypedMachine } from "./define-machine.ts";

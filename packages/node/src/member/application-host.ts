@@ -4,8 +4,8 @@ import type { MachineEvent } from "@holdfast/cluster/internal";
 import { type Condition, type MemberMachine, raise } from "@holdfast/member/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
+import { heapWarning } from "../system/memory.ts";
 import { setInterval } from "../system/timers.ts";
-import { heapWarning } from "./memory.ts";
 
 const HEAP_CHECK_MS = 1000;
 /** Events of the replay at a start, which come before the node has a log. */

@@ -3,7 +3,7 @@
  * thread has to notice it and write to standard error.
  */
 
-import { oneLine } from "../observing/plain-text.ts";
+import { oneLine } from "../basics/plain-text.ts";
 import { startThread } from "../system/text-thread.ts";
 
 /** Counted in looks of the thread, not on a clock, so that a paused process isn't reported. */

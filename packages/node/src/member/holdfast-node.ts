@@ -25,23 +25,23 @@ import type {
   TermRun,
 } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
-import { backupMetrics } from "../backups/backup-metrics.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";
+import { summaryOf } from "../inspect/status-summary.ts";
+import { backupMetrics } from "../metrics/backup-metrics.ts";
+import { metricsText } from "../metrics/metrics-text.ts";
+import { scheduleMetrics } from "../metrics/schedule-metrics.ts";
+import { callMetrics, lockMetrics } from "../metrics/work-metrics.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { Committed } from "../observing/commit-stages.ts";
 import type { EventLog, NodeEvent } from "../observing/event-log.ts";
 import { explain } from "../observing/explain.ts";
-import { metricsText } from "../observing/metrics-text.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 import type { NodeMetrics } from "../observing/node-metrics.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
-import { scheduleMetrics } from "../observing/schedule-metrics.ts";
 import { StallWatch, TICK_MS } from "../observing/stall-watch.ts";
-import { summaryOf } from "../observing/status-summary.ts";
 import type { TraceFile } from "../observing/trace-file.ts";
-import { callMetrics, lockMetrics } from "../observing/work-metrics.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
 import { performance } from "../system/performance.ts";

@@ -9,14 +9,14 @@ import {
   type QueriesOf,
 } from "@holdfast/cluster/internal";
 import type { Member as MemberPort } from "@holdfast/member/internal";
+import type { Logger } from "../basics/logger.ts";
+import type { Announcer } from "../host/announcer.ts";
 import type { Inspector } from "../inspect/inspector.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
-import type { Logger } from "../observing/logger.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { checkObject } from "../settings/check-options.ts";
-import type { Announcer } from "../sharing/announcer.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 import type { Fronts } from "./fronts.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
 import type { ClusterMembers } from "./members.ts";

@@ -1,7 +1,7 @@
 /** Connects to an address whose host may be a name, and knows what DNS has to do with a failure. */
 
 import type { LookupFunction, Socket } from "node:net";
-import type { Address } from "./address.ts";
+import type { Address } from "../basics/address.ts";
 import { Resolver, unanswered } from "./resolver.ts";
 import { reasonOf, type Transport } from "./transport.ts";
 

@@ -1,8 +1,8 @@
 /** Binds a server socket and reports its address. */
 
 import type { Server } from "node:net";
-import { type Address, formatAddress } from "./address.ts";
-import { AddressError, AddressInUseError } from "./errors.ts";
+import { type Address, formatAddress } from "../basics/address.ts";
+import { AddressError, AddressInUseError } from "../basics/network-errors.ts";
 import { lookupFault } from "./resolver.ts";
 
 /**

@@ -3,8 +3,8 @@
  * the last addresses: those may belong to other deployments by now.
  */
 
+import { formatAddress, parseAddress } from "../basics/address.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
-import { formatAddress, parseAddress } from "./address.ts";
 import { lookupFault, NO_SUCH_NAME, systemLookup, unanswered } from "./resolver.ts";
 
 /** Time for a resolver to try several servers. */

@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane } from "@holdfast/replica";
-import { type Address, formatAddress } from "./address.ts";
+import { type Address, formatAddress } from "../basics/address.ts";
 import type { Incoming } from "./incoming.ts";
 import type { LaneStats, OutgoingLane } from "./outgoing.ts";
 

@@ -1,9 +1,9 @@
-/** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
+/** How connections are made, and why they fail. Plain TCP is here, TLS in `tls-transport.ts`. */
 
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
+import type { Address } from "../basics/address.ts";
 import { nextTick } from "../system/timers.ts";
 import { CHAIN_FAULTS } from "../tls/certificate.ts";
-import type { Address } from "./address.ts";
 import type { RejectReason } from "./report.ts";
 
 /** An address, and how to look up its host. */

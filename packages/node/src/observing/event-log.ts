@@ -2,8 +2,8 @@
 
 import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
+import { oneLine } from "../basics/plain-text.ts";
 import { systemClock } from "../system/clock.ts";
-import { oneLine } from "./plain-text.ts";
 
 /** One thing that happened to a member or a client, as data and as a sentence for people. */
 export interface ClusterEvent {

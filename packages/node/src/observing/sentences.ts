@@ -12,8 +12,8 @@ import {
 } from "@holdfast/raft";
 import { membersText } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
+import { oneLine } from "../basics/plain-text.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
-import { oneLine } from "./plain-text.ts";
 
 const STEP_DOWN_REASONS: Record<StepDownReason, string> = {
   "higher-term": "a newer term has begun",

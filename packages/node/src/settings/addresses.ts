@@ -2,7 +2,7 @@
 
 import { addressFlaw, bareAddress } from "@holdfast/member/internal";
 import { NUMBER_LIMIT } from "@holdfast/replica/internal";
-import { itemsIn, shown, trimmed } from "./written.ts";
+import { itemsIn, shown, trimmed } from "../basics/written.ts";
 
 /** Makes the error for a setting. `problem` continues a sentence that starts with its name. */
 export type Refuse = (problem: string) => Error;

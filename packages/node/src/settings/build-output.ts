@@ -5,7 +5,7 @@
 
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { shown } from "./written.ts";
+import { shown } from "../basics/written.ts";
 
 const OF_FRAMEWORKS = [".next", ".nuxt", ".output", ".svelte-kit"];
 /** Other folders have such names too, so a folder counts only beside a `package.json`. */

@@ -5,11 +5,11 @@ import type { NumberOption } from "@holdfast/member/internal";
 import { ConfigError, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica/internal";
+import { parseAddress } from "../basics/address.ts";
+import { isLogger } from "../basics/logger.ts";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
-import { parseAddress } from "../network/address.ts";
-import { isLogger } from "../observing/logger.ts";
+import type { PemFiles, TlsOptions } from "../tls/credentials.ts";
 import { protocolFault, type TlsRules } from "../tls/rules.ts";
-import type { PemFiles, TlsOptions } from "../tls-credentials.ts";
 import { type NodeOptions, OPTIONS, type Taker } from "./node-options.ts";
 
 type TlsName = keyof TlsOptions;

@@ -4,11 +4,11 @@ import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
 import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member/internal";
 import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
-import { standardErrorLog } from "../observing/logger.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
+import { standardErrorLog } from "../basics/logger.ts";
+import { itemsIn, shown, trimmed } from "../basics/written.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 import { addressIn, type Refuse } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
-import { itemsIn, shown, trimmed } from "./written.ts";
 
 const RULE = "must be one DNS name that has an address for each replica, like visits:7101";
 /** Clouds name their hosts like `ip-10-0-1-23`. */

@@ -1,16 +1,16 @@
 /** Options from the environment, so that all members run the same image. */
 
 import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member/internal";
-import { type BackupSetting, backupIn } from "../backups/backup-settings.ts";
+import { standardErrorLog } from "../basics/logger.ts";
+import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import { standardErrorLog } from "../observing/logger.ts";
 import { membersIn } from "./addresses.ts";
+import { type BackupSetting, backupIn } from "./backup-settings.ts";
 import { identityIn } from "./directory-identity.ts";
 import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";
 import { mistakesInNames, mistakesInValues, reportMistakes } from "./mistakes.ts";
 import { hasData } from "./odd-directory.ts";
 import type { Env } from "./variable-names.ts";
-import { lineEndFlaw, pathIn, shown, trimmed } from "./written.ts";
 
 /** What {@link fromEnv} returns. */
 export interface EnvOptions {

@@ -6,10 +6,10 @@
  */
 
 import { existsSync } from "node:fs";
+import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 import { hasData } from "./odd-directory.ts";
 import { type Env, nearestName, unknownVariables, VARIABLE_NAMES } from "./variable-names.ts";
-import { lineEndFlaw, pathIn, shown, trimmed } from "./written.ts";
 
 export interface Mistake {
   /** The setting as it was given, such as `--dir` or `HOLDFAST_DIR`. */

@@ -4,9 +4,9 @@ import { MEMBER_OPTIONS, type NumberOption } from "@holdfast/member/internal";
 import { DEFAULTS, type NodeId, type RaftConfig, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaOptions } from "@holdfast/replica";
 import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
+import type { Logger } from "../basics/logger.ts";
 import type { NetworkReport } from "../network/report.ts";
-import type { Logger } from "../observing/logger.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 
 /** Like `Partial`, but a field may also be undefined under `exactOptionalPropertyTypes`. */
 export type Optional<T> = { [Name in keyof T]?: T[Name] | undefined };

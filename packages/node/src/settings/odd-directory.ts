@@ -6,9 +6,9 @@
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
+import { type Logger, writeLog } from "../basics/logger.ts";
+import { lineEndFlaw, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import { type Logger, writeLog } from "../observing/logger.ts";
-import { lineEndFlaw, shown, trimmed } from "./written.ts";
 
 const ODD = `[\\s\\p{Cf}"'“”‘’]`;
 const ODD_START = new RegExp(`^${ODD}+`, "u");

@@ -6,7 +6,7 @@
 
 import { realpathSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, sep } from "node:path";
-import { shown } from "./written.ts";
+import { shown } from "../basics/written.ts";
 
 const OF_RELEASES = /^(releases?|deploy(ment)?s)$/i;
 /** A word of the name is a number, a date, a version or a commit. `web3-api` has none. */

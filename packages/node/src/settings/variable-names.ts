@@ -1,6 +1,6 @@
 /** Tells Holdfast's variables from misspelled ones, and from those that a platform sets. */
 
-import { trimmed } from "./written.ts";
+import { trimmed } from "../basics/written.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
 

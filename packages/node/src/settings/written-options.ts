@@ -1,7 +1,7 @@
 /** Trims options like flags and variables, which is where they often come from. */
 
 import { bareAddress } from "@holdfast/member/internal";
-import { pathIn } from "./written.ts";
+import { pathIn } from "../basics/written.ts";
 
 const ADDRESSES = ["listen", "peers", "members"];
 

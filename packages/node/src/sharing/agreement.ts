@@ -1,12 +1,12 @@
 /** Any worker may run the member next, so all must describe the same member in their options. */
 
 import { DRAWN_MIN } from "@holdfast/member/internal";
+import { shown } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
+import type { MemberNotice } from "../host/notices.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
 import type { OpenOptions } from "../open.ts";
 import { identityIn } from "../settings/directory-identity.ts";
-import { shown } from "../settings/written.ts";
-import type { MemberNotice } from "./notices.ts";
 
 type Settings = Pick<
   OpenOptions<never, never, never>,

@@ -4,12 +4,12 @@
  */
 
 import type { Dialer } from "@holdfast/cluster/internal";
-import { ClientDialer } from "../clients/client-lane.ts";
-import type { Detour } from "../clients/detour.ts";
+import { dialHost } from "../host/host-socket.ts";
+import { type MemberNotice, type Notice, readMessages, writeMessage } from "../host/notices.ts";
+import { ClientDialer } from "../network/client-lane.ts";
+import type { Detour } from "../network/detour.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { Transport } from "../network/transport.ts";
-import { dialHost } from "./host-socket.ts";
-import { type MemberNotice, type Notice, readMessages, writeMessage } from "./notices.ts";
 
 export class DirectoryDialer {
   readonly dir: string;

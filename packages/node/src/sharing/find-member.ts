@@ -1,11 +1,11 @@
 /** Asks a data directory where its member listens, for the command line. */
 
-import { DETOURS } from "../clients/detour.ts";
+import { dialHost } from "../host/host-socket.ts";
+import { type MemberNotice, type Notice, readMessages, writeMessage } from "../host/notices.ts";
+import { DETOURS } from "../network/detour.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { throughDirectory } from "./directory-dialer.ts";
-import { dialHost } from "./host-socket.ts";
 import { HostWatch } from "./host-watch.ts";
-import { type MemberNotice, type Notice, readMessages, writeMessage } from "./notices.ts";
 
 /**
  * Waits up to `timeoutMs` for a member that is starting. Resolves with undefined if none answers.

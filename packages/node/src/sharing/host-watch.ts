@@ -9,9 +9,9 @@ import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { userOf } from "../disk/directory-lock.ts";
+import { dialHost } from "../host/host-socket.ts";
+import { type Hello, type Notice, readMessages, writeMessage } from "../host/notices.ts";
 import { backgroundClock } from "../system/clock.ts";
-import { dialHost } from "./host-socket.ts";
-import { type Hello, type Notice, readMessages, writeMessage } from "./notices.ts";
 
 export interface HostEvents {
   readonly hello: () => Hello;

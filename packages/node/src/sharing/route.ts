@@ -2,11 +2,11 @@
 
 import type { ClientPort, StandIn } from "@holdfast/cluster/internal";
 import { openBackgroundPort } from "../clients/stand-in.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
+import type { MemberNotice } from "../host/notices.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 import type { OtherMembers } from "./agreement.ts";
 import { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
-import type { MemberNotice } from "./notices.ts";
 
 export class Route {
   /** Undefined while the directory has no member that serves clients. */

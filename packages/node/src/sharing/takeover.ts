@@ -11,10 +11,10 @@ import type { Clock } from "@holdfast/replica";
 import { backoffMs, isError } from "@holdfast/replica/internal";
 import { isOutOfReach } from "../disk/directory-lock.ts";
 import { isDenied } from "../disk/permissions.ts";
+import type { Notice } from "../host/notices.ts";
 import { type Member, type MemberParts, RunningMember } from "../member/running-member.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
-import type { Notice } from "./notices.ts";
 
 type Hosted = Pick<Member, "close" | "metrics">;
 

@@ -1,10 +1,10 @@
 /** What a worker says about a member that serves it, but not as its program expects. */
 
 import type { ClientLog } from "../clients/client-log.ts";
+import { BlockedHost } from "../host/blocked-host.ts";
+import type { FailureReport } from "../host/failures.ts";
+import type { MemberNotice, Notice } from "../host/notices.ts";
 import { performance } from "../system/performance.ts";
-import { BlockedHost } from "./blocked-host.ts";
-import type { FailureReport } from "./failures.ts";
-import type { MemberNotice, Notice } from "./notices.ts";
 
 const REPEAT_MS = 3_600_000;
 

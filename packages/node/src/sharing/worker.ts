@@ -12,23 +12,23 @@ import {
   settles,
 } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
+import { shown } from "../basics/written.ts";
 import type { ClientLog } from "../clients/client-log.ts";
 import { otherOwnerOf } from "../disk/data-owner.ts";
 import { NodeConfigError } from "../errors.ts";
+import { BLOCKED_REMEDY } from "../host/blocked-host.ts";
+import { WorkerFailures } from "../host/failures.ts";
+import type { Hello, MemberNotice, Notice } from "../host/notices.ts";
+import { isService } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
 import { type Opener, type OpenOptions, openAs } from "../open.ts";
-import { shown } from "../settings/written.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
 import { disagreement, idToOpenWith, othersOf } from "./agreement.ts";
-import { BLOCKED_REMEDY } from "./blocked-host.ts";
 import type { DirectoryDialer } from "./directory-dialer.ts";
-import { WorkerFailures } from "./failures.ts";
 import { HostWatch } from "./host-watch.ts";
-import type { Hello, MemberNotice, Notice } from "./notices.ts";
 import { Route } from "./route.ts";
-import { isService } from "./side-program.ts";
 import { Takeover } from "./takeover.ts";
 import { WorkerWarnings } from "./worker-warnings.ts";
 

@@ -5,9 +5,9 @@ import { tracingChannel } from "node:diagnostics_channel";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster/internal";
-import { usableBytes } from "../member/memory.ts";
 import { systemClock } from "./clock.ts";
 import { contexts } from "./contexts.ts";
+import { usableBytes } from "./memory.ts";
 
 /** They share one listener, because Node warns of more than ten. */
 const exitHooks = new Set<() => void>();

@@ -8,7 +8,7 @@ import {
   type Server,
   type TlsOptions,
 } from "node:tls";
-import { TlsError } from "../network/errors.ts";
+import { TlsError } from "../basics/network-errors.ts";
 import { certificatesIn, isSelfIssued } from "./chain.ts";
 
 /** The supported versions of Node that lack `allowPartialTrustChain`. */

@@ -7,7 +7,7 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { TlsError } from "../network/errors.ts";
+import { TlsError } from "../basics/network-errors.ts";
 import {
   type Authority,
   authorityOf,

@@ -3,8 +3,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@holdfast/replica/internal";
-import { TlsError } from "../network/errors.ts";
-import { pathIn } from "../settings/written.ts";
+import { TlsError } from "../basics/network-errors.ts";
+import { pathIn } from "../basics/written.ts";
 import { nextTurn } from "../system/timers.ts";
 import { type Block, blocksIn, blocksInSteps, Unreadable } from "./blocks.ts";
 import { pemText } from "./chain.ts";

@@ -1,11 +1,11 @@
 /** Requests of operators to one node: the same on the command line and between nodes. */
 
 import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster/internal";
-import { PLAIN_TCP, type Transport } from "../network/transport.ts";
 import { systemClock } from "../system/clock.ts";
-import { openTls } from "../tls/open-tls.ts";
-import type { TlsOptions } from "../tls-credentials.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
 import { ClientDialer } from "./client-lane.ts";
+import { openTls } from "./open-tls.ts";
+import { PLAIN_TCP, type Transport } from "./transport.ts";
 
 /** Sends one request to the node at `host:port`. Rejects with `CallError` or `TlsError`. */
 export async function callAt(

@@ -2,8 +2,8 @@
 
 import { Hash } from "@holdfast/cluster/internal";
 import { shortText } from "../inspect/outline.ts";
-import { familyText, type Sample } from "./exposition.ts";
-import type { ShownSchedule } from "./shown-schedule.ts";
+import { familyText, type Sample } from "../observing/exposition.ts";
+import type { ShownSchedule } from "../observing/shown-schedule.ts";
 
 type Metric = readonly [help: string, read: (one: ShownSchedule) => number | undefined];
 

@@ -3,8 +3,8 @@
 import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { quotaBytesFor } from "@holdfast/member/internal";
-import { cgroupMemoryBytes } from "../system/cgroup.ts";
-import { reservedCodeBytes, softLimit } from "../system/soft-limit.ts";
+import { cgroupMemoryBytes } from "./cgroup.ts";
+import { reservedCodeBytes, softLimit } from "./soft-limit.ts";
 
 /** V8 collects at the latest halfway to its limit, so garbage alone doesn't get this far. */
 const HEAP_WARNING_SHARE = 0.75;

@@ -2,13 +2,13 @@
 
 import type { Socket } from "node:net";
 import { connect, type Server, type TLSSocket } from "node:tls";
-import { formatRemote } from "../network/address.ts";
-import type { Reporter } from "../network/report.ts";
-import type { Acceptance, MemberCheck, Target, Transport } from "../network/transport.ts";
-import { type Credentials, makeCredentials, type TlsOptions } from "../tls-credentials.ts";
-import { clientFault, nameFault, namesHost, serverNameOf } from "./certificate.ts";
-import { allowsServer, chainOf, fromDer, presentedBy } from "./chain.ts";
-import { WatchedTls } from "./watched-tls.ts";
+import { formatRemote } from "../basics/address.ts";
+import { clientFault, nameFault, namesHost, serverNameOf } from "../tls/certificate.ts";
+import { allowsServer, chainOf, fromDer, presentedBy } from "../tls/chain.ts";
+import { type Credentials, makeCredentials, type TlsOptions } from "../tls/credentials.ts";
+import { WatchedTls } from "../tls/watched-tls.ts";
+import type { Reporter } from "./report.ts";
+import type { Acceptance, MemberCheck, Target, Transport } from "./transport.ts";
 
 /** The first byte of each TLS connection: a record with a handshake message. */
 const TLS_HANDSHAKE = 0x16;

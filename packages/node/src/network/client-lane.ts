@@ -14,15 +14,15 @@ import {
   useNativeCrc32,
   writeFrame,
 } from "@holdfast/replica/internal";
-import { parseAddress } from "../network/address.ts";
-import { Dial } from "../network/dial.ts";
-import { endSocket } from "../network/end.ts";
-import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
-import { type MemberCheck, overSocket, type Transport } from "../network/transport.ts";
+import { parseAddress } from "../basics/address.ts";
 import { performance } from "../system/performance.ts";
 import { setImmediate } from "../system/timers.ts";
 import { commonNameOf } from "../tls/certificate.ts";
 import { DETOURS, type Detour, dialAfter } from "./detour.ts";
+import { Dial } from "./dial.ts";
+import { endSocket } from "./end.ts";
+import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
+import { type MemberCheck, overSocket, type Transport } from "./transport.ts";
 
 /** Largest packet, in either direction. */
 const PACKET_BYTES_MAX = 17 << 20;

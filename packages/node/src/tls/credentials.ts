@@ -11,7 +11,7 @@ import {
 } from "node:tls";
 import { assert } from "@holdfast/raft/internal";
 import { messageOf } from "@holdfast/replica/internal";
-import { TlsError } from "./network/errors.ts";
+import { TlsError } from "../basics/network-errors.ts";
 import {
   chainFault,
   clientFault,
@@ -19,10 +19,10 @@ import {
   nameFault,
   namesHost,
   serverFault,
-} from "./tls/certificate.ts";
-import { certificatesIn, chainOf, endOf, inOrder, isForServers, type Link } from "./tls/chain.ts";
-import { serverWith, trustIn } from "./tls/context.ts";
-import { protocolOf, type TlsRules } from "./tls/rules.ts";
+} from "./certificate.ts";
+import { certificatesIn, chainOf, endOf, inOrder, isForServers, type Link } from "./chain.ts";
+import { serverWith, trustIn } from "./context.ts";
+import { protocolOf, type TlsRules } from "./rules.ts";
 import {
   certificatesOf,
   pairOf,
@@ -30,7 +30,7 @@ import {
   readBytes,
   type TlsFile,
   unusedListIn,
-} from "./tls/tls-file.ts";
+} from "./tls-file.ts";
 
 /**
  * With all groups, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. In TLS 1.2, the

@@ -1,9 +1,9 @@
 /** The status that `holdfast status` shows, served on the peer port and over HTTP. */
 
 import type { MemberInfo } from "@holdfast/member/internal";
-import type { LogPage, StatusPage } from "../inspect/status-page.ts";
-import type { NodeStatus } from "./node-status.ts";
-import { sentence } from "./sentences.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
+import { sentence } from "../observing/sentences.ts";
+import type { LogPage, StatusPage } from "./status-page.ts";
 
 /** The part of `GET /status` that a node has even without a store. */
 export interface StatusSummary extends Omit<StatusPage, "log" | "store" | "peers" | "commits"> {

@@ -6,9 +6,9 @@
 import { CONDITIONS, isDifference } from "@holdfast/member/internal";
 import type { Index } from "@holdfast/raft";
 import type { ApplicationHost } from "../member/application-host.ts";
-import { familyText, type MetricType, type Sample } from "./exposition.ts";
-import type { NodeMetrics } from "./node-metrics.ts";
-import type { NodeStatus } from "./node-status.ts";
+import { familyText, type MetricType, type Sample } from "../observing/exposition.ts";
+import type { NodeMetrics } from "../observing/node-metrics.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
 
 export interface MetricsSource {
   readonly status: NodeStatus;

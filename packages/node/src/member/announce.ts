@@ -1,12 +1,12 @@
 /** What a running member says about itself at the socket in its directory. */
 
 import { assert } from "@holdfast/raft/internal";
+import { writeLog } from "../basics/logger.ts";
 import { DirectoryInUseError, userOf } from "../disk/directory-lock.ts";
-import { type MemberParts, RunningMember } from "../member/running-member.ts";
-import { writeLog } from "../observing/logger.ts";
-import { BlockedHost } from "./blocked-host.ts";
-import { isHostWorker } from "./host-socket.ts";
-import type { MemberNotice } from "./notices.ts";
+import { BlockedHost } from "../host/blocked-host.ts";
+import { isHostWorker } from "../host/host-socket.ts";
+import type { MemberNotice } from "../host/notices.ts";
+import { type MemberParts, RunningMember } from "./running-member.ts";
 
 const WORKERS_REMEDY =
   "workers of share have the directory, and stopping one only passes it to the next; call share " +

@@ -2,7 +2,7 @@
 
 import type { FailureCounts } from "@holdfast/cluster/internal";
 import type { LockCounts } from "../inspect/lock-monitor.ts";
-import { familyText, type Sample } from "./exposition.ts";
+import { familyText, type Sample } from "../observing/exposition.ts";
 
 /** Programs have any number of locks, so a label for each name would flood Prometheus. */
 export function lockMetrics({ held, waiters, longestWaitMs, lostLeases }: LockCounts): string {

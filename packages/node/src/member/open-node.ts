@@ -6,28 +6,28 @@ import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
-import { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
-import { ignoreInProject } from "./disk/git-ignore.ts";
-import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
-import { NodeConfigError } from "./errors.ts";
-import { HoldfastNode, type NodeParts } from "./member/holdfast-node.ts";
-import { logMemoryBytes } from "./member/memory.ts";
-import { numberedEvent } from "./member/numbers.ts";
-import { peerAccess } from "./member/peer-access.ts";
-import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
-import { standardErrorLog } from "./observing/logger.ts";
-import { NodeLog } from "./observing/node-log.ts";
-import { NodeMetrics } from "./observing/node-metrics.ts";
-import type { TracedNode } from "./observing/trace-node.ts";
-import { buildOutputWarning } from "./settings/build-output.ts";
-import { checkOptions, numbersFor } from "./settings/check-options.ts";
-import type { NodeOptions } from "./settings/node-options.ts";
-import { checkDirectoryName } from "./settings/odd-directory.ts";
-import { readOptions } from "./settings/written-options.ts";
-import { systemClock } from "./system/clock.ts";
-import { contexts } from "./system/contexts.ts";
-import { performance } from "./system/performance.ts";
-import { requireRealTimers, setImmediate } from "./system/timers.ts";
+import { standardErrorLog } from "../basics/logger.ts";
+import { type DirectoryDisk, openDirectoryDisk } from "../disk/disk.ts";
+import { ignoreInProject } from "../disk/git-ignore.ts";
+import { namingOwner, openDirectoryWarning } from "../disk/permissions.ts";
+import { NodeConfigError } from "../errors.ts";
+import { openTcpNetwork, type TcpNetwork } from "../network/network.ts";
+import { NodeLog } from "../observing/node-log.ts";
+import { NodeMetrics } from "../observing/node-metrics.ts";
+import type { TracedNode } from "../observing/trace-node.ts";
+import { buildOutputWarning } from "../settings/build-output.ts";
+import { checkOptions, numbersFor } from "../settings/check-options.ts";
+import type { NodeOptions } from "../settings/node-options.ts";
+import { checkDirectoryName } from "../settings/odd-directory.ts";
+import { readOptions } from "../settings/written-options.ts";
+import { systemClock } from "../system/clock.ts";
+import { contexts } from "../system/contexts.ts";
+import { logMemoryBytes } from "../system/memory.ts";
+import { performance } from "../system/performance.ts";
+import { requireRealTimers, setImmediate } from "../system/timers.ts";
+import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
+import { numberedEvent } from "./numbers.ts";
+import { peerAccess } from "./peer-access.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
 const FRAME_OVERHEAD_BYTES = 1 << 20;
@@ -96,7 +96,7 @@ export async function openParts<R, M extends Machine<R>>(
     log.directory("build-output", buildOutputWarning(disk.dir));
     // Loaded only if needed, so that nodes start faster.
     if (settings.trace !== undefined) {
-      const { openTrace } = await import("./observing/trace-node.ts");
+      const { openTrace } = await import("../observing/trace-node.ts");
       trace = await openTrace(settings.trace, config);
     }
     network = await listen(settings, config, log);

@@ -2,9 +2,9 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import type { BackupOptions } from "@holdfast/member/internal";
+import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import { checkObject, need } from "../settings/check-options.ts";
-import { lineEndFlaw, pathIn, shown, trimmed } from "../settings/written.ts";
+import { checkObject, need } from "./check-options.ts";
 
 /** A setting as text, if it is given, and what its user calls it. */
 export type BackupSetting = readonly [source: string, text: string | undefined];
