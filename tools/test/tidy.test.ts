@@ -10,6 +10,20 @@ const NODE = "packages/node/src/disk.ts";
 const TEST = "packages/raft/test/log.test.ts";
 const ASSEMBLY = "packages/member/src/create-member.ts";
 const ATTACH = "  machine.attach({\n    replica,\n    wake: () =>\n      upkeep.wake(),\n  });\n";
+const DRIVER = "packages/replica/src/driver/driver.ts";
+const WAL = `export interface Watcher {
+  opened(): void;
+}
+export class Wal {
+  bytes: number = 0;
+  onFull: () => void = () => {};
+  onSync: (() => void) | undefined;
+  watcher: Watcher | undefined;
+  economize(coveredTo: () => number): void {
+    this.#coveredTo = coveredTo;
+  }
+}
+`;
 const LINK = "  health.backups = backups;\n";
 
 /** A small project without problems. */
@@ -19,6 +33,11 @@ const CLEAN: Readonly<Record<string, string>> = {
     "raftLayers": [["entry"], ["log"]],
     "replicaFloors": [["ports.ts", "store"], ["driver"]],
     "replicaUpwardImports": { "ports.ts -> store/wal.ts": "A reason." },
+    "replicaUpwardLinks": { "wal.onFull -> driver/driver.ts": "A reason." },
+    "clusterFloors": [["waiting"], ["client", "handle"]],
+    "clusterUpwardImports": { "client/calls.ts -> handle/kv.ts": "A reason." },
+    "nodeFloors": [["disk.ts", "system"], ["host"], ["sharing"]],
+    "nodeUpwardImports": { "host/notices.ts -> sharing/worker.ts": "A reason." },
     "memberUpwardLinks": { "health.backups -> a.ts": "A reason.", "machine.attach.wake -> b.ts": "A reason." },
     "memberFloors": [["state"], ["calls", "store", "create-member.ts"]],
     "memberUpwardImports": { "state/part.ts -> store/quota.ts": "A reason." }
@@ -33,6 +52,10 @@ const CLEAN: Readonly<Record<string, string>> = {
   [NODE]: HEADER,
   "packages/member/src/state/part.ts": `${HEADER}import { a } from "../store/quota.ts";\n`,
   "packages/replica/src/ports.ts": `${HEADER}import type { A } from "./store/wal.ts";\n`,
+  "packages/replica/src/store/wal.ts": HEADER + WAL,
+  [DRIVER]: `${HEADER}wal.onFull = () => stop();\n`,
+  "packages/cluster/src/client/calls.ts": `${HEADER}import { a } from "../handle/kv.ts";\n`,
+  "packages/node/src/host/notices.ts": `${HEADER}import { a } from "../sharing/worker.ts";\n`,
   [ASSEMBLY]: HEADER + ATTACH + LINK,
   "packages/node/test/disk.test.ts": HEADER,
 };
@@ -73,8 +96,8 @@ describe("tidy", () => {
   });
 
   test("tidy fails if there are too few source files, or none for a rule", () => {
-    assert.deepEqual(check({}, 8), []);
-    assert.deepEqual(check({}, 9), ["found 8 source files, expected at least 9"]);
+    assert.deepEqual(check({}, 12), []);
+    assert.deepEqual(check({}, 13), ["found 12 source files, expected at least 13"]);
     const noCore = { "packages/raft/src/entry.ts": undefined, [CORE]: undefined };
     assert.deepEqual(check(noCore), ["core-layers covers no file"]);
   });
@@ -137,6 +160,46 @@ describe("tidy", () => {
     assert.match(check({ "packages/replica/src/ports.ts": HEADER }).join(), /is no upward import$/);
   });
 
+  test("replica-links: each callback that a lower floor is given is listed, and nothing else", () => {
+    const withLine = (line: string) => check({ [DRIVER]: `${CLEAN[DRIVER]}${line}\n` }).join();
+    const lacks = (name: string) =>
+      `tools/layers.json:1 replica-links: lacks the upward callback ${name} -> driver/driver.ts`;
+    assert.equal(withLine("store.wal.onSync = wake;"), lacks("wal.onSync"));
+    assert.equal(withLine("this.wal.watcher = this;"), lacks("wal.watcher"));
+    assert.equal(withLine("wal.economize(() => 1);"), lacks("wal.economize"));
+    assert.equal(withLine("wal.bytes = 1;"), "");
+    passes("packages/replica/src/store/a.ts", `${HEADER}wal.onSync = wake;\n`);
+    assert.match(check({ [DRIVER]: HEADER }).join(), /replica-links: lists wal.onFull .* is gone$/);
+  });
+
+  test("cluster-floors, node-floors: an import points down or to the left, except as listed", () => {
+    const importing = (path: string) => `${HEADER}import type { A } from "${path}";\n`;
+    breaks("cluster-floors", "packages/cluster/src/waiting/a.ts", importing("../client/a.ts"));
+    breaks("cluster-floors", "packages/cluster/src/client/a.ts", importing("../handle/kv.ts"));
+    breaks("cluster-floors", "packages/cluster/src/extra.ts", HEADER, 1);
+    passes("packages/cluster/src/handle/a.ts", importing("../client/a.ts"));
+    breaks("node-floors", "packages/node/src/host/a.ts", importing("../sharing/worker.ts"));
+    breaks("node-floors", NODE, `${HEADER}await import("./host/a.ts");\n`);
+    breaks("node-floors", "packages/node/src/extra/a.ts", HEADER, 1);
+    passes("packages/node/src/sharing/a.ts", importing("../host/a.ts"));
+  });
+
+  test("cluster-exceptions, node-exceptions: each has at most four, and each needs a reason", () => {
+    for (const [home, importer] of [
+      ["cluster", "client/calls.ts"],
+      ["node", "host/notices.ts"],
+    ]) {
+      const gone = check({ [`packages/${home}/src/${importer}`]: HEADER });
+      assert.match(gone.join(), /is no upward import$/);
+      const layers = JSON.parse(CLEAN["tools/layers.json"] ?? "");
+      const listed = layers[`${home}UpwardImports`];
+      for (const name of Object.keys(listed)) listed[name] = "";
+      assert.match(check({ "tools/layers.json": JSON.stringify(layers) }).join(), /points upward/);
+      for (const name of [...Object.keys(listed), "a", "b", "c", "d"]) listed[name] = "A reason.";
+      breaks(`${home}-exceptions`, "tools/layers.json", JSON.stringify(layers), 1);
+    }
+  });
+
   test("property-seeds: each run of fast-check has a seed of its own", () => {
     const seeded = "fc.assert(\n  property,\n  { numRuns: 9, seed: 1 },\n);\n";
     passes(TEST, HEADER + seeded);
@@ -165,9 +228,9 @@ describe("tidy", () => {
 
   test("file-name: vague names fail for files, folders and parts of names", () => {
     for (const name of ["utils", "helper", "common", "misc", "disk-utils", "util/disk"]) {
-      breaks("file-name", `packages/node/src/${name}.ts`, HEADER, 1);
+      breaks("file-name", `packages/node/src/system/${name}.ts`, HEADER, 1);
     }
-    passes("packages/node/src/utility-cost.ts", HEADER);
+    passes("packages/node/src/system/utility-cost.ts", HEADER);
   });
 
   test("leftovers: marks for later work fail in every file except the lock file", () => {

@@ -1,11 +1,11 @@
-/** Rules for the floors of the replica and the member, which their READMEs show. */
+/** Rules for the floors of the four large packages, which their READMEs show. */
 
 import { posix } from "node:path";
 import type { ProjectFile } from "../project.ts";
 import { LAYERS_FILE, layersOf } from "./layers.ts";
 import type { Problem, Rule } from "./rule.ts";
 
-type Package = "replica" | "member";
+type Package = "replica" | "cluster" | "member" | "node";
 
 /** A use of a higher floor, named as in the lists of exceptions. */
 interface Upward {
@@ -14,14 +14,25 @@ interface Upward {
 }
 
 const ASSEMBLY = "packages/member/src/create-member.ts";
-const UPWARD_IMPORTS_MAX = 10;
+/** The most exceptions that each package may list. */
+const UPWARD_IMPORTS_MAX: Readonly<Record<Package, number>> = {
+  replica: 10,
+  cluster: 4,
+  member: 10,
+  node: 4,
+};
 
 export const floorRules: readonly Rule[] = [
   floors("replica"),
   exceptions("replica"),
+  replicaLinks(),
+  floors("cluster"),
+  exceptions("cluster"),
   floors("member"),
   exceptions("member"),
   memberLinks(),
+  floors("node"),
+  exceptions("node"),
 ];
 
 function floors(home: Package): Rule {
@@ -52,8 +63,9 @@ function exceptions(home: Package): Rule {
     check({ text }, project): readonly Problem[] {
       const layers = layersOf(project);
       const listed = Object.keys(layers[`${home}UpwardImports`]);
-      if (listed.length > UPWARD_IMPORTS_MAX) {
-        return [{ offset: 0, message: `lists more than ${UPWARD_IMPORTS_MAX} upward imports` }];
+      const max = UPWARD_IMPORTS_MAX[home];
+      if (listed.length > max) {
+        return [{ offset: 0, message: `lists more than ${max} upward imports` }];
       }
       const found = project
         .filter(({ path }) => path.startsWith(sourcesOf(home)))
@@ -86,6 +98,74 @@ function memberLinks(): Rule {
   };
 }
 
+/** Like `memberLinks`, but any file of the replica may install a callback in a lower floor. */
+function replicaLinks(): Rule {
+  const src = sourcesOf("replica");
+  return {
+    id: "replica-links",
+    covers: ({ path }) => path === LAYERS_FILE,
+    check({ text }, project): readonly Problem[] {
+      const { replicaFloors, replicaUpwardLinks } = layersOf(project);
+      const sources = project
+        .filter(({ path }) => path.startsWith(src))
+        .map((file) => ({ path: file.path.slice(src.length), text: file.text }));
+      const found = installedCallbacks(sources, replicaFloors.flat());
+      const unlisted = [...found]
+        .filter((name) => !replicaUpwardLinks[name])
+        .map((name) => ({ offset: 0, message: `lacks the upward callback ${name}` }));
+      const gone = Object.keys(replicaUpwardLinks)
+        .filter((name) => !found.has(name))
+        .map((name) => ({ offset: text.indexOf(name), message: `lists ${name}, which is gone` }));
+      return [...unlisted, ...gone];
+    },
+  };
+}
+
+/** The callbacks that these files install in a lower floor, as "receiver -> installing file". */
+function installedCallbacks(
+  sources: readonly ProjectFile[],
+  order: readonly string[],
+): Set<string> {
+  const slots = sources.flatMap(({ path, text }) =>
+    callbackSlotsIn(text).map((use) => ({ use, rank: rankIn(order, path) })),
+  );
+  return new Set(
+    sources.flatMap(({ path, text }) =>
+      [...text.matchAll(/(\w+)\.((\w+)(?: = |\())/g)]
+        .filter(({ 1: receiver }) => receiver !== "this")
+        .filter(({ 2: use }) =>
+          slots.some((one) => one.use === use && one.rank < rankIn(order, path)),
+        )
+        .map(({ 1: receiver, 3: slot }) => `${receiver}.${slot} -> ${path}`),
+    ),
+  );
+}
+
+/**
+ * Finds the places where a class accepts a callback after its construction. Those are its writable
+ * fields for a function or for an interface with methods, and its methods that store a function.
+ * Returns the text with which each use begins, such as `onSave = ` or `economize(`.
+ */
+function callbackSlotsIn(text: string): readonly string[] {
+  const interfaces = [...text.matchAll(/\binterface (\w+)[^{]*\{\n(.*?)^\}/gms)]
+    .filter(({ 2: body = "" }) => /^ {2}\w+\(|=>/m.test(body))
+    .map(({ 1: name }) => `\\b${name}\\b`);
+  const fields = new RegExp(
+    `^ {2}(\\w+)\\??: .*(?:${["=>", ...interfaces].join("|")}).*(?<!,)$`,
+    "gm",
+  );
+  const setters = /^ {2}(\w+)\((\w+): .*=>.*\{\n +this\.#?\w+ = \2;/gm;
+  return [
+    ...Array.from(text.matchAll(fields), ({ 1: name }) => `${name} = `),
+    ...Array.from(text.matchAll(setters), ({ 1: name }) => `${name}(`),
+  ];
+}
+
+/** The place of a file among the floors, by its path below `src`. */
+function rankIn(order: readonly string[], file: string): number {
+  return order.indexOf(file.split("/")[0] ?? "");
+}
+
 function sourcesOf(home: Package): string {
   return `packages/${home}/src/`;
 }
@@ -96,10 +176,9 @@ function upwardImportsOf(
   order: readonly string[],
 ): readonly Upward[] {
   const file = path.slice(sourcesOf(home).length);
-  const rankOf = (name: string): number => order.indexOf(name.split("/")[0] ?? "");
   return [...text.matchAll(/\b(?:from |import[ (])"(\.[^"]+)"/g)]
     .map(({ 1: relative = "", index }) => ({ to: posix.join(file, "..", relative), offset: index }))
-    .filter(({ to }) => rankOf(to) > rankOf(file))
+    .filter(({ to }) => rankIn(order, to) > rankIn(order, file))
     .map(({ to, offset }) => ({ name: `${file} -> ${to}`, offset }));
 }
 

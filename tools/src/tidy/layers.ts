@@ -17,6 +17,14 @@ export interface Layers {
   readonly replicaFloors: Floors;
   /** Named as "importer -> imported". */
   readonly replicaUpwardImports: Reasons;
+  /** The callbacks that a lower floor keeps, named as "receiver -> file that installs it". */
+  readonly replicaUpwardLinks: Reasons;
+  readonly clusterFloors: Floors;
+  /** Named as "importer -> imported". */
+  readonly clusterUpwardImports: Reasons;
+  readonly nodeFloors: Floors;
+  /** Named as "importer -> imported". */
+  readonly nodeUpwardImports: Reasons;
   readonly memberFloors: Floors;
   /** Named as "importer -> imported". */
   readonly memberUpwardImports: Reasons;
