@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CallError, callMember, type Dialer, encodePacket } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
+import { joinedId } from "@holdfast/replica/internal";
 import { Membership, type MembershipParts } from "../src/membership/membership.ts";
 
 const nodes = [1, 2, 3].map((id) => ({ id, storeId: id, name: `n${id}`, address: `host${id}:1` }));
@@ -87,6 +88,30 @@ test("a change that the next leader has replaced in the log is requested again",
   Object.assign(status, { role: "leader", leader: 3 });
   await membership.change(ADD);
   assert.deepEqual(called, ["host2:1 add"]);
+});
+
+test("a replacement in doubt is requested again only while the old directory is the member", async () => {
+  const id = joinedId(1, 2 ** 40);
+  const next = { id, storeId: 2 ** 40, name: "n1", address: "host1:1" };
+  const replaced = { ...THREE, voters: [2, 3, id], nodes: [...nodes.slice(1), next] };
+  for (const members of [THREE, replaced]) {
+    const { membership, replica, status, called } = scene({
+      request() {
+        Object.assign(status, { role: "follower", leader: 2, term: 5 });
+        return { ok: true, last: 100, term: 4 };
+      },
+      // Only now does this node learn what the next leader has done.
+      async read(look: () => unknown) {
+        replica.members = members;
+        return look();
+      },
+    });
+    Object.assign(status, { role: "leader", leader: 3 });
+    const change = membership.change({ do: "replace", id: 1 });
+    if (members === THREE) await change;
+    else await assert.rejects(change, { message: /unknown: member 1 has changed meanwhile/ });
+    assert.deepEqual(called, members === THREE ? ["host2:1 replace"] : []);
+  }
 });
 
 test("a change that the leader took before it lost its majority isn't called undone", async () => {

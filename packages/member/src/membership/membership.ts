@@ -24,6 +24,7 @@ import {
   type MemberInfo,
   numbered,
   partOf,
+  recordOf,
   requestOf,
   takenAddress,
   unconfirmedRest,
@@ -296,11 +297,14 @@ export class Membership {
     const deadline = new Deadline(this.#parts.clock, { timeoutMs: WAIT_MS_MAX });
     // An earlier attempt may still take effect, or be the reason why a later one is refused.
     let isOpen = false;
+    const target = change.do === "replace" ? recordOf(this.#replica.members, change.id) : undefined;
     const backoff = new Backoff(this.#parts.clock, RETRY_MS, RETRY_MS_MAX);
     try {
       for (;;) {
+        const obstacle =
+          isOpen && target ? await this.#checkTarget(target.id, deadline) : undefined;
         check?.();
-        const failure = await this.#attempt(change, check);
+        const failure = obstacle ?? (await this.#attempt(change, check));
         if (failure === undefined) return;
         isOpen ||= isInDoubt(failure);
         const pauseMs = Math.min(backoff.next(), deadline.timeoutMs);
@@ -309,6 +313,20 @@ export class Membership {
     } catch (error) {
       throw isOpen || isInDoubt(error) ? unknownOutcome(error as Error) : error;
     }
+  }
+
+  /**
+   * Throws if another directory has taken the place of `target`. An earlier attempt to replace it
+   * may have let that directory in, and a further attempt would lock the new directory out. This
+   * node may be behind, so it catches up first. Resolves with the failure if it can't.
+   */
+  async #checkTarget(target: NodeId, { timeoutMs }: Deadline): Promise<Error | undefined> {
+    const number = numberOf(target);
+    const isSame = await this.#replica
+      .read(() => recordOf(this.#replica.members, number)?.id === target, { timeoutMs })
+      .catch(() => undefined);
+    if (isSame === false) throw new Error(`member ${number} has changed meanwhile`);
+    return isSame && !this.#isClosed ? undefined : notYet("no-leader", "there is no leader");
   }
 
   /** Resolves with the failure if it is retryable. */
