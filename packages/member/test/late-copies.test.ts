@@ -1,4 +1,4 @@
-/** What an outage or a restart leaves behind must not mislead the comparing and copying of states. */
+/** Comparing and copying states after an outage or a restart that comes at a bad moment. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -77,4 +77,20 @@ test("application-15 a repaired member doesn't repeat a result that its wrong st
     stage.isOpen = true;
 
     await assert.rejects(call, { name: "Unknown" });
+  }));
+
+test("application-10 a former leader compares its state at once, although it has lost many entries", () =>
+  withMembers(async (stage) => {
+    const [leader] = await banks(stage);
+    stage.network.isolate(idOf(leader));
+    const entry = leader.parts.call({ name: "deposit", input: 1, date: 0, version: 1 });
+    for (let nth = 0; nth < 200; nth++) leader.replica.propose(entry).catch(() => {});
+    await stage.clock.sleep(4000);
+    await stage.kill(idOf(leader));
+    stage.network.heal();
+
+    const back = await stage.start(idOf(leader), bank);
+    await stage.clock.sleep(5000);
+
+    assert.deepEqual([back.state.euros, back.parts.problems], [10, []]);
   }));

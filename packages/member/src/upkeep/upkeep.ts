@@ -155,6 +155,9 @@ export class Upkeep {
     const untouched = PARTS.filter((part) => !hasHistory[part]);
     this.#writer.self = id;
     this.#replayedUpTo = agreement.record.ranAt;
+    // The log may have ended with entries that a leader has replaced since. No earlier process has
+    // applied an entry after `readIndex`, so the checks from there on are new.
+    digests.liveAfter = Math.min(digests.liveAfter, readIndex);
     this.repairs.start(id);
     lineage.start(id, untouched);
     this.#compareReplay();
