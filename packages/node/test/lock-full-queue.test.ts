@@ -55,6 +55,7 @@ async function assertFree(dir: string): Promise<void> {
   assert.equal(await holderOf(dir), undefined);
   const claim = await claimDirectory(dir);
   assert.ok(claim.kind === "held");
+  claim.sweep();
   await claim.release();
   assert.deepEqual(readdirSync(dir), []);
 }

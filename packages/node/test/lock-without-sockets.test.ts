@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -10,6 +10,7 @@ import { eventually, type Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { openDiskOn } from "../src/disk/disk.ts";
 import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
+import { bootId, placeOf } from "../src/disk/place.ts";
 import { moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
 
@@ -122,6 +123,20 @@ test("the mark of a crash in the same container is removed unwatched", onLinux, 
   await beating.prints(/undefined/);
   await using next = await open({ dir, log: NO_LOG });
   assert.equal((await next.kv.get("first", PATIENT))?.value, "1");
+});
+
+test("a live mark of release 0.9 stays, even in the same container", onLinux, async (t) => {
+  const dir = freshDir(t);
+  // Its process has another version of Node, so it owns another form of the directory's name.
+  const scope = placeOf(dir, `${bootId()} ${readlinkSync("/proc/self/ns/net")}`);
+  const path = join(dir, `holdfast.lock.mark.${Date.now() - 1}.00000000.1.host.${scope}`);
+  writeFileSync(path, "");
+  const timer = setInterval(() => writeFileSync(path, String(Date.now())), 20);
+  const opening = open({ dir, log: NO_LOG }).then((member) => member.close());
+  await assert.rejects(
+    opening.finally(() => clearInterval(timer)),
+    { code: "DIR_IN_USE" },
+  );
 });
 
 test("an idle member notices that its mark is gone", onLinux, async (t) => {

@@ -128,14 +128,24 @@ export const UNSIMULATED_LIMITS = {
   },
   "write-after-suspension": {
     condition:
-      "there are no Unix sockets, and a container is suspended between the check of its mark and a write until another has taken over",
+      "containers share no Unix sockets, and one is suspended between the check of its mark and a write until another has taken over",
     page: "reference/failures.md",
     sentence: "If it was suspended just before a write, that one write can still damage the log.",
   },
-  "unmarked-older-container": {
-    condition: "there are no Unix sockets, and one of two containers runs version 0.8 or older",
+  "read-after-suspension": {
+    condition: "containers share no Unix sockets, and one resumes after another has taken over",
     page: "reference/failures.md",
-    sentence: "This protection needs 0.9 in both containers.",
+    sentence: "may first answer a read from its stale state",
+  },
+  "unmarked-older-container": {
+    condition: "containers share no Unix sockets, and one of them runs a version without marks",
+    page: "reference/failures.md",
+    sentence: "This protection needs 0.9 in both containers, and 0.10 under gVisor.",
+  },
+  "virtual-machines-on-one-volume": {
+    condition: "two containers have a kernel each, and share a volume that isn't 9p, as with Kata",
+    page: "reference/failures.md",
+    sentence: "Kata containers aren't protected, so never start two of them on one directory.",
   },
   "job-beside-member": {
     condition: "no other worker accepts a run, or the attempt before it has failed",
@@ -146,7 +156,7 @@ export const UNSIMULATED_LIMITS = {
     condition:
       "one process has Unix sockets in a directory, and a container on the same folder hasn't",
     page: "reference/failures.md",
-    sentence: "A container without sockets also misses a member outside it whose mount has them.",
+    sentence: "Such a container also misses a member outside it whose mount has sockets.",
   },
   "paused-worker-keeps-run": {
     condition: "a worker is paused amid a run that the worker with the member has left to it",

@@ -37,6 +37,8 @@ export const LOCK_PREFIX = "holdfast.lock";
 const CLAIM_PREFIX = `${LOCK_PREFIX}.`;
 /** Prefix of the files of workers, which outlast each holder of the directory. */
 export const WORKER_PREFIX: string = `${LOCK_PREFIX}.worker-`;
+/** Prefix of marks, which are alive or dead by other rules. See `directory-marks.ts`. */
+export const MARK_PREFIX: string = `${LOCK_PREFIX}.mark.`;
 
 /** Errors from binding to a path on a file system without sockets. */
 const NO_SOCKETS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EINVAL"];
@@ -50,8 +52,18 @@ const GIVE_UP_MS = 1000;
 /** The holder of a directory whose claim can't be found or read. */
 export const UNKNOWN_HOLDER = "another process";
 
+export interface HeldClaim {
+  readonly kind: "held";
+  readonly signature: string;
+  /** The signatures of the other claims in the directory, none of which accepts connections. */
+  readonly dead: readonly string[];
+  /** Removes what earlier holders have left. Call it once this process has the whole lock. */
+  readonly sweep: () => void;
+  readonly release: () => Promise<void>;
+}
+
 export type Claim =
-  | { readonly kind: "held"; readonly release: () => Promise<void> }
+  | HeldClaim
   | { readonly kind: "refused"; readonly holder: string }
   /** Processes can't see each other's claims here. */
   | { readonly kind: "no-sockets" };
@@ -77,8 +89,7 @@ export async function claimDirectory(
   const short = shorten(dir);
   let claim: Claim | undefined;
   try {
-    claim = (await publish(server, dir, short, name)) ?? (await contend(dir, short, name));
-    claim ??= { kind: "held", release };
+    claim = (await publish(server, dir, short, name)) ?? (await contend(dir, short, name, release));
     return claim;
   } finally {
     if (claim?.kind !== "held") await release();
@@ -157,23 +168,29 @@ export async function publish(
   return (await accepts(join(short.path, name))) ? undefined : { kind: "no-sockets" };
 }
 
-/**
- * Returns undefined if no other process claims the directory. Removes the claims of killed
- * processes.
- */
-async function contend(dir: string, short: ShortPath, mine: string): Promise<Claim | undefined> {
-  for (const name of claimsIn(dir)) {
-    if (name === mine) continue;
+/** The published claim `mine` is held if no other process claims the directory. */
+async function contend(
+  dir: string,
+  short: ShortPath,
+  mine: string,
+  release: HeldClaim["release"],
+): Promise<Claim> {
+  const others = claimsIn(dir).filter((name) => name !== mine);
+  for (const name of others) {
     const isAlive = await isClaimed(short, name);
     if (isAlive && (name < mine || !(await givesUp(short, name)))) {
       return { kind: "refused", holder: describe(name) };
     }
-    removeClaim(dir, name);
   }
-  for (const name of namesIn(dir)) {
-    if (!isClaim(name) && !name.startsWith(WORKER_PREFIX)) removeClaim(dir, name);
-  }
-  return undefined;
+  const sweep = (): void => {
+    for (const name of [...others, ...namesIn(dir).filter(isLeftover)]) removeClaim(dir, name);
+  };
+  const [signature, dead] = [signatureIn(mine), others.map(signatureIn)];
+  return { kind: "held", signature, dead, sweep, release };
+}
+
+function isLeftover(name: string): boolean {
+  return !isClaim(name) && !name.startsWith(WORKER_PREFIX) && !name.startsWith(MARK_PREFIX);
 }
 
 async function givesUp(short: ShortPath, name: string): Promise<boolean> {

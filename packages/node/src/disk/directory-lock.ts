@@ -1,8 +1,8 @@
 /** Locks a replica's directory against other processes. The lock ends with its process. */
 
 import { createHash } from "node:crypto";
-import { statSync } from "node:fs";
-import { createServer } from "node:net";
+import { statfsSync, statSync } from "node:fs";
+import { createServer, type Server } from "node:net";
 import { shareClasses } from "@holdfast/raft/internal";
 import { codeOf } from "../system/error-code.ts";
 import { sleep } from "../system/timers.ts";
@@ -10,16 +10,20 @@ import {
   accepts,
   claimDirectory,
   closed,
+  type HeldClaim,
   holderOf,
   LOCK_PREFIX,
   listening,
   UNKNOWN_HOLDER,
 } from "./directory-claims.ts";
-import { IN_OTHER_CONTAINER, type Mark, markDirectory } from "./directory-marks.ts";
+import { awaitSilence, IN_OTHER_CONTAINER, type Mark, markDirectory } from "./directory-marks.ts";
 import { THIS_PROCESS } from "./signature.ts";
+import { systemPathsOf } from "./system-names.ts";
 
 const NO_SOCKETS_REMEDY =
-  "stop it, or use a volume that supports Unix sockets, without which containers can't share it";
+  "stop it; containers can share a directory only if they see each other's Unix sockets in it";
+/** The `type` of the file system 9p in Linux. */
+const PLAN_9 = 0x01021997;
 
 /**
  * The directory is open already. Two members would overwrite each other's log. Stop the process
@@ -50,7 +54,10 @@ export interface DirectoryLock {
    * namespace) can take the directory while this one is suspended.
    */
   readonly spansContainers: boolean;
-  /** Tells whether that has happened. Undefined if the lock can't be lost, and on Windows. */
+  /**
+   * Tells whether that has happened, or whether another sandbox has done the same on 9p. Undefined
+   * if the lock can't be lost, and on Windows.
+   */
   readonly fence?: Pick<Mark, "check" | "lost"> | undefined;
   /** Releases the lock. Further calls do nothing. */
   release(): Promise<void>;
@@ -68,26 +75,26 @@ export function isLockName(name: string): boolean {
  */
 export async function lockDirectory(dir: string): Promise<DirectoryLock> {
   const releaseName = await takeName(dir);
+  let claim: HeldClaim | undefined;
+  let mark: Mark | undefined;
+  const release = async (): Promise<void> => {
+    mark?.release();
+    await claim?.release();
+    // Release the name last, so that its next owner finds no claim left.
+    await releaseName?.();
+  };
   try {
-    const claim = await claimDirectory(dir);
-    if (claim.kind === "refused") throw new DirectoryInUseError(dir, claim);
-    const isClaimed = claim.kind === "held";
-    if (!isClaimed && releaseName === undefined) {
+    const claiming = await claimDirectory(dir);
+    if (claiming.kind === "refused") throw new DirectoryInUseError(dir, claiming);
+    if (claiming.kind === "held") claim = claiming;
+    else if (releaseName === undefined) {
       throw new Error("its file system has no Unix sockets, use another one");
     }
-    const mark = isClaimed || process.platform === "win32" ? undefined : await takeMark(dir);
-    return {
-      spansContainers: isClaimed,
-      fence: mark,
-      release: async () => {
-        mark?.release();
-        if (isClaimed) await claim.release();
-        // Release the name last, so that its next owner finds no claim left.
-        await releaseName?.();
-      },
-    };
+    mark = await passMarks(dir, claim);
+    claim?.sweep();
+    return { spansContainers: claim !== undefined, fence: mark, release };
   } catch (error) {
-    await releaseName?.();
+    await release();
     throw error;
   }
 }
@@ -99,8 +106,8 @@ export async function lockDirectory(dir: string): Promise<DirectoryLock> {
 export async function userOf(dir: string): Promise<string | undefined> {
   const holder = await holderOf(dir);
   if (holder !== undefined) return holder;
-  const name = nameOf(dir);
-  return name !== undefined && (await accepts(name)) ? UNKNOWN_HOLDER : undefined;
+  for (const path of await namePathsOf(dir)) if (await accepts(path)) return UNKNOWN_HOLDER;
+  return undefined;
 }
 
 /** Whether `error` refuses a directory whose holder this process can't connect to. */
@@ -114,47 +121,56 @@ function remedyFor(holder: string): string {
   return "stop it, or use another directory; for several workers, call share instead of open";
 }
 
-async function takeMark(dir: string): Promise<Mark | undefined> {
-  const marking = await markDirectory(dir);
+/** Rejects if another process has a live mark. Returns a mark if others may miss the claim. */
+async function passMarks(dir: string, claim: HeldClaim | undefined): Promise<Mark | undefined> {
+  if (process.platform === "win32") return undefined;
+  const isSeenByAll = claim !== undefined && !mayHideSockets(dir);
+  const marking = await (isSeenByAll ? awaitSilence(dir, claim) : markDirectory(dir, claim));
   if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
   return marking.kind === "held" ? marking.mark : undefined;
 }
 
+/**
+ * A socket on 9p works only under the kernel that has made it. gVisor mounts its volumes as 9p, and
+ * each of its sandboxes is a kernel of its own.
+ */
+function mayHideSockets(dir: string): boolean {
+  try {
+    return process.platform === "linux" && statfsSync(dir).type === PLAN_9;
+  } catch {
+    // Some file systems have no statistics, but 9p has.
+    return false;
+  }
+}
+
 const CLAIM_WAIT_MS = 100;
 
-/** Prefix of names that one process at a time can own and that end with it, by platform. */
-const NAMES: Partial<Record<NodeJS.Platform, string>> = {
-  // Abstract Unix sockets. Each network namespace has its own names.
-  linux: "\0holdfast-",
-  win32: "\\\\.\\pipe\\holdfast-",
-};
-export const NAME_PREFIX: string | undefined = NAMES[process.platform];
-
 /**
- * A hash of device and inode, so all paths to the directory have the same name. It must not change:
- * version 0.1 locks by this name alone.
+ * The name is a hash of device and inode, so all paths to the directory have the same name. It must
+ * not change: version 0.1 locks by this name alone.
  */
-function nameOf(dir: string): string | undefined {
-  if (NAME_PREFIX === undefined) return undefined;
+function namePathsOf(dir: string): Promise<readonly string[]> {
   const { dev, ino } = statSync(dir, { bigint: true });
-  return NAME_PREFIX + createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
+  return systemPathsOf(createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32));
 }
 
 /** The first step is cheap, and decides at once between processes that see the same names. */
-async function takeName(dir: string): Promise<(() => Promise<void>) | undefined> {
-  const name = nameOf(dir);
-  if (name === undefined) return undefined;
-  const server = createServer((socket) => socket.destroy());
-  const isTaken = await listening(server, name).then(
-    () => false,
-    (error: unknown) => {
-      if (codeOf(error) === "EADDRINUSE") return true;
-      throw error;
-    },
-  );
+async function takeName(dir: string): Promise<(() => Promise<unknown>) | undefined> {
+  const servers: Server[] = [];
+  const release = (): Promise<unknown> => Promise.all(servers.map(closed));
+  try {
+    for (const path of await namePathsOf(dir)) {
+      const server = createServer((socket) => socket.destroy());
+      await listening(server, path);
+      servers.push(server);
+    }
+    return servers.length === 0 ? undefined : release;
+  } catch (error) {
+    await release();
+    if (codeOf(error) !== "EADDRINUSE") throw error;
+  }
   // Its cause would have a byte 0 in its message, after which grep takes a log for a binary file.
-  if (isTaken) throw new DirectoryInUseError(dir, { holder: await ownerOfName(dir) });
-  return () => closed(server);
+  throw new DirectoryInUseError(dir, { holder: await ownerOfName(dir) });
 }
 
 /** One that has just taken the name has yet to publish its claim, which says who it is. */

@@ -1,5 +1,6 @@
 /**
- * Keeps containers apart on a file system without Unix sockets, where nothing in the directory ends
+ * Keeps containers apart if they can't see each other's claims, because the file system has no Unix
+ * sockets, or because each container has a kernel of its own. Then nothing that they all see ends
  * with its process.
  *
  * Each process that holds or wants the directory has a mark in it: a small file that it rewrites
@@ -10,6 +11,9 @@
  * before each change to the directory and after each sync, and whatever it has acknowledged was
  * written before its successor began to read. One race remains: a process that is suspended between
  * its check and its write still makes that write when it resumes.
+ *
+ * Waiting for silence takes seconds, and a takeover within one container shouldn't. So the name of
+ * a mark ends with its scope, which is the same for processes that can prove each other's death.
  */
 
 import {
@@ -21,6 +25,7 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
+import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { DiskError } from "@holdfast/replica";
@@ -28,7 +33,7 @@ import { codeOf } from "../system/error-code.ts";
 import { startThread } from "../system/text-thread.ts";
 import { clearInterval, setInterval, sleep } from "../system/timers.ts";
 import { createForOwner } from "./data-owner.ts";
-import { LOCK_PREFIX, removeClaim } from "./directory-claims.ts";
+import { type HeldClaim, MARK_PREFIX, removeClaim } from "./directory-claims.ts";
 import { FILE_MODE } from "./permissions.ts";
 import { bootId, placeOf } from "./place.ts";
 import { isSignature, newSignature, signerOf } from "./signature.ts";
@@ -36,10 +41,9 @@ import { isSignature, newSignature, signerOf } from "./signature.ts";
 /** Ends the description of a holder that this process has no way to reach. */
 export const IN_OTHER_CONTAINER = " in another container";
 
-/** The name of a mark goes on with its signature, and ends with its container. */
-const PREFIX = `${LOCK_PREFIX}.mark.`;
+/** The name of a mark goes on with its signature, and ends with its scope. */
 const MARK = /^holdfast\.lock\.mark\.(.+)\.(\w+)$/;
-const UNKNOWN_CONTAINER = "unknown";
+const UNKNOWN_SCOPE = "unknown";
 
 const BEAT_MS = 200;
 /** A mark that hasn't changed for this long is removed. */
@@ -66,33 +70,40 @@ setInterval(() => {
 export type Marking =
   | { readonly kind: "held"; readonly mark: Mark }
   | { readonly kind: "refused"; readonly holder: string }
-  | { readonly kind: "read-only" };
+  /** No other process has a mark, and this one needs none or can't write one. */
+  | { readonly kind: "unmarked" };
 
 /**
- * The caller must own the directory's name in its network namespace, which proves that earlier
- * marks from there are dead. Takes a few seconds after a crash in another container.
+ * The caller must own the directory's name in its network namespace, and its claim if the file
+ * system has sockets. Takes a few seconds after a crash in another container.
  */
-export async function markDirectory(dir: string): Promise<Marking> {
-  const [signature, container] = [newSignature(), containerOf(dir)];
-  const name = `${PREFIX}${signature}.${container}`;
+export async function markDirectory(dir: string, claim: HeldClaim | undefined): Promise<Marking> {
+  const signature = claim?.signature ?? newSignature();
+  const name = `${MARK_PREFIX}${signature}.${scopeOf(dir, claim)}`;
   try {
     createForOwner(join(dir, name));
     writeFileSync(join(dir, name), "", { mode: FILE_MODE });
   } catch (error) {
-    if (READ_ONLY.includes(codeOf(error))) return { kind: "read-only" };
+    if (READ_ONLY.includes(codeOf(error))) return { kind: "unmarked" };
     throw error;
   }
   const mark = new Mark(join(dir, name));
   try {
-    const holder = await contend(dir, name, container);
+    const holder = await contend(dir, name, claim);
     // This process may have been suspended for so long that another one has removed its mark.
     if (holder === undefined && mark.exists) return { kind: "held", mark: mark.keepBeating() };
     mark.release();
-    return { kind: "refused", holder: `${holder ?? "a process"}${IN_OTHER_CONTAINER}` };
+    return { kind: "refused", holder: holder ?? `a process${IN_OTHER_CONTAINER}` };
   } catch (error) {
     mark.release();
     throw error;
   }
+}
+
+/** For a holder whose claim is enough. It still must not take the directory from a live mark. */
+export async function awaitSilence(dir: string, claim: HeldClaim): Promise<Marking> {
+  const holder = await contend(dir, MARK_PREFIX + claim.signature, claim);
+  return holder === undefined ? { kind: "unmarked" } : { kind: "refused", holder };
 }
 
 export class Mark {
@@ -164,14 +175,19 @@ function beat(path: string): boolean {
 }
 
 /** Describes the process that has the directory. If there is none, all other marks are gone. */
-async function contend(dir: string, mine: string, own: string): Promise<string | undefined> {
+async function contend(
+  dir: string,
+  mine: string,
+  claim: HeldClaim | undefined,
+): Promise<string | undefined> {
   for (const name of readdirSync(dir).sort()) {
-    const [, signature = "", container] = MARK.exec(name) ?? [];
+    const [, signature = "", scope] = MARK.exec(name) ?? [];
     if (name === mine || !isSignature(signature)) continue;
-    const isDead = container === own && own !== UNKNOWN_CONTAINER;
+    const isInScope = scope !== UNKNOWN_SCOPE && scope === scopeOf(dir, claim);
+    const isDead = isInScope && (claim === undefined || claim.dead.includes(signature));
     if (!isDead && (await staysAlive(join(dir, name), name > mine))) {
       const { pid, host } = signerOf(signature);
-      return `process ${pid} on ${host}`;
+      return `process ${pid} on ${host}${IN_OTHER_CONTAINER}`;
     }
     // Only this removal stops a suspended holder, so the start fails if the removal does.
     rmSync(join(dir, name), { force: true });
@@ -209,11 +225,30 @@ function lookAt(path: string): { readonly text: string; readonly mtimeMs: number
   }
 }
 
-/** The same for all processes that compete for one name of the directory in the kernel. */
-function containerOf(dir: string): string {
+/**
+ * With a claim, the scope is the kernel, under which a dead claim proves that its mark is dead too.
+ *
+ * Without a claim, it is the network namespace, in which the caller owns the directory's name. That
+ * proves nothing about a process of release 0.9, which may own the other form of the name (see
+ * `system-names.ts`). So the first word makes this scope differ from the one of that release.
+ */
+function scopeOf(dir: string, claim: HeldClaim | undefined): string {
   try {
-    return placeOf(dir, `${bootId()} ${readlinkSync("/proc/self/ns/net")}`);
+    if (claim !== undefined) return placeOf(dir, `claim ${kernelId()}`);
+    return placeOf(dir, `name ${bootId()} ${readlinkSync("/proc/self/ns/net")}`);
   } catch {
-    return UNKNOWN_CONTAINER;
+    return UNKNOWN_SCOPE;
+  }
+}
+
+/**
+ * Older versions of gVisor have no boot id. Two sandboxes may have the same second of boot and the
+ * same host name, but by default neither of them sees a claim of the other, dead or alive.
+ */
+function kernelId(): string {
+  try {
+    return bootId();
+  } catch {
+    return `${/^btime \d+/m.exec(readFileSync("/proc/stat", "utf8"))} ${hostname()}`;
   }
 }

@@ -30,9 +30,9 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { createForOwner, giveToOwner } from "../disk/data-owner.ts";
 import { LOCK_PREFIX, listening, removeClaim, shortPathTo } from "../disk/directory-claims.ts";
-import { NAME_PREFIX } from "../disk/directory-lock.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { FILE_MODE, namingOwner } from "../disk/permissions.ts";
+import { systemPathsOf } from "../disk/system-names.ts";
 import { codeOf } from "../system/error-code.ts";
 
 export type LockedDirectory = Pick<DirectoryDisk, "dir" | "lockSpansContainers">;
@@ -75,7 +75,7 @@ export async function listenAsHost(
       secret = undefined;
       renameSync(join(dir, door), join(dir, name));
     } else {
-      if (NAME_PREFIX !== undefined) await listen(NAME_PREFIX + name);
+      for (const path of await systemPathsOf(name)) await listen(path);
       createForOwner(join(dir, name));
       writeFileSync(join(dir, name), secret, { mode: FILE_MODE });
     }
@@ -98,8 +98,8 @@ export async function dialHost(dir: string): Promise<Socket | undefined> {
     const secret = readFileSync(join(dir, name));
     const socket = existsSync(join(dir, doorOf(name)))
       ? await atShortPath(dir, doorOf(name), connected)
-      : await connected(NAME_PREFIX + name);
-    socket.write(secret);
+      : await connectedByName(name);
+    socket?.write(secret);
     return socket;
   } catch (error) {
     if (codeOf(error) === "EACCES") throw namingOwner(error, dir);
@@ -140,6 +140,15 @@ async function connected(path: string): Promise<Socket> {
   const socket = connect(path).on("error", () => {});
   await once(socket, "connect");
   return socket;
+}
+
+/** Resolves with undefined if no process listens at this name of the operating system. */
+async function connectedByName(name: string): Promise<Socket | undefined> {
+  for (const path of await systemPathsOf(name)) {
+    const socket = await connected(path).catch(() => undefined);
+    if (socket !== undefined) return socket;
+  }
+  return undefined;
 }
 
 async function atShortPath<T>(
