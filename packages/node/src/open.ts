@@ -1,10 +1,8 @@
 /** `open`: a member of a cluster, with the application's state machine and the store. */
 
-import { networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import type { Machine, NoCalls } from "@holdfast/cluster";
 import type { BackupOptions, MemberSettings } from "@holdfast/member/internal";
-import { anyHost } from "./basics/address.ts";
 import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./basics/logger.ts";
 import { shown } from "./basics/written.ts";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
@@ -13,6 +11,7 @@ import type { ClusterMembers } from "./member/members.ts";
 import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
+import { onAllInterfaces } from "./network/interfaces.ts";
 import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-options.ts";
 import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
@@ -121,7 +120,7 @@ async function openListed<S extends object, C extends object, Q extends object>(
     ...others,
     id,
     peers,
-    listen: listen ?? listenAt(address),
+    listen: listen ?? (await listenAt(address)),
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
@@ -195,10 +194,10 @@ async function checkAlone(member: Pick<Member, "members" | "close">, dir: string
  * A name may resolve to an address that others can't reach, or to none yet, as in containers that
  * are just starting.
  */
-function listenAt(address: string): string {
+async function listenAt(address: string): Promise<string> {
   const [, host = "", port = ""] = /^(.*):(\d+)$/.exec(address) ?? [];
   const isName = /[a-z]/i.test(host) && !host.startsWith("[") && host !== "localhost";
-  return isName ? `${anyHost(networkInterfaces())}:${port}` : address;
+  return isName ? await onAllInterfaces(port) : address;
 }
 
 /** Names the option of `open` that the error is about. `listened` is where `listen` comes from. */

@@ -2,11 +2,11 @@
 
 import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
 import { Discovery, DRAWN_MIN } from "@holdfast/member/internal";
-import { addressFlaw, anyHost, isHidden, parseAddress } from "../basics/address.ts";
+import { addressFlaw, isHidden, parseAddress } from "../basics/address.ts";
 import { standardErrorLog, writeLog } from "../basics/logger.ts";
 import { NodeConfigError } from "../errors.ts";
+import { isOwnIp, onAllInterfaces } from "../network/interfaces.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
 import { need } from "../settings/check-options.ts";
 import { discoverIn, numberFor, tlsFor } from "../settings/discover.ts";
@@ -32,13 +32,13 @@ export async function openDiscovering<S extends object, C extends object, Q exte
   const { dir, tls, log = standardErrorLog() } = options;
   const name = checkDiscover(options);
   need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
-  const listen = listenFor(name, options.listen);
+  const listen = await listenFor(name, options.listen);
   const address = isHidden(listen) || isIP(parseAddress(listen).host) === 0 ? undefined : listen;
   const id = options.id ?? numberFor(dir);
   const discovery = new Discovery({
     name,
     address,
-    listensAt: (at) => isHidden(listen) && isOfThisHost(at),
+    listensAt: (at) => isHidden(listen) && isOwnIp(parseAddress(at).host),
     clock: systemClock(),
     random: () => randomInt(2 ** 32),
     lookUp: () => lookUpReplicas(name),
@@ -61,19 +61,14 @@ export function checkDiscover(options: { readonly discover?: string | undefined 
   return name;
 }
 
-function listenFor(name: string, given: string | undefined): string {
+async function listenFor(name: string, given: string | undefined): Promise<string> {
   const { port } = parseAddress(name);
-  if (given === undefined) return `${anyHost(networkInterfaces())}:${port}`;
+  if (given === undefined) return await onAllInterfaces(port);
   const isAddress = typeof given === "string" && addressFlaw(given) === undefined;
   need(isAddress, "listen", "must be host:port", given);
   const rule = `must have the port of ${name}, where the other replicas call`;
   need(parseAddress(given).port === port, "listen", rule, given);
   return given;
-}
-
-function isOfThisHost(address: string): boolean {
-  const { host } = parseAddress(address);
-  return Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === host));
 }
 
 /** Of two replicas that start with one number at once, at least the later one sees the other. */
