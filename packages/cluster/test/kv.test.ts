@@ -5,6 +5,8 @@ import { test } from "node:test";
 import { Unknown } from "../src/errors.ts";
 import { Kv } from "../src/handle/kv.ts";
 import { Publisher } from "../src/handle/publisher.ts";
+import { MARK_LEASE_MIN } from "../src/keyspace/hidden-keys.ts";
+import { slotKey } from "../src/schedules/record-keys.ts";
 import type { StorePort } from "../src/store-port.ts";
 import { play, type Scene } from "./recipes-scene.ts";
 
@@ -206,4 +208,32 @@ test("one time limit covers all pages of a list", () =>
     }));
     await assert.rejects(kv.list({ prefix: "k" }, { timeoutMs: 1000 }), { name: "NotDone" });
     assert.ok(stage.now < 1300);
+  }));
+
+test("a list of all keys fetches no history of a schedule, and reads at one revision", () =>
+  play(async (stage) => {
+    const lease = MARK_LEASE_MIN;
+    await stage.store.apply({ kind: "lease-grant", id: lease, ttl: 3600 });
+    for (let nth = 0; nth < 50; nth++)
+      await stage.store.apply({ kind: "put", key: slotKey(1, `o${nth}`), lease });
+    const [writer, afterHistories] = [open(stage), Uint8Array.of(0xff, 0xff)];
+    let fetched = 0;
+    const kv = open(stage, (port) => {
+      const range = port.range.bind(port);
+      port.range = async (request, options) => {
+        const answer = await range(request, options);
+        fetched += answer.kvs.length;
+        await writer.put(afterHistories, "changed");
+        return answer;
+      };
+      return port;
+    });
+    await writer.put("a", "first");
+
+    for (const limit of [0, 10]) {
+      await writer.put(afterHistories, "last");
+      fetched = 0;
+      const values = (await kv.list({ prefix: "" }, { limit })).map(({ value }) => value);
+      assert.deepEqual([values, fetched], [["first", "last"], 2]);
+    }
   }));

@@ -22,6 +22,7 @@ import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
 import { checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
+import { HISTORY_KEYS } from "../schedules/record-keys.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
 import { OVERLOADED } from "../waiting/retry.ts";
 import { countOf, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
@@ -279,7 +280,8 @@ export class Kv {
     const limits = this.#space.limits(options);
     const rest = after === undefined ? range : rangeAfter(range, after);
     const memory = limit === 1 ? undefined : this.#space.memory;
-    const { kvs } = await readKeys(this.#store, rest, limits, { limit, isWanted, memory });
+    const selection = { limit, isWanted, memory, skip: HISTORY_KEYS };
+    const { kvs } = await readKeys(this.#store, rest, limits, selection);
     // Programs of the first release find the holders of a name by listing its keys. A program that
     // reads pages must not get those as its last page.
     const showsQueues = kvs.length === 0 && after === undefined;

@@ -15,6 +15,12 @@ export const MARK_LEASE_MIN: bigint = 2n ** 63n - 2n ** 36n;
 const RESERVED = 0xff;
 const MARKS = concatBytes([Uint8Array.of(RESERVED), bytesOf("once/")]);
 
+/** The keys of marks, and those of the records and histories of schedules. "0" follows "/". */
+export const JOB_KEYS: KeyRange = {
+  key: MARKS,
+  rangeEnd: concatBytes([Uint8Array.of(RESERVED), bytesOf("once0")]),
+};
+
 /** A key that never exists. */
 export const NO_KEY: Uint8Array = MARKS;
 

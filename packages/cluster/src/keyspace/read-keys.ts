@@ -1,7 +1,7 @@
 /** Reads any number of keys, in pages that fit into messages. */
 
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
-import { keyAfter, memoryOfPairs } from "@holdfast/kv/internal";
+import { compareBytes, isWithoutEnd, keyAfter, memoryOfPairs } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
@@ -17,6 +17,9 @@ const RESTARTS_MAX = 10;
 /** Reads keys, with the limits of the call. */
 export type Read = (request: KeysRequest) => Promise<RangeAnswer>;
 
+/** The keys that are read now, and those that follow after a gap. */
+type Ranges = readonly [range: KeysRequest, rest: KeysRequest | undefined];
+
 interface Found {
   readonly kvs: readonly KeyValue[];
   readonly revision: number;
@@ -28,6 +31,8 @@ export interface Selection {
   readonly limit?: number;
   /** Other keys don't count for the limit. */
   readonly isWanted?: (kv: KeyValue) => boolean;
+  /** Keys that are known to be unwanted. They aren't fetched if the range has all of them. */
+  readonly skip?: KeyRange;
   /** Default 10,000. */
   readonly firstPageKeys?: number;
   /** Bounds the keys that are kept between two pages. Default: no limit. */
@@ -65,7 +70,7 @@ async function readPages(
   const wanted = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   const readPage: Read = (request) => store.range(request, limits);
   const kvs: KeyValue[] = [];
-  let range = keys;
+  let [range, rest] = around(keys, selection.skip);
   let pageKeys = firstPageKeys;
   let read = 0;
   for (let revision = 0; ; checkTime(limits)) {
@@ -82,12 +87,31 @@ async function readPages(
     const added = page.kvs.filter(isWanted).slice(0, wanted - kvs.length);
     // Not as arguments: there may be too many for a call.
     for (const kv of added) kvs.push(kv);
-    const last = page.kvs.at(-1);
-    if (!page.more || last === undefined || kvs.length >= wanted) return { kvs, revision };
+    const next = rangesAfter(page, range, rest);
+    if (next === undefined || kvs.length >= wanted) return { kvs, revision };
+    [range, rest] = next;
+    if (!page.more) continue;
     keep?.(memoryOfPairs(added));
-    range = { ...range, key: keyAfter(last.key) };
     pageKeys = pageKeysAfter(page.kvs);
   }
+}
+
+/** What is left to read after a page of `range`. Undefined if nothing is. */
+function rangesAfter({ kvs, more }: RangeAnswer, ...[range, rest]: Ranges): Ranges | undefined {
+  const last = kvs.at(-1);
+  if (more && last !== undefined) return [{ ...range, key: keyAfter(last.key) }, rest];
+  return rest && [rest, undefined];
+}
+
+/** The keys before and after `skip`, or only `keys` if `skip` isn't inside of them. */
+function around(keys: KeysRequest, skip: KeyRange | undefined): Ranges {
+  const { key, rangeEnd = key } = keys;
+  if (skip?.rangeEnd === undefined || compareBytes(key, skip.key) >= 0) return [keys, undefined];
+  if (!isWithoutEnd(keys) && compareBytes(rangeEnd, skip.rangeEnd) <= 0) return [keys, undefined];
+  return [
+    { ...keys, rangeEnd: skip.key },
+    { ...keys, key: skip.rangeEnd },
+  ];
 }
 
 function pageKeysAfter(kvs: readonly KeyValue[]): number {

@@ -2,6 +2,7 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
+import { JOB_KEYS } from "../keyspace/hidden-keys.ts";
 import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
 import { holderIn, permitsIn } from "../keyspace/queue.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
@@ -38,7 +39,7 @@ export async function readHeldNames(
 ): Promise<readonly HeldName[]> {
   const isWanted = (kv: KeyValue): boolean => queueOf(kv)?.startsWith(prefix) === true;
   const keys = { ...rangeOf({ prefix }), onlyLeased: true };
-  return heldNamesIn((await readKeys(store, keys, limits, { isWanted })).kvs);
+  return heldNamesIn((await readKeys(store, keys, limits, { isWanted, skip: JOB_KEYS })).kvs);
 }
 
 /** The queues among these keys, in the order of their names. Other keys are ignored. */
