@@ -60,6 +60,8 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   readonly address: string;
   /** The address in the member's options. Its certificate is for that name. */
   readonly namedAddress: string;
+  /** The host's `networkId`. Releases up to 0.9 don't say. */
+  readonly network?: string | undefined;
   /** The list of members in its options; absent with discovery. */
   readonly list?: Readonly<Record<number, string>> | undefined;
   readonly hasTls: boolean;

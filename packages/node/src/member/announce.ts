@@ -5,6 +5,7 @@ import { writeLog } from "../basics/logger.ts";
 import { DirectoryInUseError, userOf } from "../disk/directory-lock.ts";
 import { BlockedHost } from "../host/blocked-host.ts";
 import { isHostWorker } from "../host/host-socket.ts";
+import { networkId } from "../host/network-id.ts";
 import type { MemberNotice } from "../host/notices.ts";
 import { type MemberParts, RunningMember } from "./running-member.ts";
 
@@ -59,6 +60,7 @@ function noticeOf({ node, port, peers, tls }: MemberParts): MemberNotice {
     // A listener on all IPv6 interfaces accepts IPv4, too.
     address: address.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:"),
     namedAddress: peers[id] ?? address,
+    network: networkId(),
     list: node.hasDiscovery ? undefined : peers,
     hasTls: tls !== undefined,
     hasAuth: port.store.local.auth.isEnabled,
