@@ -38,10 +38,11 @@ export interface Platform {
   readonly coworker?: Coworker;
   /**
    * Shows the tasks of this handle's schedules to the other handles of this process, until `ended`
-   * fires. The result tells whether one of those has a schedule with different code.
+   * fires. The result tells whether one of those has had the schedule since before this handle was
+   * opened, and has different code.
    */
   readonly shareTasks?: (
-    tasksOf: (name: string) => readonly object[],
+    byName: ReadonlyMap<string, readonly { readonly code: object }[]>,
     ended: Signal,
   ) => (name: string, task: object) => boolean;
   readonly failures?: FailedCalls;

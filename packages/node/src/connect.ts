@@ -120,6 +120,7 @@ async function openClient<S extends object, C extends object, Q extends object>(
   const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
   const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
+  const shareTasks = scheduleNotes(members.toSorted().join());
   const clientLog = new ClientLog(log);
   const parts: ClientParts<S, C, Q> = await openClientParts(
     { machine, tls, log, clientLog, openStandIn: () => openStandIn(parts.port.members, tls) },
@@ -129,7 +130,6 @@ async function openClient<S extends object, C extends object, Q extends object>(
       observe: (event) => clientLog.link(event),
     },
   );
-  const shareTasks = scheduleNotes(members.toSorted().join());
   return new ConnectedClient({ ...parts, platform: { ...parts.platform, shareTasks } });
 }
 

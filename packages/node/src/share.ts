@@ -95,6 +95,7 @@ async function openWorker<S extends object, C extends object, Q extends object>(
   const { machine, log = standardErrorLog() } = options;
   const tls = clientTlsOf(settings);
   const clientLog = new ClientLog(log);
+  const shareTasks = scheduleNotes(settings.dir);
   const dialer = new DirectoryDialer(settings.dir);
   const parts = await openClientParts(
     {
@@ -113,7 +114,8 @@ async function openWorker<S extends object, C extends object, Q extends object>(
     },
   );
   const worker: Worker = new Worker(settings, parts.port, dialer, clientLog);
-  const client = new WorkerClient(parts, worker, settings);
+  const platform = { ...parts.platform, shareTasks };
+  const client = new WorkerClient({ ...parts, platform }, worker, settings);
   await worker.started().catch(async (error: unknown) => {
     await client.close().catch(() => {});
     throw error;
@@ -171,7 +173,6 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
     const platform = {
       ...parts.platform,
       coworker: worker.coworker,
-      shareTasks: scheduleNotes(dir),
       ...(isAlone && { onLeasesKept: note.touch }),
     };
     const onLeaseLost = (id: bigint, name: string): void =>

@@ -107,7 +107,7 @@ function warningsOf(t: TestContext) {
 const before = (): string => "before the edit";
 const after = (): string => "after the edit";
 
-test("two open handles that declare a schedule with different code get a warning", async (t) => {
+test("a handle warns of different code in one that had the schedule before it was opened", async (t) => {
   for (const kind of ["share", "open", "connect"]) {
     const { warnings, options } = warningsOf(t);
     const members = await freeMembers(1);
@@ -117,28 +117,36 @@ test("two open handles that declare a schedule with different code get a warning
         ? connect({ members: Object.values(members), log: options.log })
         : share({ ...options, members });
     await using old = kind === "connect" ? await again() : first;
-    await using reloaded = await again();
     old.schedule("report", LATER, before);
+    await using reloaded = await again();
     reloaded.schedule("report", LATER, after);
+    // A test of two workers opens both first, and either of them may declare first.
+    old.schedule("of a test", LATER, before);
+    for (const name of ["of a test", "reversed"]) reloaded.schedule(name, LATER, after);
+    old.schedule("reversed", LATER, before);
     await reloaded.close();
+    await old.close();
     assert.equal(warnings.length, 1, kind);
-    assert.match(`${warnings}`, /schedule "report" with different code .* close the old handle/);
+    assert.match(`${warnings}`, /schedule "report" with different code .* restart the process$/);
   }
 });
 
 test("the same code, an ended schedule and another directory get none", async (t) => {
   const { warnings, options } = warningsOf(t);
-  const all = [await share(options), await share(options), await share(options)];
-  const [first, second, closed] = all;
-  const stop = new AbortController();
-  for (const one of all) one.schedule("same", LATER, () => one.kv.put("a", "", PATIENT));
-  first?.schedule("ended", LATER, before, { signal: stop.signal });
-  closed?.schedule("closed", LATER, before);
+  const withSame = async () => {
+    const one = await share(options);
+    one.schedule("same", LATER, () => one.kv.put("a", "", PATIENT));
+    return one;
+  };
+  const [first, closed, stop] = [await withSame(), await withSame(), new AbortController()];
+  first.schedule("ended", LATER, before, { signal: stop.signal });
+  closed.schedule("closed", LATER, before);
+  const second = await withSame();
   stop.abort();
-  await closed?.close();
-  for (const name of ["ended", "closed"]) second?.schedule(name, LATER, after);
+  await closed.close();
+  for (const name of ["ended", "closed"]) second.schedule(name, LATER, after);
   await using elsewhere = await open({ ...options, dir: tmpDir(t) });
   elsewhere.schedule("same", LATER, after);
-  for (const one of [...all, elsewhere]) await one.close();
+  for (const one of [first, second, elsewhere]) await one.close();
   assert.deepEqual(warnings, []);
 });

@@ -126,8 +126,7 @@ export class Scheduler implements ScheduleHost {
       this.#word = Number(BigInt.asUintN(32, drawn));
     }
     this.#idle = new JoinedSignal();
-    const tasksOf = (name: string): object[] => this.named(name).map(({ code }) => code);
-    this.#differsElsewhere = this.platform.shareTasks?.(tasksOf, this.#idle);
+    this.#differsElsewhere = this.platform.shareTasks?.(this.#byName, this.#idle);
     void this.#follow(this.#idle);
     void this.#pollClock(this.#idle);
   }
