@@ -1,6 +1,7 @@
 /** The histories of schedules on members: their budget, a full store, the log, and version 0.8. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { NotDone, type ScheduledRun } from "@holdfast/cluster";
 import { ClusterHandle, RECORD_KEYS } from "@holdfast/cluster/internal";
@@ -184,26 +185,31 @@ test("the log tells of skipped times as it notices them, for ten schedules in a 
     await after.cluster.close();
   }));
 
-test("the second interruption of a run is logged before its task begins again", () =>
+test("the second interruption without close is logged before the task begins again", () =>
   withMembers(async (stage) => {
     const [{ port }] = await stage.startAll();
     const logged: string[] = [];
     const holders: string[] = [];
-    for (let nth = 0; nth < 3; nth++) {
+    const lockKeys = { key: Buffer.from("resize/"), rangeEnd: Buffer.from("resize0") };
+    for (const [nth, end] of ["close", "close", "loss", "loss", "close", "close"].entries()) {
       const { cluster, warnings, holder } = processOn(stage, port);
+      let stopped: Promise<unknown> | undefined;
       cluster.schedule("resize", EVERY, ({ signal }) => {
         logged.push(warnings.join());
+        stopped = once(signal, "abort");
         return new Promise((_, reject) =>
           signal.addEventListener("abort", () => reject(signal.reason)),
         );
       });
       while (logged.length === nth) await stage.clock.sleep(500);
+      if (end === "loss")
+        await Promise.all([stopped, port.store.execute({ kind: "delete-range", ...lockKeys })]);
       await cluster.close();
       holders.push(holder);
     }
-    assert.deepEqual(logged.slice(0, 2), ["", ""]);
+    assert.deepEqual(logged.toSpliced(4, 1), ["", "", "", "", ""]);
     assert.match(
-      `${logged[2]}`,
-      RegExp(`"resize" .* interrupted 2 times, last on "${holders[1]}".* jobs pause`),
+      `${logged[4]}`,
+      RegExp(`"resize" .* interrupted 2 times, last on "${holders[3]}".* jobs pause`),
     );
   }));

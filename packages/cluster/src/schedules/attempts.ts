@@ -47,6 +47,14 @@ export function resumed(record: ScheduleRecord, run: Run, holder: Holder): Sched
   return { ...record, run: next, isRequested: undefined };
 }
 
+/** Notes that the process of the attempt is closing. Undefined if there is nothing to note. */
+export function closed(record: ScheduleRecord, { token }: Run): Update | undefined {
+  const { run } = record;
+  if (run?.token !== token || run.retryAt !== undefined || run.lastClosed === run.attempts) return;
+  const closes = (run.closes ?? 0) + 1;
+  return { record: { ...record, run: { ...run, closes, lastClosed: run.attempts } } };
+}
+
 /** How many attempts of a run have been interrupted, given that none is running. */
 export function interruptionsOf({ attempts, failures }: Run): number {
   return attempts - failures;

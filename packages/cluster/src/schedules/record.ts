@@ -70,6 +70,12 @@ export interface Run {
   readonly retryAt?: number | undefined;
   /** The start of the first attempt, once there is another. */
   readonly firstBeganAt?: number | undefined;
+  /**
+   * How many attempts their process has interrupted on purpose, as by `close`, and the number of
+   * the last of them. Absent before version 0.10.
+   */
+  readonly closes?: number | undefined;
+  readonly lastClosed?: number | undefined;
   /** It has come from `ScheduleRecord.retries`. */
   readonly isRetry?: true | undefined;
 }

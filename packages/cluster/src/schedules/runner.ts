@@ -14,6 +14,7 @@ import { JoinedSignal, pause } from "../waiting/signals.ts";
 import {
   begun,
   begunOnTime,
+  closed,
   ended,
   type Holder,
   INTERRUPTIONS_MAX,
@@ -72,6 +73,8 @@ const START_MS = 1000;
 const TAKEN_MS = 30_000;
 /** A task that keeps the next run waiting for this long is worth a warning. */
 const OVERRUN_MS = 300_000;
+/** A task may outlast `close`, and pm2 kills its process after 1.6 s. So the note doesn't wait. */
+const CLOSE_NOTE_MS = 500;
 const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
 
@@ -219,6 +222,8 @@ export class Runner {
     const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
     let timeout: Error | undefined;
     let lateMs = 0;
+    const noteClose = (): void => void this.#noteClose(lease, run);
+    this.#parts.unwanted.addEventListener("abort", noteClose);
     this.#isInTask = true;
     const ending = await supervise(() => leases.start(task, given), {
       clock: platform.clock,
@@ -239,6 +244,7 @@ export class Runner {
       isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
     }).catch((error: unknown) => ({ error }));
     this.#isInTask = false;
+    this.#parts.unwanted.removeEventListener("abort", noteClose);
     if (ending === "returned") this.#overrunMs = Math.max(this.#overrunMs, 2 * lateMs);
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
@@ -247,6 +253,18 @@ export class Runner {
     const { error } = ending;
     const cause = isAbort(error, lease.signal) ? (timeout ?? error) : error;
     return this.#fail(lease, run, cause, timeout && "time-limit");
+  }
+
+  /**
+   * Stores that this process interrupts the attempt on purpose, unless the task returns at once.
+   * The note only spares the next runner a warning, so nothing waits for it. Never rejects.
+   */
+  async #noteClose(lease: HeldLease, run: Run): Promise<void> {
+    const { platform, leases } = this.#host;
+    if (lease.over.aborted) return;
+    await pause(platform.clock, CLOSE_NOTE_MS, lease.over);
+    if (lease.lastWrite !== undefined) return;
+    await this.#copy.update((record) => closed(record, run), leases.stopped).catch(() => {});
   }
 
   /** The lease may learn of a cancellation before the copy of the record does. */

@@ -157,8 +157,8 @@ export class ScheduleLog {
 
   /** Call it before the next attempt of a run whose newest attempt was interrupted. */
   checkInterruptions(name: string, run: Run): void {
-    const count = interruptionsOf(run);
-    if (count < 2) return;
+    const count = interruptionsOf(run) - (run.closes ?? 0);
+    if (count < 2 || run.lastClosed === run.attempts) return;
     const problem = `finds ${title(name, run)} interrupted ${count} times, last on ${shown(run.holder)}`;
     const remedy =
       "unless deployments explain that, its task may crash or block its process, and holdfast jobs pause and cancel stop it";
