@@ -24,12 +24,14 @@ import { Delegation } from "./delegation.ts";
 import { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, holderKey, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
+import type { RunnerProgress } from "./runner-progress.ts";
 import type { StartQueue } from "./start-queue.ts";
 import { aheadMs } from "./status.ts";
 
 export interface ScheduleHost extends RunnerHost {
   readonly turns: Turns;
   readonly starts: StartQueue;
+  readonly progress: RunnerProgress;
   /** The date. If the clock was set since the last call, all schedules are woken. */
   date(): number;
 }
@@ -53,6 +55,8 @@ interface HolderKey {
 const STANDBY_MS = 250;
 /** It pauses this often while the name is taken, as the runner may be slow. Then it queues. */
 const STANDBYS_MAX = 20;
+/** Most attempts end within this time, and then no other process reads or watches their key. */
+const BRIEF_MS = 250;
 /** A removed record stays away this long, as the other processes may be about to drop it, too. */
 const REMOVED_MS = 1000;
 /** How often a member whose disk has stalled looks whether it can take a run again. */
@@ -74,6 +78,8 @@ export class Schedule {
   /** Steps that have failed in a row. */
   #failures = 0;
   #holder: HolderKey | undefined;
+  /** The newest attempt that was seen, and when it stops being brief, by the steady clock. */
+  #attempt: { readonly token: number; readonly briefUntil: number } | undefined;
   /** Nothing is done before this time of the steady clock. */
   #pausedUntil = -NEVER;
   /** The pause has passed, and the record is still the same. */
@@ -137,6 +143,7 @@ export class Schedule {
     this.#standbys = 0;
     if (record !== undefined) {
       this.#hasHadRecord = true;
+      this.#host.progress.see(record);
       this.#runner.rotation.see(record, this.#host.id);
       this.stored.open();
     } else if (this.#hasHadRecord) {
@@ -174,10 +181,16 @@ export class Schedule {
   }
 
   #standBy(rank = this.#runner.rotation.rank): Timer {
-    const { platform, draw } = this.#host;
+    const { platform, progress, draw } = this.#host;
     const end = (): void => {
       this.#hasStoodBy = true;
       this.wake();
+    };
+    const endUnlessBusy = (): void => {
+      const { record } = this.copy;
+      const waitMs = record === undefined ? 0 : progress.waitMs(record, platform.date());
+      if (waitMs > 0) this.#timer = platform.clock.setTimer(Math.ceil(waitMs), endUnlessBusy);
+      else end();
     };
     const moveUp = (): void => {
       this.#timer = this.#standBy(rank - 1);
@@ -187,7 +200,8 @@ export class Schedule {
       return platform.whenSettled(rank > 0 ? moveUp : end);
     // An offer takes time too, so the pause before one is shorter.
     const spread = this.#delegation?.mayOffer(this.copy.record) === true ? 1 : 2;
-    return platform.clock.setTimer(STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw()), end);
+    const pauseMs = STANDBY_MS * (rank > 0 ? 3 + rank : 1 + spread * draw());
+    return platform.clock.setTimer(pauseMs, endUnlessBusy);
   }
 
   /** Takes the steps that are due, up to one run. Never rejects. */
@@ -245,7 +259,7 @@ export class Schedule {
     const { run, isRequested } = record;
     if (this.#runner.hasReturned(record)) return { kind: "run", waitMs: 0 };
     if (run !== undefined && run.retryAt === undefined) {
-      if (this.#holder === undefined) return { kind: "check-holder", waitMs: 0 };
+      if (this.#holder === undefined) return { kind: "check-holder", waitMs: this.#briefMs(run) };
       if (this.#holder.watch !== undefined) return { kind: "check-holder", waitMs: NEVER };
     }
     const at = run === undefined ? this.#nextRunAt(record, now) : (run.retryAt ?? now);
@@ -255,6 +269,14 @@ export class Schedule {
       return { kind: "run", waitMs: STALLED_MS };
     if (!isBackup) return { kind: "run", waitMs };
     return { kind: "step-in", waitMs, isBackup: !this.#hasRunnerLeft(record) };
+  }
+
+  /** How long the attempt may still turn out to be brief. A test cluster must be exactly on time. */
+  #briefMs({ token }: Run): number {
+    const { clock, whenSettled } = this.#host.platform;
+    if (whenSettled !== undefined) return 0;
+    if (this.#attempt?.token !== token) this.#attempt = { token, briefUntil: clock.now() + BRIEF_MS };
+    return this.#attempt.briefUntil - clock.now();
   }
 
   #nextRunAt(record: ScheduleRecord, now: number): number {

@@ -18,6 +18,7 @@ import { HistoryBudget } from "./history-budget.ts";
 import { Planner } from "./planner.ts";
 import { storedIn } from "./record.ts";
 import { RECORD_KEYS, scheduleName } from "./record-keys.ts";
+import { RunnerProgress } from "./runner-progress.ts";
 import { Schedule, type ScheduleHost } from "./schedule.ts";
 import { ScheduleLog } from "./schedule-log.ts";
 import { policyOf, type ScheduledRun, type ScheduleOptions } from "./schedule-options.ts";
@@ -36,6 +37,7 @@ export class Scheduler implements ScheduleHost {
   readonly budget: HistoryBudget;
   readonly turns: Turns;
   readonly starts: StartQueue;
+  readonly progress: RunnerProgress;
   /** Empty until there is a schedule. */
   id = "";
   /** A name has more than one only by mistake. */
@@ -54,6 +56,7 @@ export class Scheduler implements ScheduleHost {
     this.leases = leases;
     this.log = new ScheduleLog(platform, leases.log);
     this.budget = new HistoryBudget(platform.store, leases.closing, () => this.#byName.size);
+    this.progress = new RunnerProgress(platform.clock);
     this.turns = new Turns(platform.clock);
     this.starts = new StartQueue(platform.clock, this.draw);
   }
