@@ -24,7 +24,7 @@ export {
   SIGN_OF_LIFE,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
-export { Coworker } from "./coworkers/coworker.ts";
+export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";
 export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
 export { callError, isRefused, readFrom } from "./errors.ts";
 export { FailureCounts } from "./failed-calls.ts";
@@ -83,7 +83,7 @@ export type { Platform, StandIn } from "./platform.ts";
 export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { HeldLease } from "./recipes/lease.ts";
-export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
+export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
 export { WorkLog } from "./recipes/work-log.ts";
 export { readHistory } from "./schedules/history.ts";

@@ -24,7 +24,7 @@ import { tlsFor } from "./settings/discover.ts";
 import { baseOf } from "./settings/release-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
-import { Worker, type WorkerSettings } from "./sharing/worker.ts";
+import { keepsNotes, Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
 import type { TlsOptions } from "./tls/credentials.ts";
@@ -165,15 +165,11 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
   readonly #worker: Worker;
 
   constructor(parts: ClientParts<S, C, Q>, worker: Worker, settings: WorkerSettings) {
-    const { dir, discover, members = {} } = settings;
-    // Only a cluster of one reads the note. In a larger one, other members would answer while this
-    // file system is frozen, and the write of the note would then block this process.
-    const isAlone = discover === undefined && Object.keys(members).length <= 1;
-    const note = new WorkerNote(dir, parts.platform);
+    const note = new WorkerNote(settings.dir, parts.platform);
     const platform = {
       ...parts.platform,
       coworker: worker.coworker,
-      ...(isAlone && { onLeasesKept: note.touch }),
+      ...(keepsNotes(settings) && { onLeasesKept: note.touch }),
     };
     const onLeaseLost = (id: bigint, name: string): void =>
       worker.failures.leaseLost(id, name, platform.holder);

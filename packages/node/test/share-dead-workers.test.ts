@@ -7,7 +7,13 @@ import { type TestContext, test } from "node:test";
 import { eventually, missingOnWindows, type Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
-import { freeDeadWorkers, KERNEL, type Kernel, WorkerNote } from "../src/member/worker-notes.ts";
+import {
+  freeDeadWorkers,
+  KERNEL,
+  type Kernel,
+  WorkerNote,
+  workerFilesIn,
+} from "../src/member/worker-notes.ts";
 import { kill, moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
 
@@ -155,6 +161,55 @@ test("locks-18 the TTL counts from the last renewal, not from the grant", { skip
   await freeDeadWorkers(dir, port, true, { ...KERNEL, uptimes });
   await member.kv.put("after the revokes", "", PATIENT);
   assert.notEqual(await member.holder("1"), undefined);
+});
+
+test("locks-18 a worker is found by any of its leases, and writes a removed note again", {
+  skip,
+}, async (t) => {
+  const [dir, uptimes] = [tmpDir(t), [0, 0]];
+  const kernel = { ...KERNEL, uptimes: () => [uptimes[0] ?? 0, 0] as const };
+  const note = new WorkerNote(dir, { holder: "h", firstLeaseId: 1000n }, kernel);
+  t.after(() => note.close());
+  const files = workerFilesIn(dir);
+  const notes = () => filesIn(dir).filter((one) => one.endsWith(".txt"));
+  note.touch();
+  await eventually("it listens", () => files.isAlive(1007n));
+
+  files.removeNote(999n);
+  assert.deepEqual([notes().length, await files.isAlive(999n)], [1, false]);
+  files.removeNote(1007n);
+  assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
+  uptimes[0] = 9000;
+  note.touch();
+  assert.match(readFileSync(join(dir, notes().join()), "utf8"), /^0+9000 /);
+});
+
+test("locks-18 schedules-8 a new host renews for a blocked runner until it dies", {
+  skip,
+}, async (t) => {
+  const dir = tmpDir(t);
+  const options = { ttlMs: 5000 };
+  const first = await share({ dir, log: NO_LOG });
+  t.after(() => first.close());
+  const { child } = await worker(
+    t,
+    dir,
+    `await new Promise((began) => cluster.schedule("dump", { everyMs: 300 }, () => {
+      began();
+      return new Promise(() => {});
+    }, ${JSON.stringify(options)}))`,
+  );
+  await eventually("it has a socket and a note", () => filesIn(dir).length === 2);
+  child.kill("SIGSTOP");
+  await first.close();
+  await using next = await share({ dir, log: NO_LOG });
+  const attempts: number[] = [];
+  next.schedule("dump", { everyMs: 300 }, ({ attempt }) => void attempts.push(attempt), options);
+
+  await eventually("its note is removed", () => filesIn(dir).length === 1);
+  assert.equal(attempts.length, 0);
+  await kill(child);
+  await eventually("the run begins again", () => attempts[0] === 2);
 });
 
 test("a worker leaves its note alone while its member is silent", { skip }, async (t) => {

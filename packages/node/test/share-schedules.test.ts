@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, freeMembers, Program, tmpDir } from "@holdfast/testkit";
 import { connect, open, share } from "holdfast";
+import { commandOf } from "../src/host/side-program.ts";
 import { moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT, SharedDirectory } from "./share-scene.ts";
 
@@ -67,28 +68,49 @@ test("schedules-8 a script that imports the service's schedules gets none of its
   await runsIn(ran, "service");
 });
 
-test("schedules-8 so does a script whose file has the service's name in another folder", async (t) => {
+/** Starts programs that declare one schedule on one directory, and print a line for each run. */
+function programsWith(t: TestContext, options: object = {}) {
   const cwd = tmpDir(t);
   const code = `
     import { share } from ${JSON.stringify(moduleUrl("index"))};
     const cluster = await share({ dir: "data" });
-    cluster.schedule("charge", { everyMs: 300 }, () => console.log("ran"));
+    cluster.schedule("charge", { everyMs: 300 }, () => console.log("ran"), ${JSON.stringify(options)});
     await cluster.schedules.list();
     console.log("declared");`;
-  const started = async (folder: string): Promise<Program> => {
-    mkdirSync(join(cwd, folder));
+  return async (folder: string, ...args: readonly string[]): Promise<Program> => {
+    mkdirSync(join(cwd, folder), { recursive: true });
     writeFileSync(join(cwd, folder, "index.mjs"), code);
-    const program = new Program([process.execPath, join(folder, "index.mjs")], { t, cwd });
+    const program = new Program([process.execPath, join(folder, "index.mjs"), ...args], { t, cwd });
     await program.prints(/declared/);
     return program;
   };
+}
+
+test("schedules-8 so does a script in another folder, and a subcommand of the service", async (t) => {
+  const started = programsWith(t);
   const service = await started("server");
   await service.prints(/ran/);
-  await started("scripts");
+  await Promise.all([started("scripts"), started("server", "migrate")]);
 
   const runs = (): number => service.stdout.split("ran").length;
   const before = runs();
   await eventually("six runs in the service", () => runs() >= before + 6);
+});
+
+test("schedules-8 with a raised TTL, a worker with other arguments gets the runs", async (t) => {
+  const started = programsWith(t, { ttlMs: 10_001 });
+  await (await started("server", "--port=3001")).prints(/ran/);
+  await (await started("server", "--port=3002")).prints(/(ran\n){3}/);
+});
+
+test("under pm2, the entry file is the one that pm2 names", () => {
+  const inPm2 = (file: string, ...args: string[]): string =>
+    commandOf(["node", "/pm2/lib/ProcessContainerFork.js", ...args], file);
+  const service = inPm2("/app/web.js");
+  assert.equal(service, commandOf(["node", "/app/web.js"]));
+  assert.notEqual(service, inPm2("/app/import.js"));
+  assert.notEqual(service, inPm2("/app/web.js", "migrate"));
+  assert.notEqual(service, commandOf(["node", "/app/spawned.js"], "/app/web.js"));
 });
 
 test("a schedule adds nothing to the global object, which test runners check for leaks", async (t) => {

@@ -5,6 +5,9 @@
  * Each worker tells the host which schedules it declares. When the host is about to begin a run, it
  * offers that run to those workers, and makes the first one that accepts the runner. An answer
  * proves that the worker is responsive right now. Safety doesn't depend on any of this.
+ *
+ * A script may import the service's schedules and end a moment later, which would cut a run short.
+ * So both sides say which command has started them, and most offers need the same command.
  */
 
 import type { Clock } from "@holdfast/replica";
@@ -16,16 +19,23 @@ export interface RunOffer {
   readonly name: string;
   /** The run is for a time of the host's rule, which the worker's rule may lack. */
   readonly isTimed: boolean;
+  /** Identifies the host's entry file and arguments. Release 0.9 doesn't say. */
+  readonly command?: string;
 }
 
 /** What a worker sends. */
 export interface WorkerReply {
   /** Its name in `ScheduleRecord.runner`. */
   readonly runner: string;
+  /** Comes with `buckets`. See `RunOffer.command`. */
+  readonly command?: string;
   /** The buckets of schedules that it hasn't reported on this connection yet. */
   readonly buckets?: readonly number[];
   readonly answer?: { readonly id: number; readonly isAccepted: boolean };
 }
+
+/** Which workers may get a run: all that declare its schedule, or those with the host's command. */
+export type Takers = "all" | "alike";
 
 /** The host's end of the connection to one worker. */
 export interface OfferLine {
@@ -39,6 +49,8 @@ interface Peer {
   /** The callbacks of the offers that it has yet to answer, by id. */
   readonly pending: Map<number, (isAccepted: boolean) => void>;
   runner: string | undefined;
+  /** It has the host's command. */
+  isAlike: boolean;
   /** It has missed an offer, and gets no other until it says something. */
   isSilent: boolean;
 }
@@ -55,25 +67,34 @@ export function bucketOf(name: string): number {
 
 export class RunOffers {
   readonly #clock: Clock;
+  readonly #command: string;
   readonly #peers = new Set<Peer>();
   #departed: readonly string[] = [];
   #lastId = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, command: string) {
     this.#clock = clock;
+    this.#command = command;
   }
 
   /** `send` is called only after the worker has reported a schedule. */
   connect(send: (offer: RunOffer) => void): OfferLine {
     const [buckets, pending] = [new Set<number>(), new Map()];
-    const peer: Peer = { send, buckets, pending, runner: undefined, isSilent: false };
+    const peer: Peer = {
+      send,
+      buckets,
+      pending,
+      runner: undefined,
+      isAlike: false,
+      isSilent: false,
+    };
     this.#peers.add(peer);
     return { hear: (reply) => this.#hear(peer, reply), close: () => this.#close(peer) };
   }
 
   /** Whether an offer of this schedule would go to any worker. */
-  hasTakers(name: string): boolean {
-    return this.#takers(name).length > 0;
+  hasTakers(name: string, takers: Takers): boolean {
+    return this.#takers(name, takers).length > 0;
   }
 
   /** Whether this runner was a worker whose connection has ended. */
@@ -82,14 +103,15 @@ export class RunOffers {
   }
 
   /** Resolves with the first worker that accepts, or with undefined if none does in time. */
-  offer(name: string, isTimed: boolean): Promise<string | undefined> {
-    return this.#ask(this.#takers(name), { id: ++this.#lastId, name, isTimed });
+  offer(name: string, takers: Takers, isTimed: boolean): Promise<string | undefined> {
+    const offer = { id: ++this.#lastId, name, isTimed, command: this.#command };
+    return this.#ask(this.#takers(name, takers), offer);
   }
 
-  /** Whether this runner is a worker that is still connected, but doesn't answer. */
-  async isBlocked(runner: string): Promise<boolean> {
+  /** Whether this runner doesn't answer. Undefined unless it is a worker that is connected. */
+  async isBlocked(runner: string): Promise<boolean | undefined> {
     const peer = [...this.#peers].find((one) => one.runner === runner);
-    if (peer === undefined) return false;
+    if (peer === undefined) return undefined;
     // No schedule has an empty name, so a responsive worker declines.
     if (!peer.isSilent) await this.#ask([peer], { id: ++this.#lastId, name: "", isTimed: false });
     return peer.isSilent && this.#peers.has(peer);
@@ -122,15 +144,19 @@ export class RunOffers {
     });
   }
 
-  #takers(name: string): readonly Peer[] {
+  #takers(name: string, takers: Takers): readonly Peer[] {
     const bucket = bucketOf(name);
-    return [...this.#peers].filter(({ buckets, isSilent }) => !isSilent && buckets.has(bucket));
+    return [...this.#peers].filter(
+      ({ buckets, isAlike, isSilent }) =>
+        !isSilent && buckets.has(bucket) && (isAlike || takers === "all"),
+    );
   }
 
-  #hear(peer: Peer, { runner, buckets, answer }: WorkerReply): void {
+  #hear(peer: Peer, { runner, command, buckets, answer }: WorkerReply): void {
     if (typeof runner !== "string") return;
     if (peer.runner === undefined) this.#departed = this.#departed.filter((one) => one !== runner);
     peer.runner = runner;
+    peer.isAlike ||= command === this.#command;
     peer.isSilent = false;
     for (const bucket of Array.isArray(buckets) ? buckets : []) peer.buckets.add(bucket % BUCKETS);
     if (answer) peer.pending.get(answer.id)?.(answer.isAccepted);

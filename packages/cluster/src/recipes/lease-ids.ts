@@ -33,12 +33,17 @@ export class LeaseIds {
   }
 }
 
+/** Whether this id is among those of the handle with this first one. */
+export function isLeaseOf(id: bigint, firstLeaseId: bigint): boolean {
+  const isTerm = isTermLease(id);
+  const nth = id - leaseIdFor(firstLeaseId, isTerm);
+  return nth >= 0n && nth < FOUND_MAX[isTerm ? "terms" : "others"];
+}
+
 /** The leases with which these owners hold names, or wait for them. */
 export function leasesOf(store: Store, owners: readonly LeaseOwner[]): readonly bigint[] {
   const isOwned = (id: bigint, { holder, firstLeaseId, goneMs }: LeaseOwner): boolean => {
-    const isTerm = isTermLease(id);
-    const nth = id - leaseIdFor(firstLeaseId, isTerm);
-    const isInRange = nth >= 0n && nth < FOUND_MAX[isTerm ? "terms" : "others"];
+    const isInRange = isLeaseOf(id, firstLeaseId);
     if (isInRange && goneMs !== undefined && goneMs < ttlMsOf(store, id)) return false;
     return isInRange && holderOf(store, id) === holder;
   };

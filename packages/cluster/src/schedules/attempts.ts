@@ -6,7 +6,7 @@ import type { Run, RunStop, ScheduleRecord } from "./record.ts";
 import { shortened, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
-export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt">;
+export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt" | "timeoutMs">;
 
 /** How an attempt has ended. With a message, it has failed. */
 export interface Ending {

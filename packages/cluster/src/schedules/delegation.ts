@@ -7,10 +7,12 @@
  */
 
 import type { Signal } from "@holdfast/replica";
-import type { RunOffers } from "../coworkers/run-offers.ts";
+import type { RunOffers, Takers } from "../coworkers/run-offers.ts";
+import { TTL_MS } from "../recipes/lease.ts";
 import type { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, type ScheduleRecord } from "./record.ts";
 import type { Runner } from "./runner.ts";
+import type { Policy } from "./schedule-options.ts";
 
 /**
  * How an offer has ended:
@@ -24,6 +26,7 @@ export type OfferOutcome = "accepted" | "declined" | "overtaken";
 export interface DelegationParts {
   /** The name of the schedule. */
   readonly name: string;
+  readonly takers: Takers;
   /** Fires when this process no longer has the schedule. */
   readonly unwanted: Signal;
   /** This worker. It has `offers` only while it is the host. */
@@ -32,21 +35,23 @@ export interface DelegationParts {
   readonly runner: Pick<Runner, "hasReturned">;
 }
 
+/**
+ * A program says that its task may block by raising the TTL. Only then is keeping the run out of
+ * the host worth the risk that the other worker is a script, which may end during the run.
+ */
+export function takersOf({ ttlMs }: Policy): Takers {
+  return ttlMs > TTL_MS ? "all" : "alike";
+}
+
 export class Delegation {
   readonly #parts: DelegationParts;
   /** The attempt that was last offered. */
   #offered: string | undefined;
   /** The attempt for which the host has last waited for the schedule's lock. */
   #offeredAgain: string | undefined;
-  #hasLeftRuns = false;
 
   constructor(parts: DelegationParts) {
     this.#parts = parts;
-  }
-
-  /** Whether a worker has ever accepted. Any worker may then step in, and have later runs. */
-  get hasLeftRuns(): boolean {
-    return this.#hasLeftRuns;
   }
 
   /**
@@ -55,12 +60,13 @@ export class Delegation {
    * must be able to reach the host.
    */
   mayOffer(record: ScheduleRecord | undefined): boolean {
-    const { offers } = this.#parts.coworker;
+    const { name, takers, coworker } = this.#parts;
+    const { offers } = coworker;
     if (offers === undefined || record === undefined) return false;
     const { run, last } = record;
     const isRetry = run === undefined ? last?.hasFailed === true : run.retryAt !== undefined;
     if (isRetry || this.#parts.runner.hasReturned(record)) return false;
-    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(this.#parts.name);
+    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(name, takers);
   }
 
   /**
@@ -76,18 +82,16 @@ export class Delegation {
 
   /** Offers the next attempt, and records the worker that accepts it. Rejects like the store. */
   async offer(record: ScheduleRecord): Promise<OfferOutcome> {
-    const { name, unwanted, coworker, copy } = this.#parts;
+    const { name, takers, unwanted, coworker, copy } = this.#parts;
     const isTimed = record.run === undefined && record.isRequested !== true && !hasRetries(record);
-    const runner = await coworker.offers?.offer(name, isTimed);
+    const runner = await coworker.offers?.offer(name, takers, isTimed);
     if (copy.record !== record) return "overtaken";
     if (runner !== undefined && runner !== record.runner) {
       // If another process has changed the record first, the attempt is offered again.
       if (!(await copy.swap({ record: { ...record, runner } }, unwanted))) return "overtaken";
     }
     this.#offered = nextAttemptIn(record);
-    if (runner === undefined) return "declined";
-    this.#hasLeftRuns = true;
-    return "accepted";
+    return runner === undefined ? "declined" : "accepted";
   }
 }
 

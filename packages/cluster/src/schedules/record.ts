@@ -66,6 +66,8 @@ export interface Run {
   readonly holder: string;
   readonly token: number;
   readonly lease: string;
+  /** The time limit of the newest attempt, if it has one. Absent before version 0.10. */
+  readonly timeoutMs?: number | undefined;
   /** Set between a failure and the next attempt. */
   readonly retryAt?: number | undefined;
   /** The start of the first attempt, once there is another. */

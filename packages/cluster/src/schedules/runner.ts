@@ -27,6 +27,7 @@ import {
 import { dateOf } from "./dates.ts";
 import type { Change, FollowedRecord } from "./followed-record.ts";
 import type { HistoryBudget } from "./history-budget.ts";
+import { Overrun } from "./overrun.ts";
 import type { Planner } from "./planner.ts";
 import type { Run, RunStop, ScheduleRecord, Stretch } from "./record.ts";
 import type { Update } from "./record-swap.ts";
@@ -71,8 +72,6 @@ interface Beginning extends Update {
 const START_MS = 1000;
 /** A wait for the name is worth a warning if no run begins or ends in this time. */
 const TAKEN_MS = 30_000;
-/** A task that keeps the next run waiting for this long is worth a warning. */
-const OVERRUN_MS = 300_000;
 /** A task may outlast `close`, and pm2 kills its process after 1.6 s. So the note doesn't wait. */
 const CLOSE_NOTE_MS = 500;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -80,14 +79,13 @@ const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end
 
 export class Runner {
   readonly rotation: Rotation = new Rotation();
+  readonly overrun: Overrun = new Overrun();
   readonly #host: RunnerHost;
   readonly #parts: ScheduleParts;
   readonly #copy: FollowedRecord;
   /** The id of the last run whose task has returned here. */
   #returned: number | undefined;
   #isInTask = false;
-  /** It grows with each slow task that returns, so a schedule that is always slow warns once. */
-  #overrunMs = OVERRUN_MS;
   /** Set while this process waits for the name. Firing it ends the wait. */
   #wait: JoinedSignal | undefined;
 
@@ -165,7 +163,9 @@ export class Runner {
     const { token, id, guard, fired: signal } = lease;
     const { platform, id: runner } = this.#host;
     const beganAt = platform.date();
-    const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt };
+    const limitMs = this.#parts.policy.timeoutMs;
+    const timeoutMs = limitMs < NEVER ? Math.ceil(limitMs) : undefined;
+    const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt, timeoutMs };
     let report = (): void => {};
     const begin: Change = (record) => {
       const next = this.#begin(record, holder);
@@ -221,7 +221,6 @@ export class Runner {
     const { timeoutMs } = policy;
     const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
     let timeout: Error | undefined;
-    let lateMs = 0;
     const noteClose = (): void => void this.#noteClose(lease, run);
     this.#parts.unwanted.addEventListener("abort", noteClose);
     this.#isInTask = true;
@@ -234,18 +233,14 @@ export class Runner {
         lease.fire(`has reached its time limit of ${timeoutMs} ms`);
       },
       onPoll: () => {
-        const lateBefore = lateMs;
-        const { next, pausedAt, resumedAt = 0 } = this.#copy.record ?? {};
-        const nextAt = pausedAt === undefined ? (next ?? NEVER) : NEVER;
-        lateMs = platform.date() - Math.max(nextAt, resumedAt, run.beganAt);
-        if (lateBefore < this.#overrunMs && lateMs >= this.#overrunMs) log.overruns(name, run);
+        if (this.overrun.isNew(this.#copy.record, run, platform.date())) log.overruns(name, run);
       },
       // A task that has only lost its lease may still finish its run (schedules-2).
       isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
     }).catch((error: unknown) => ({ error }));
     this.#isInTask = false;
     this.#parts.unwanted.removeEventListener("abort", noteClose);
-    if (ending === "returned") this.#overrunMs = Math.max(this.#overrunMs, 2 * lateMs);
+    if (ending === "returned") this.overrun.returned(run);
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
     if (ending === "returned") return this.#succeed(lease, run, timeout);

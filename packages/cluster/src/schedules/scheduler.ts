@@ -14,6 +14,7 @@ import type { StoreEvents } from "../store-port.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
+import { BlockedRunners } from "./blocked-runner.ts";
 import { HistoryBudget } from "./history-budget.ts";
 import { Planner } from "./planner.ts";
 import { storedIn } from "./record.ts";
@@ -38,6 +39,7 @@ export class Scheduler implements ScheduleHost {
   readonly turns: Turns;
   readonly starts: StartQueue;
   readonly progress: RunnerProgress;
+  readonly blocked: BlockedRunners | undefined;
   /** Empty until there is a schedule. */
   id = "";
   /** A name has more than one only by mistake. */
@@ -59,6 +61,7 @@ export class Scheduler implements ScheduleHost {
     this.progress = new RunnerProgress(platform.clock);
     this.turns = new Turns(platform.clock);
     this.starts = new StartQueue(platform.clock, this.draw);
+    this.blocked = platform.coworker && new BlockedRunners(platform, platform.coworker, this.log);
   }
 
   /**
@@ -94,8 +97,8 @@ export class Scheduler implements ScheduleHost {
   }
 
   /** Whether this worker would begin the run that the host offers. */
-  accepts(offer: RunOffer): boolean {
-    return this.named(offer.name).some((schedule) => schedule.accepts(offer));
+  accepts(offer: RunOffer, isAlike: boolean): boolean {
+    return this.named(offer.name).some((schedule) => schedule.accepts(offer, isAlike));
   }
 
   /** The schedules of this process that have the name. */

@@ -20,7 +20,7 @@ interface Supervision {
 }
 
 /** As long as `close` waits for a task by default. */
-const GRACE_MS = 5000;
+export const GRACE_MS = 5000;
 /** A long timer would keep the process alive after `close`, but timers that are set later don't. */
 const POLL_MS = 1000;
 

@@ -17,7 +17,7 @@ import {
   readMessages,
   writeMessage,
 } from "./notices.ts";
-import { PROGRAM } from "./side-program.ts";
+import { COMMAND, PROGRAM } from "./side-program.ts";
 
 export interface Announced {
   readonly notice: () => MemberNotice;
@@ -45,7 +45,7 @@ const HELLO_LENGTH_MAX = 256 * 1024;
 
 export class Announcer {
   readonly #clock: Clock = backgroundClock();
-  readonly offers: RunOffers = new RunOffers(this.#clock);
+  readonly offers: RunOffers = new RunOffers(this.#clock, COMMAND);
   readonly #listeners = new Map<Socket, Listener>();
   #ownWorker: ((notice: Notice) => void) | undefined;
   #member: Announced | undefined;

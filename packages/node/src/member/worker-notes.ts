@@ -8,13 +8,15 @@
  * machine's uptime. Both have the prefix of the lock, so earlier releases simply remove them.
  *
  * The work of a dead holder may still be in flight elsewhere, so a lease is freed only after its
- * whole TTL. If either file is missing or unreadable, the lease ends by log time.
+ * whole TTL. If either file is missing or unreadable, the lease ends by log time. The worker that
+ * runs the member uses that rule when it renews the leases of a blocked worker (schedules-8): it
+ * removes the outdated note, and the blocked worker writes a new one once it goes on.
  */
 
-import { randomBytes } from "node:crypto";
 import {
   closeSync,
   existsSync,
+  fstatSync,
   ftruncateSync,
   openSync,
   readdirSync,
@@ -25,7 +27,7 @@ import {
 import { createServer, type Server } from "node:net";
 import { uptime } from "node:os";
 import { join } from "node:path";
-import { type LeaseOwner, leasesOf } from "@holdfast/cluster/internal";
+import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/cluster/internal";
 import { freeFormerLeases, type Member } from "@holdfast/member/internal";
 import { createForOwner } from "../disk/data-owner.ts";
 import {
@@ -77,21 +79,29 @@ interface DeadWorker {
   readonly owner: Required<LeaseOwner> | undefined;
 }
 
+/** An open note, and the part of its line that never changes. */
+interface NoteFile {
+  readonly fd: number;
+  readonly rest: string;
+}
+
 /** The files of one worker. A worker that never has a lease has none. */
 export class WorkerNote {
   readonly #dir: string;
   readonly #owner: Partial<LeaseOwner>;
   readonly #kernel: Kernel;
-  readonly #name = WORKER_PREFIX + randomBytes(8).toString("hex");
+  /** It has the first lease id, which is random, so the socket can be found without the note. */
+  readonly #name: string;
   #state: "unused" | "used" | "closed" = "unused";
   #server: Server | undefined;
-  #file: { readonly fd: number; readonly rest: string } | undefined;
+  #file: NoteFile | undefined;
   #writtenAt: Uptimes | undefined;
 
   constructor(dir: string, owner: Partial<LeaseOwner>, kernel: Kernel = KERNEL) {
     this.#dir = dir;
     this.#owner = owner;
     this.#kernel = kernel;
+    this.#name = WORKER_PREFIX + (owner.firstLeaseId ?? 0n).toString(16).padStart(16, "0");
   }
 
   /**
@@ -105,13 +115,13 @@ export class WorkerNote {
       this.#open().catch(() => this.close());
     }
     if (this.#file === undefined) return;
-    const { fd, rest } = this.#file;
     try {
       const uptimes = this.#kernel.uptimes();
       const isRecent = (ms: number, at: number): boolean =>
         Math.abs(Number(uptimes[at]) - ms) < REWRITE_MS;
       if (this.#writtenAt?.every(isRecent) === true) return;
       this.#writtenAt = uptimes;
+      const { fd, rest } = this.#restored(this.#file);
       writeSync(fd, `${uptimes.map((ms) => String(ms).padStart(15, "0")).join(" ")} ${rest}\n`, 0);
     } catch {
       // An outdated note would free the names early.
@@ -136,15 +146,28 @@ export class WorkerNote {
     }
   }
 
+  /** Creates the note again if it alone was removed. */
+  #restored(file: NoteFile): NoteFile {
+    if (fstatSync(file.fd).nlink > 0 || !existsSync(join(this.#dir, this.#name))) return file;
+    const created = this.#create(file.rest);
+    closeSync(file.fd);
+    return created;
+  }
+
+  #create(rest: string): NoteFile {
+    const path = join(this.#dir, this.#name + NOTE);
+    createForOwner(path);
+    this.#file = { fd: openSync(path, "w", FILE_MODE), rest };
+    return this.#file;
+  }
+
   async #open(): Promise<void> {
     const [dir, { holder, firstLeaseId }] = [this.#dir, this.#owner];
     if (process.platform === "win32" || firstLeaseId === undefined) return;
     const place = placeOf(dir, this.#kernel.id());
     const rest = `${newSignature()} ${firstLeaseId.toString(16)} ${holder} ${place}`;
-    const path = join(dir, this.#name + NOTE);
     // The note comes first, so that it exists however soon the worker crashes.
-    createForOwner(path);
-    this.#file = { fd: openSync(path, "w", FILE_MODE), rest };
+    this.#create(rest);
     const server = createServer((socket) => socket.destroy()).on("error", () => {});
     const short = shortPathTo(dir);
     const failure = await publish(server, dir, short, this.#name).finally(() => {
@@ -160,6 +183,17 @@ export class WorkerNote {
     dead.sort((one, other) => (one.owner?.goneMs ?? 0) - (other.owner?.goneMs ?? 0));
     for (const { name } of dead.slice(DEAD_MAX)) removeFiles(dir, name);
   }
+}
+
+/** For the worker that runs the member, and renews the leases of blocked workers. */
+export function workerFilesIn(dir: string): WorkerFiles {
+  return {
+    isAlive: (lease) => isOwnerAlive(dir, lease).catch(() => false),
+    removeNote(lease) {
+      const name = ownerOf(dir, lease);
+      if (name !== undefined) removeClaim(dir, name + NOTE);
+    },
+  };
 }
 
 /**
@@ -216,6 +250,27 @@ function sweep(
     if (!hasLeases) removeFiles(dir, name);
     return hasLeases;
   });
+}
+
+async function isOwnerAlive(dir: string, lease: bigint): Promise<boolean> {
+  const name = ownerOf(dir, lease);
+  if (name === undefined) return false;
+  const [, , , signature = ""] = noteIn(dir, name);
+  const short = shortPathTo(dir);
+  return await isListening(join(short.path, name), signature).finally(() => short.close());
+}
+
+/** The name of the socket of the worker that has this lease. Never throws. */
+function ownerOf(dir: string, lease: bigint): string | undefined {
+  try {
+    return namesIn(dir).find((name) => {
+      // Release 0.9 has the first lease id only in the note.
+      const [, , , , id = name.slice(WORKER_PREFIX.length)] = noteIn(dir, name);
+      return /^[\da-f]+$/.test(id) && isLeaseOf(lease, BigInt(`0x${id}`));
+    });
+  } catch {
+    return undefined;
+  }
 }
 
 async function deadWorkersIn(dir: string, kernel: Kernel): Promise<DeadWorker[]> {

@@ -19,8 +19,9 @@ import { NodeConfigError } from "../errors.ts";
 import { BLOCKED_REMEDY } from "../host/blocked-host.ts";
 import { WorkerFailures } from "../host/failures.ts";
 import type { Hello, MemberNotice, Notice } from "../host/notices.ts";
-import { isService } from "../host/side-program.ts";
+import { COMMAND, isService } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
+import { workerFilesIn } from "../member/worker-notes.ts";
 import { type Opener, type OpenOptions, openAs } from "../open.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
@@ -44,14 +45,18 @@ const NEEDS_TLS =
 const REPLACED =
   "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
 
+/**
+ * Only a cluster of one reads the notes of workers. In a larger one, other members would answer
+ * while this file system is frozen, and the write of a note would then block this process.
+ */
+export function keepsNotes({ discover, members = {} }: WorkerSettings): boolean {
+  return discover === undefined && Object.keys(members).length <= 1;
+}
+
 export class Worker {
   readonly route: Route;
   readonly failures: WorkerFailures = new WorkerFailures();
-  readonly coworker: Coworker = new Coworker({
-    clock: systemClock(),
-    send: (schedules) => this.#watch.greet({ schedules }),
-    offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
-  });
+  readonly coworker: Coworker;
   readonly #settings: WorkerSettings;
   readonly #port: ClientPort;
   readonly #log: ClientLog;
@@ -81,6 +86,13 @@ export class Worker {
     this.#log = log;
     this.#version = settings.machine === undefined ? 0 : (settings.machine.version ?? 1);
     this.route = new Route(port, dialer);
+    this.coworker = new Coworker({
+      clock: this.#clock,
+      command: COMMAND,
+      files: keepsNotes(settings) ? workerFilesIn(settings.dir) : undefined,
+      send: (schedules) => this.#watch.greet({ schedules }),
+      offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
+    });
     this.#warnings = new WorkerWarnings(log, this.#version);
     const { base, ...options } = settings;
     this.#takeover = new Takeover({
@@ -94,7 +106,7 @@ export class Worker {
       onNotice: (notice) => this.#onNotice(notice),
       onFree: (forMs) => this.#takeover.onFree(forMs),
       onSilent: () => this.#useOthers(),
-      onOffer: (offer, program) => this.coworker.hear(offer, this.#mayTakeRuns(program)),
+      onOffer: (offer, program) => this.coworker.hear(offer, this.#takesRunsOf(program)),
       onDenied: (error) => this.#fail(error),
     });
   }
@@ -191,9 +203,10 @@ export class Worker {
   }
 
   /** A task that ran as root could leave files that the service can't use. */
-  #mayTakeRuns(hostsProgram: string | undefined): boolean {
+  #takesRunsOf(hostsProgram: string | undefined): "all" | "alike" | "none" {
+    if (otherOwnerOf(this.#settings.dir) !== undefined) return "none";
     const ageMs = performance.timeOrigin + performance.now() - this.#since;
-    return isService(hostsProgram, ageMs) && otherOwnerOf(this.#settings.dir) === undefined;
+    return isService(hostsProgram, ageMs) ? "all" : "alike";
   }
 
   #onNotice(notice: Notice | undefined): void {

@@ -219,7 +219,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-stays-in-host",
     "The worker that runs the member keeps a schedule that other workers declare",
-    ["schedules/delegation", "offers.hasTakers(this.#parts.name)", "false"],
+    ["schedules/delegation", "offers.hasTakers(name, takers)", "false"],
     "runs: the host leaves",
   ),
   runsBug(
@@ -231,13 +231,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-blocked-runs-twice",
     "A task that blocks the worker to which it was left begins again in another one",
-    ["schedules/schedule", "this.#delegation?.hasLeftRuns === true", "false"],
+    ["schedules/schedule", "this.#host.blocked?.protect(", "void ("],
     "runs: a task that blocks",
   ),
   runsBug(
     "schedule-blocked-loses-inner-lock",
     "A task that blocks the worker to which it was left loses the lock that it has taken",
-    ["schedules/blocked-runner", "id: lease + 1n", "id: lease + 1000n"],
+    ["schedules/blocked-runner", "let id = lease + 1n", "let id = end"],
     "runs: a task that blocks",
   ),
   runsBug(

@@ -9,8 +9,15 @@ import type { Program } from "../world/program.ts";
 type Line = ReturnType<RunOffers["connect"]>;
 
 const LATENCY_MS = 1;
+const SERVICE = "service";
+/** No worker of a run takes more leases. */
+const LEASES_MAX = 1n << 20n;
 
 export class Sharing {
+  /** The workers that start while this is set have another entry file than the service. */
+  startsScripts = false;
+  /** The workers whose notes a host has removed. */
+  readonly withoutNote: Set<Program> = new Set();
   readonly #workers = new Map<Program, Coworker>();
   readonly #lines = new Map<Program, Line>();
   #host: { readonly program: Program; readonly offers: RunOffers } | undefined;
@@ -18,10 +25,18 @@ export class Sharing {
   join(program: Program): Coworker {
     const coworker = new Coworker({
       clock: program.clock,
+      command: this.startsScripts ? "script" : SERVICE,
       offers: () => (this.#host?.program === program ? this.#host.offers : undefined),
       send: (reply) => {
         const line = this.#lines.get(program);
         this.#host?.program.after(LATENCY_MS, () => line?.hear(reply));
+      },
+      files: {
+        isAlive: async (lease) => this.#ownerOf(lease)?.process.isAlive === true,
+        removeNote: (lease) => {
+          const owner = this.#ownerOf(lease);
+          if (owner !== undefined) this.withoutNote.add(owner);
+        },
       },
     });
     this.#workers.set(program, coworker);
@@ -29,7 +44,7 @@ export class Sharing {
   }
 
   moveTo(program: Program): void {
-    this.#host = { program, offers: new RunOffers(program.clock) };
+    this.#host = { program, offers: new RunOffers(program.clock, SERVICE) };
     this.#lines.clear();
     this.reconnect();
   }
@@ -44,12 +59,18 @@ export class Sharing {
         this.#workers.delete(program);
         host.program.after(LATENCY_MS, () => line?.close());
       } else if (line === undefined && program !== host.program) {
-        this.#lines.set(
-          program,
-          host.offers.connect((offer) => program.after(LATENCY_MS, () => coworker.hear(offer))),
-        );
+        const hear: Parameters<RunOffers["connect"]>[0] = (offer) =>
+          program.after(LATENCY_MS, () => coworker.hear(offer, "all"));
+        this.#lines.set(program, host.offers.connect(hear));
         program.after(LATENCY_MS, () => coworker.greet());
       }
     }
+  }
+
+  #ownerOf(lease: bigint): Program | undefined {
+    return [...this.#workers.keys()].find(
+      ({ platform: { firstLeaseId } }) =>
+        firstLeaseId <= lease && lease < firstLeaseId + LEASES_MAX,
+    );
   }
 }
