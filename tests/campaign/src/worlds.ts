@@ -39,6 +39,7 @@ export const WORLDS: readonly World[] = [
     "schedules",
     "versions",
     "waits",
+    "workers",
   ]),
   world("deployments", DEPLOYMENTS_ENGINE, ["activation", "scale-down"]),
   world("discovery", DISCOVERY_ENGINE, ["minority"]),

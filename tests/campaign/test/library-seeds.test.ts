@@ -136,6 +136,10 @@ test("schedules-7 schedules-8 runs fail over, reach their time limit, are cancel
   for (const seed of [4, 5, 6, 7, 8, 9]) await passes(seed, profile);
 });
 
+test("schedules-4 schedules-8 workers hang, are busy, reload and meet scripts, while hosts change", async () => {
+  for (const seed of [1, 2, 3, 4, 5, 6]) await passes(seed, { recipe: "workers" });
+});
+
 test("schedules-9 schedules-11 the history is true, and retries and pauses hold, among faults", async () => {
   // One seed for each value of `missed`.
   for (const seed of [1, 2, 3]) await passes(seed, { recipe: "history" });

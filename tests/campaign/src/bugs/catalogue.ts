@@ -29,6 +29,7 @@ import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
 import { LIBRARY_SPACE_BUGS } from "./library-space.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
 import { LIBRARY_WAIT_BUGS } from "./library-waits.ts";
+import { LIBRARY_WORKER_BUGS } from "./library-workers.ts";
 import { LONG_LOG_BUGS } from "./long-log.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { PACK_BUGS } from "./packs.ts";
@@ -68,6 +69,7 @@ const BUGS: readonly PlantedBug[] = [
   ...AUTH_BUGS,
   ...LIBRARY_LEASE_BUGS,
   ...LIBRARY_SCHEDULE_BUGS,
+  ...LIBRARY_WORKER_BUGS,
   ...LIBRARY_STATE_BUGS,
   ...LIBRARY_DIFFERENCE_BUGS,
   ...LIBRARY_DEPLOY_BUGS,

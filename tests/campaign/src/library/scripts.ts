@@ -12,6 +12,7 @@ import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
 import { playRuns } from "./runs/run.ts";
 import { playWaits } from "./waits/run.ts";
+import { playWorkers } from "./workers/run.ts";
 
 interface Script {
   readonly figures: Partial<RunFigures>;
@@ -27,6 +28,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,
   runs: playRuns,
+  workers: playWorkers,
   history: playHistory,
   links: playLinks,
 };
