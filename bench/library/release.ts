@@ -10,6 +10,7 @@ import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
+import { compareRuns, RUNS_WORDS } from "./release-runs.ts";
 
 const RELEASE = process.env["RELEASE"] || String([...RELEASES.keys()].at(-1));
 /** Only the rows that have all of these words. */
@@ -134,10 +135,7 @@ function print(rows: readonly Row[]): void {
   );
 }
 
-const cases = CASES.filter((one) => ONLY.every((word) => one.map(String).includes(word)));
-if (cases.length === 0) throw new Error(`No row has all of ${ONLY}: try --only client,ask,64`);
-const checkout = await buildRelease(RELEASE);
-await inScratchDirectory(async (dir) => {
+async function compareCalls(cases: readonly Case[], checkout: string, dir: string): Promise<Row[]> {
   const both = [
     await startCluster(checkout, join(dir, "released")),
     await startCluster(WORKING_TREE, join(dir, "current")),
@@ -146,5 +144,16 @@ await inScratchDirectory(async (dir) => {
   for (const one of cases) rows.push(await compare(both, one));
   await Promise.all(both.flat().map(([, user]) => user.stop()));
   print(rows);
-  handOver(rows);
+  return rows;
+}
+
+const isWanted = (words: readonly string[]): boolean => ONLY.every((one) => words.includes(one));
+const cases = CASES.filter((one) => isWanted(one.map(String)));
+if (cases.length === 0 && !isWanted(RUNS_WORDS))
+  throw new Error(`No row has all of ${ONLY}: try --only client,ask,64`);
+const checkout = await buildRelease(RELEASE);
+await inScratchDirectory(async (dir) => {
+  const calls = cases.length > 0 ? await compareCalls(cases, checkout, dir) : [];
+  const runs = isWanted(RUNS_WORDS) ? await compareRuns(RELEASE, checkout, dir) : [];
+  handOver([...calls, ...runs]);
 });
