@@ -202,7 +202,7 @@ function onPreVoteAnswer(raft: Raft, role: PreCandidate, response: VoteResponse)
   settlePreVote(raft, role);
 }
 
-/** A late vote for an election in this term that has timed out still counts (§5.2). */
+/** A late vote for an election in this term that has timed out still counts (§5.2, elections-1). */
 function onLateVote(raft: Raft, role: PreCandidate, response: VoteResponse): void {
   if (response.electionTerm !== raft.term || !raft.isElectionOpen) return;
   if (!response.granted || role.votes.includes(response.from)) return;

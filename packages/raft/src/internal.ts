@@ -27,6 +27,7 @@ export { isMajority, isVoter, majorityOf, type Voters } from "./quorum.ts";
 export { nextWord, seedWord } from "./random.ts";
 export { isCongested, LARGE_BYTES } from "./replicate.ts";
 export { beginFromSnapshot, holdElectionUntil } from "./restored-start.ts";
+export { learnTerm } from "./role.ts";
 export { onMark, sometimes } from "./sometimes.ts";
 export { createRaft as createState } from "./state.ts";
 export { collectEffects } from "./step.ts";

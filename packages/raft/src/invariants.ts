@@ -1,17 +1,24 @@
 /**
  * The invariants of a single node, in each state and across each step (paper Fig. 3). Tests and
  * simulations check them after every step.
+ *
+ * Much of the state is collected under one term, role or configuration, and would be misjudged
+ * under the next. Such a leftover does harm only in a very rare history, but it exists in many. So
+ * each field that must end with a transition has an assertion here.
  */
 
 import { assert } from "./assert.ts";
 import { type Index, NO_NODE, type NodeId, type Term } from "./entry.ts";
-import { majorityOf, type Voters } from "./quorum.ts";
-import { isElectable, type Leader, type Raft, type Transfer } from "./state.ts";
+import { receiversOf } from "./membership.ts";
+import { isVoter, majorityOf, type Voters } from "./quorum.ts";
+import { isElectable, type Leader, leaderOf, peerOf, type Raft, type Transfer } from "./state.ts";
 
 /** Throws `InvariantError` if no correct node can be in this state. */
 export function checkState(raft: Raft): void {
   checkShape(raft);
   checkLog(raft);
+  const isCut = raft.inFlight.every(({ last }) => last <= raft.log.lastIndex);
+  assert(isCut, "state: a write in flight outlasts a truncation");
 }
 
 /**
@@ -35,7 +42,13 @@ export function checkShape(raft: Raft): void {
   assert(log.lastTerm === storedTerm(log, lastIndex), "state: last term is out of date");
   const isInLog = membersIndex <= log.inMemoryAfter || log.at(membersIndex).members === members;
   assert(isInLog, "state: members that are not in the log");
+  assert(
+    raft.compactableTo <= (raft.snapshot?.index ?? 0),
+    "state: may compact beyond the snapshot",
+  );
   checkRole(raft);
+  if (raft.isElectionOpen) checkOpenElection(raft);
+  checkFollowing(raft);
 }
 
 /** Like `termAt`, which answers for the last entry without looking at it. */
@@ -74,6 +87,27 @@ function checkRole(raft: Raft): void {
   if (role.kind === "follower") assert(role.leader !== config.id, "follower: follows itself");
 }
 
+/** An election is open only while nothing has come from the leader of its term (elections-2). */
+function checkOpenElection(raft: Raft): void {
+  assert(raft.log.lastTerm < raft.term, "election: open while the log has an entry of its term");
+  const isLeaderKnown = leaderOf(raft) !== NO_NODE || raft.suspicion !== undefined;
+  assert(!isLeaderKnown, "election: open while its winner is known");
+}
+
+/** A suspicion and an arriving snapshot are about the leader of the current term. */
+function checkFollowing(raft: Raft): void {
+  const { role, suspicion } = raft;
+  if (role.kind === "leader" || role.kind === "candidate") return;
+  const known = leaderOf(raft);
+  const isLeader = (id: NodeId): boolean => known === NO_NODE || known === id;
+  assert(suspicion === undefined || isLeader(suspicion.leader), "suspicion: of another leader");
+  const { incoming } = role;
+  if (incoming === undefined) return;
+  const isCurrent = incoming.term === raft.term && isLeader(incoming.from);
+  assert(isCurrent, "incoming: a snapshot outlasts its leader");
+  assert(!incoming.checking || known !== NO_NODE, "incoming: a check outlasts its follower");
+}
+
 function checkLeader(raft: Raft, leader: Leader): void {
   assert(raft.durableTerm === raft.term, "leader: own vote not durable");
   assert(raft.vote === raft.config.id, "leader: voted for another");
@@ -83,7 +117,26 @@ function checkLeader(raft: Raft, leader: Leader): void {
   if (raft.commit === raft.log.lastIndex) {
     assert(leader.uncommittedBytes === 0, "leader: budget leaks");
   }
+  checkPeers(raft, leader);
+}
+
+/** What a leader knows of its peers belongs to its own term and its newest configuration. */
+function checkPeers(raft: Raft, leader: Leader): void {
+  const { members } = raft.log;
+  for (const id of receiversOf(members)) {
+    assert(
+      id === raft.config.id || peerOf(leader, id) !== undefined,
+      "leader: a member is no peer",
+    );
+  }
+  const isTargetVoter =
+    leader.transfer === undefined || members.voters.includes(leader.transfer.to);
+  assert(isTargetVoter, "leader: hands over to a node that has lost its vote");
   for (const peer of leader.peers) {
+    assert(
+      peer.hasVote === isVoter(members, peer.id),
+      "leader: a peer has the vote of other members",
+    );
     assert(peer.answered <= leader.seq, "progress: answered what was never sent");
     assert(peer.match < peer.next, "progress: match reaches next");
     assert(peer.next <= raft.log.lastIndex + 1, "progress: next beyond the log");
@@ -157,6 +210,21 @@ export function checkStep(before: Before, raft: Raft): void {
     );
   }
   assert(isElectable(raft) || raft.role.kind === "follower", "step: a non-voter campaigns");
+  checkTransition(before, raft);
+}
+
+/** Votes, suspicions and reads end with the log, term or leadership that they belong to. */
+function checkTransition(before: Before, raft: Raft): void {
+  const { role, log } = raft;
+  const isSameLog = log.lastIndex === before.lastIndex && log.lastTerm === before.lastTerm;
+  assert(isSameLog || !raft.isElectionOpen, "step: the log changes during an election");
+  if (raft.term > before.term) {
+    assert(raft.suspicion === undefined, "step: a suspicion outlasts its term");
+    const hasAnswers = "granted" in role && role.granted.length + role.refused.length > 0;
+    assert(!hasAnswers, "step: the answers of voters outlast their term");
+  }
+  const isElected = role.kind === "leader" && !before.isLeader;
+  assert(!isElected || raft.reads.length === 0, "step: reads outlast their leadership");
 }
 
 /**

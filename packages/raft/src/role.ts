@@ -49,6 +49,11 @@ export function becomeFollower(raft: Raft, term: Term, leader: NodeId, why: Step
   note(raft, { kind: "became-follower", term, leader });
 }
 
+/** Moves on to `term` if it is later, as a message of that term would make this node do (§5.1). */
+export function learnTerm(raft: Raft, term: Term): void {
+  if (term > raft.term) becomeFollower(raft, term, NO_NODE, "higher-term");
+}
+
 /**
  * A request of the current term arrived from `leader`, so it is alive: restart the election
  * timer (§5.2).
@@ -65,6 +70,9 @@ export function follow(raft: Raft, leader: NodeId): void {
     role.leader = leader;
     note(raft, { kind: "leader-known", term: raft.term, leader });
   }
+  // The election of this term is over. The winner may change the members in this node's log, and a
+  // vote that arrives late would then count against voters who were never asked (elections-2).
+  raft.isElectionOpen = false;
   raft.removedAt = 0;
   role.heardAt = raft.now;
   role.electionAt = nextElectionAt(raft);
@@ -133,6 +141,7 @@ export function becomeLeader(raft: Raft): void {
   assert(votes.includes(raft.config.id), "becomeLeader: own vote doesn't count yet");
   assert(raft.vote === raft.config.id, "becomeLeader: voted for another");
   assert(raft.isElectionOpen, "becomeLeader: a term is led once");
+  assert(raft.log.lastTerm < raft.term, "becomeLeader: another node has led this term");
   assert(raft.durableTerm === raft.term, "becomeLeader: own vote is not on disk");
   const { now, log, config } = raft;
   const leader: Leader = {

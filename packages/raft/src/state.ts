@@ -183,10 +183,11 @@ export interface Raft {
   term: Term;
   vote: NodeId;
   /**
-   * Whether this node, since its last start, has begun an election in this term and not won it.
-   * Only then do votes count. A node that led the term and then stepped down, or may have led it
-   * before a restart, must not lead it again: it would reuse the numbers of its requests, and after
-   * a crash even the indexes of entries that it lost and others have (seed 20010111).
+   * Whether this node, since its last start, has begun an election in this term, and has neither
+   * won it nor heard the winner. Only then do votes count (elections-2). A node that led the term
+   * and then stepped down, or may have led it before a restart, must not lead it again: it would
+   * reuse the numbers of its requests, and after a crash even the indexes of entries that it lost
+   * and others have (seed 20010111).
    */
   isElectionOpen: boolean;
   role: Role;

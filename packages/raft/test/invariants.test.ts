@@ -4,34 +4,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkState, checkStep, InvariantError, type Raft, remember } from "@holdfast/raft";
 import { assert as assertInvariant, membersOf } from "@holdfast/raft/internal";
+import {
+  appendMembers,
+  type Broken,
+  committed,
+  compacted,
+  plain,
+  testBroken,
+  top,
+} from "./broken-states.ts";
 import { Bench, candidate, entryOf, leader, matchedLeader } from "./kit.ts";
 import { appendRequest, appendResponse } from "./messages.ts";
-
-interface Broken {
-  readonly message: string;
-  readonly scene: () => Bench;
-  readonly breakIt: (raft: Raft, node: Bench) => void;
-}
-
-const plain = (): Bench => new Bench({ term: 3, log: [1, 2], commit: 2 });
-const compacted = (): Bench =>
-  new Bench({ term: 3, start: { index: 2, term: 1 }, log: [2, 2], commit: 4 });
-const top = (): Bench => matchedLeader({ term: 2, log: [1, 2] });
-
-/** A leader that has committed an entry of its own term. */
-function committed(): Bench {
-  const node = matchedLeader({ term: 2, log: [1, 2] });
-  node.propose("x");
-  node.settle();
-  node.receive(appendResponse({ term: node.raft.term, seq: node.leader.seq, index: 3 }));
-  assert.equal(node.raft.commit, node.raft.log.lastIndex);
-  return node;
-}
-
-function appendMembers({ log, term }: Raft, voters: readonly number[]): void {
-  const entry = entryOf(log.lastIndex + 1, term);
-  log.push({ ...entry, kind: "members", members: membersOf(voters) });
-}
 
 const STATES: readonly Broken[] = [
   {
@@ -376,26 +359,9 @@ const STEPS: readonly Broken[] = [
   },
 ];
 
-for (const { message, scene, breakIt } of STATES) {
-  test(`checkState reports '${message}'`, () => {
-    const node = scene();
-    checkState(node.raft);
-    breakIt(node.raft, node);
-    assert.throws(() => checkState(node.raft), { code: "RAFT_INVARIANT", message });
-  });
-}
+testBroken(STATES, STEPS);
 
-for (const { message, scene, breakIt } of STEPS) {
-  test(`checkStep reports '${message}'`, () => {
-    const node = scene();
-    const before = remember(node.raft);
-    checkStep(before, node.raft);
-    breakIt(node.raft, node);
-    assert.throws(() => checkStep(before, node.raft), { code: "RAFT_INVARIANT", message });
-  });
-}
-
-test("the tables have all 31 assertions on states and all 14 on steps", () => {
+test("the tables have 31 assertions on states and 14 on steps", () => {
   assert.equal(new Set(STATES.map(({ message }) => message)).size, 31);
   assert.equal(new Set(STEPS.map(({ message }) => message)).size, 14);
 });

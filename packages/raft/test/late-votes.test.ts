@@ -5,8 +5,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Bench, candidate, leader } from "./kit.ts";
-import { pick, voteResponse } from "./messages.ts";
+import type { Members } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import { Bench, candidate, entryOf, leader, membersUpTo } from "./kit.ts";
+import { appendRequest, pick, snapshotRequest, voteResponse } from "./messages.ts";
 
 const PRE_VOTE = { preVote: true };
 
@@ -129,3 +131,42 @@ test("A10 votes for an election before a restart don't count, because the node m
 
   assert.equal(bench.role.kind, "pre-candidate");
 });
+
+/** The ways in which node 2, the winner of term 2, can give node 1 other members. */
+const BRINGS: Record<string, (bench: Bench, members: Members) => void> = {
+  "an entry": (bench, members) => {
+    const entries = [{ ...entryOf(1, 2), kind: "members" as const, members }];
+    bench.receive(appendRequest({ term: 2, entries }));
+  },
+  "an entry of an earlier term": (bench, members) => {
+    const entries = [{ ...entryOf(1, 1), kind: "members" as const, members }];
+    bench.receive(appendRequest({ term: 2, entries }));
+  },
+  "a snapshot": (bench, members) => {
+    bench.receive(snapshotRequest({ term: 2, lastIndex: 5, lastTerm: 2, members }));
+    bench.step({ kind: "snapshot-checked", index: 5, term: 2, ok: true });
+  },
+};
+
+const CHANGES = [
+  { what: "five voters become three", voters: 5, members: membersUpTo(3) },
+  { what: "one of three voters is swapped", voters: 3, members: membersOf([1, 3, 4]) },
+];
+
+for (const [way, bring] of Object.entries(BRINGS)) {
+  for (const { what, voters, members } of CHANGES) {
+    test(`elections-2 a late vote elects no second leader after ${what} by ${way}`, () => {
+      const bench = candidate({ voters, term: 1, config: PRE_VOTE });
+      bring(bench, members);
+      assert.equal(bench.raft.log.members, members);
+      bench.take();
+      bench.timeout();
+      // The end of any write makes a pre-candidate count its own vote again.
+      bench.persist();
+
+      bench.receive(voteResponse({ from: 3, to: 1, term: 2, granted: true }));
+
+      assert.deepEqual([bench.role.kind, bench.raft.term], ["pre-candidate", 2]);
+    });
+  }
+}

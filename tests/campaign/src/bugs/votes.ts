@@ -1,6 +1,6 @@
 /** Planted bugs in granting, storing and counting votes (paper §5.1, §5.2; thesis §3.8). */
 
-import type { PlantedBug } from "./bug.ts";
+import type { Change, PlantedBug } from "./bug.ts";
 import { STUCK, WRONG } from "./checks.ts";
 
 const ELECTION = "raft/election.js";
@@ -8,6 +8,12 @@ const ROLE = "raft/role.js";
 
 /** Pre-votes are counted by the same code as votes. */
 const MISCOUNTED = [...WRONG, "stickiness: a node raises its term without a majority of pre-votes"];
+
+const KEEP_ELECTION_OPEN: Change = {
+  file: ROLE,
+  find: "raft.isElectionOpen = false;\n    raft.removedAt = 0;",
+  put: "raft.removedAt = 0;",
+};
 
 export const VOTE_BUGS: readonly PlantedBug[] = [
   {
@@ -212,6 +218,32 @@ export const VOTE_BUGS: readonly PlantedBug[] = [
     coveredBy: {
       file: "packages/raft/test/late-votes.test.ts",
       name: "A10 a node that led a term and stepped down can't be elected in it again by a late vote",
+    },
+  },
+  {
+    name: "election-outlasts-winner",
+    title: "A candidate that hears the winner keeps its election open",
+    cites: ["§5.2", "thesis §4.1"],
+    changes: [KEEP_ELECTION_OPEN],
+    expect: WRONG,
+    seedsMax: 100,
+  },
+  {
+    name: "late-vote-for-new-members",
+    title:
+      "A late vote counts against the members that the winner has brought, and nothing asserts",
+    cites: ["§5.2", "thesis §4.1"],
+    changes: [
+      KEEP_ELECTION_OPEN,
+      { file: ROLE, find: "assert(raft.log.lastTerm < raft.term,", put: "assert(true," },
+      { file: "raft/invariants.js", find: "checkOpenElection(raft);", put: ";" },
+      { file: "raft/invariants.js", find: "assert(isSameLog ||", put: "assert(true ||" },
+    ],
+    expect: WRONG,
+    seedsMax: 5000,
+    coveredBy: {
+      file: "packages/raft/test/late-votes.test.ts",
+      name: "elections-2 a late vote elects no second leader after five voters become three by an entry",
     },
   },
   {
