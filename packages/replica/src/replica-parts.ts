@@ -124,11 +124,6 @@ export class ReplicaParts<R> {
     this.sessions = sessions;
     this.pauses = new Pauses(clock);
     this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.peers.format);
-    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, {
-      retention: this.retention,
-      window: this.window,
-      wake: () => this.pump.resume(),
-    });
     this.localState = new LocalState(
       {
         raft,
@@ -140,6 +135,12 @@ export class ReplicaParts<R> {
       },
       opened.recalled,
     );
+    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, {
+      retention: this.retention,
+      window: this.window,
+      saveNote: () => this.localState.saveNote(),
+      wake: () => this.pump.resume(),
+    });
     this.pump = this.#makePump(opened);
     this.repair = this.#makeRepair();
     this.scrubber = new Scrubber({ core: driver, store, repair: this.repair, ...options });

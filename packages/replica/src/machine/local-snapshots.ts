@@ -39,6 +39,8 @@ interface MeasuringOptions {
 interface Parts {
   readonly retention: LogRetention;
   readonly window: LogWindow;
+  /** Makes the note of applied entries durable, with the current term. */
+  readonly saveNote: () => Promise<void>;
   /** Has `takeIfDue` called, at once or after the entry that is being applied. */
   readonly wake: () => void;
 }
@@ -60,6 +62,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
   readonly #store: SnapshotStore;
   readonly #retention: LogRetention;
   readonly #window: LogWindow;
+  readonly #saveNote: () => Promise<void>;
   readonly #machine: HookedMachine<R>;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
@@ -79,7 +82,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     store: SnapshotStore,
     sessions: Sessions<R>,
     options: FilledOptions<R>,
-    { retention, window, wake }: Parts,
+    { retention, window, saveNote, wake }: Parts,
   ) {
     const { clock, applySliceMs, snapshotEveryEntries, snapshotEveryBytes, config } = options;
     const { raft } = core;
@@ -87,6 +90,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     this.#store = store;
     this.#retention = retention;
     this.#window = window;
+    this.#saveNote = saveNote;
     this.#wake = wake;
     this.#machine = options.machine;
     this.#sessions = sessions;
@@ -308,7 +312,8 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     if (meta.index <= (this.#store.newest()?.index ?? 0)) return;
     const coveredBytes = this.unsavedBytes;
     try {
-      await this.#store.save(meta, chunks);
+      const { term, durableTerm } = this.#core.raft;
+      await this.#store.save(meta, durableTerm < term ? this.#thenSaveNote(chunks) : chunks);
     } catch (cause) {
       const error = new SnapshotFailedError(meta.index, cause);
       if (!this.#isStopped) this.#failed(error);
@@ -318,6 +323,16 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     if (this.#isStopped) return;
     this.#options.probe?.snapshotTaken?.(meta.index);
     this.saved(meta);
+  }
+
+  /**
+   * Holds the end of a snapshot back until the current term is on disk, because a restart takes the
+   * snapshot as committed (local-reads-4). The term goes into the note and not into the log, which
+   * on a full disk waits for this very snapshot.
+   */
+  async *#thenSaveNote(chunks: Pieces): AsyncGenerator<Piece> {
+    yield* chunks;
+    await this.#saveNote();
   }
 
   /**

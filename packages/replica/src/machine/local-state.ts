@@ -1,10 +1,10 @@
 /**
  * Decides whether the state of this node may be read without asking a leader. It may be old, but it
- * must not be what a start begins with before it has applied the log again (local-reads-1 to 3).
+ * must not be what a start begins with before it has applied the log again (local-reads-1 to 4).
  */
 
 import type { Index, Raft } from "@holdfast/raft";
-import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
+import { learnCommit, learnTerm, sometimes, votersOf } from "@holdfast/raft/internal";
 import type { Position } from "../basics/machine.ts";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
@@ -40,7 +40,12 @@ export function recall(
   const voters = votersOf(log.members);
   // No other node can be elected, so no entry can be replaced.
   const isAlone = voters.length === 1 && voters[0] === config.id;
-  if (note !== undefined) learnCommit(raft, committedBy(note, log));
+  if (note !== undefined) {
+    // Only leaders from this term on must have the committed entries. An earlier leader may lack
+    // them, and would look like the leader of a cluster that has lost data (local-reads-4).
+    learnTerm(raft, note.term);
+    learnCommit(raft, committedBy(note, log));
+  }
   if (isAlone) learnCommit(raft, log.lastIndex);
   if (raft.commit > raft.applied) sometimes("start: entries are applied without a leader");
   const isWhole = isNoted && raft.commit >= note.durable.index;
@@ -61,7 +66,7 @@ function committedBy({ applied, durable }: AppliedNote, log: Raft["log"]): Index
 export interface LocalStateParts {
   readonly raft: Raft;
   readonly clock: Clock;
-  readonly file: Pick<AppliedFile, "write">;
+  readonly file: Pick<AppliedFile, "write" | "sync">;
   /** The number of this start. */
   readonly start: number;
   readonly catchUp: Pick<CatchUp, "hasReached">;
@@ -129,6 +134,13 @@ export class LocalState {
     this.#isBehind = true;
   }
 
+  /** Makes the note durable, with the current term. Entries may be applied in the meantime. */
+  async saveNote(): Promise<void> {
+    // The first note of this start already has the term, and covers more than a replay has applied.
+    if (this.#applied.index >= this.#recalled.index) this.#note(this.#applied);
+    await this.#parts.file.sync();
+  }
+
   stop(): void {
     this.#alarm.stop();
     this.#noteRest();
@@ -152,7 +164,9 @@ export class LocalState {
     if (index >= raft.log.startIndex) this.#durable = { index, term: raft.log.termAt(index) };
     this.#wasReadable = this.#isTrusted();
     this.#isBehind = false;
-    file.write({ start: this.#wasReadable ? start : 0, applied, durable: this.#durable });
+    // A follower applies what its leader has committed before that leader's term is on its disk.
+    const term = raft.durableTerm < raft.term ? raft.term : 0;
+    file.write({ start: this.#wasReadable ? start : 0, applied, durable: this.#durable, term });
   }
 
   #isTrusted(): boolean {

@@ -4,7 +4,7 @@
  * Layout: docs/reference/disk-format.md, "Applied entries".
  */
 
-import type { Index } from "@holdfast/raft";
+import type { Index, Term } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
@@ -18,6 +18,8 @@ const VERSION = 1;
 const IDLE_MAGIC = "HFIS";
 /** The note never grows, so a full disk doesn't matter, and it fits into one sector. */
 const NOTE_BYTES = 64;
+/** The longest count, and a checksum. */
+const TERM_BYTES_MAX = 12;
 const PADDING = new Uint8Array(NOTE_BYTES);
 
 export interface AppliedNote {
@@ -27,6 +29,11 @@ export interface AppliedNote {
   readonly applied: Position;
   /** The last applied entry that was durable in the local log. */
   readonly durable: Position;
+  /**
+   * The term of the node, if its log didn't have that term on disk yet (local-reads-4). Otherwise
+   * 0, as in all notes of versions up to 0.9.
+   */
+  readonly term: Term;
 }
 
 /** For a machine with `position`: no entry after `lastCommand` up to `upTo` was a command. */
@@ -58,7 +65,7 @@ export class AppliedFile {
   }
 
   /** Survives the end of the process at once, and a power failure some time later. */
-  write({ start, applied, durable }: AppliedNote): void {
+  write({ start, applied, durable, term: unsavedTerm }: AppliedNote): void {
     const writer = this.#writer;
     writer.reset();
     writer.ascii(MAGIC);
@@ -70,8 +77,18 @@ export class AppliedFile {
       writer.count(term);
     }
     writer.u32(writer.crc32(0, 0));
+    // Versions up to 0.9 stop reading here. Only terms that no cluster reaches leave too few bytes.
+    if (unsavedTerm > 0 && writer.length + TERM_BYTES_MAX <= NOTE_BYTES) {
+      writer.count(unsavedTerm);
+      writer.u32(writer.crc32(0, 0));
+    }
     writer.raw(PADDING.subarray(writer.length));
     this.#writeAt(0, writer.view());
+  }
+
+  /** Makes the last note survive a power failure, unless the disk fails. */
+  async sync(): Promise<void> {
+    await this.#file?.sync().catch(ignoreDiskError);
   }
 
   writeRecord(bytes: Uint8Array): void {
@@ -134,7 +151,9 @@ function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
   if (reader.count() !== storeId) return undefined;
   const position = (): Position => ({ index: reader.count(), term: reader.count() });
   const note = { start: reader.count(), applied: position(), durable: position() };
-  return endsWithCrc(reader, bytes) ? note : undefined;
+  if (!endsWithCrc(reader, bytes)) return undefined;
+  const term = reader.count();
+  return { ...note, term: endsWithCrc(reader, bytes) ? term : 0 };
 }
 
 export function endsWithCrc(reader: ByteReader, bytes: Uint8Array): boolean {

@@ -15,6 +15,32 @@ const IN_SIMULATOR = { expect: [...WRONG, ...STORE, ...STUCK], seedsMax: 2000 };
 
 export const COVERED_BUGS: readonly PlantedBug[] = [
   {
+    name: "commit-recalled-without-term",
+    title: "A restart knows a commit, but not the term of the leader that it was learned from",
+    cites: ["Fig. 8"],
+    changes: [
+      { file: "replica/machine/local-state.js", find: "learnTerm(raft, note.term);", put: "" },
+    ],
+    ...IN_SIMULATOR,
+    coveredBy: {
+      file: "packages/replica/test/deposed-leader.test.ts",
+      name: "local-reads-4 a deposed leader doesn't stop a node that restarts after a kill",
+    },
+  },
+  {
+    name: "snapshot-saved-before-term",
+    title: "A snapshot is durable before the term in which its entries were learned as committed",
+    cites: ["Fig. 8"],
+    changes: [
+      { file: "replica/machine/local-snapshots.js", find: "durableTerm < term", put: "false" },
+    ],
+    ...IN_SIMULATOR,
+    coveredBy: {
+      file: "packages/replica/test/deposed-leader.test.ts",
+      name: "local-reads-4 a deposed leader doesn't stop a node that restarts after a snapshot and a power failure",
+    },
+  },
+  {
     name: "members-change-forgotten",
     title: "Only the leader that was asked completes a change",
     cites: ["D3", "thesis §4.3"],
