@@ -36,6 +36,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.6", "1427bb3e"],
   ["0.7", "3004150d"],
   ["0.8", "ed12ba75"],
+  ["0.9", "80f9c65d"],
 ]);
 
 /** The releases that have fixtures. */

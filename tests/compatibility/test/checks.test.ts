@@ -94,3 +94,8 @@ test("an upgrade knows release 0.3 by its commit, and skips none of its runs as 
   const site = { checkouts: { old: "dist/releases/75df9679", new: "." } };
   assert.deepEqual([isBefore("0.3", site), isBefore("0.4", site)], [false, true]);
 });
+
+test("an upgrade takes release 0.9 for older than 0.10, although it sorts later as text", () => {
+  const site = { checkouts: { old: "dist/releases/80f9c65d", new: "." } };
+  assert.deepEqual([isBefore("0.9", site), isBefore("0.10", site)], [false, true]);
+});

@@ -27,7 +27,7 @@ function textOf(...path: readonly string[]): string {
 
 test("the releases are pinned", () => {
   const setsOf = (commit: string) => readdirSync(join(FIXTURES, commit, "stored")).length;
-  assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10, 11, 12]);
+  assert.deepEqual([...RELEASES.values()].map(setsOf), [2, 2, 4, 6, 9, 10, 11, 12, 13]);
   const names = pinnedLines(FIXTURES, pinnedReleases(), "names.txt");
   assert.ok(names.length > 700, `only ${names.length} exports, flags and routes`);
   assert.deepEqual(pinnedReleases().toSorted(), [...RELEASES.values()].sort());
