@@ -40,8 +40,6 @@ for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-
  * A frequent bug takes a few seeds on average, and can't outlast this many by chance.
  */
 const FREQUENT_SEEDS = 300;
-/** To be as sure of a rare bug could take an hour, so it gets a short hunt and may survive. */
-const RARE_SEEDS = 15;
 
 /**
  * Bugs from different packages and worlds. They are named here, so that neither a commit's hash nor
@@ -56,20 +54,23 @@ const SAMPLE = [
   "restore-ends-leases",
   "semaphore-one-too-many",
   "root-methods-for-users",
-  "event-before-value",
-  "restored-serves-at-once",
+  "compacted-events-dropped",
+  "restorer-is-forgotten",
 ];
 
-test("the ten bugs of the sample are found, unless they are rare", async (t) => {
+test("the ten bugs of the sample are found", async (t) => {
   const isFound = async (bug: PlantedBug): Promise<void> => {
-    const isRare = bug.coveredBy === undefined && !FREQUENT_BUGS.has(bug.name);
-    const seedsMax = isRare ? RARE_SEEDS : FREQUENT_SEEDS;
+    assert.ok(
+      bug.coveredBy !== undefined || FREQUENT_BUGS.has(bug.name),
+      "it may survive by chance",
+    );
+    const seedsMax = FREQUENT_SEEDS;
     const limit = bug.coveredBy === undefined ? { seedsMax } : {};
     const kept = keptSeeds(BUG_SEEDS_FILE).get(bug.name);
     const hunt = await runBug(bug, { ...ONE, ...limit, kept });
     t.diagnostic(huntLine(hunt));
     // Which check notices a bug first depends on the seeds, too.
-    const allowed = ["found", "unexpected", ...(isRare ? ["survived"] : [])];
+    const allowed = ["found", "unexpected"];
     const again = `npm run sim -- --bug ${bug.name}${hunt.seeds > 0 ? ` --seeds ${seedsMax}` : ""}`;
     assert.equal(allowed.includes(hunt.verdict), true, `${huntLine(hunt)}\nRepeat it: ${again}`);
   };
