@@ -11,9 +11,11 @@ export const EMPTY_DISK: Disk = NOTHING_RESTORED;
 /** The disk after a write, in the order that `Write` promises. */
 export function store(disk: Disk, write: Write): Disk {
   const { truncateFrom, compactTo, compactTerm } = write;
-  const { hardState = disk.hardState, snapshot = disk.snapshot } = write;
-  let { start, entries } = disk;
+  const { hardState = disk.hardState } = write;
+  let { snapshot, start, entries } = disk;
   if (write.snapshot !== undefined) {
+    // A later local snapshot may have been saved while this write was waiting.
+    if (write.snapshot.index > (snapshot?.index ?? 0)) snapshot = write.snapshot;
     start = { index: write.snapshot.index, term: write.snapshot.term };
     entries = [];
   }

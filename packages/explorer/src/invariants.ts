@@ -27,6 +27,8 @@ export interface Violation {
   readonly detail: string;
 }
 
+type Running = Pick<ServerState, "raft">;
+
 /** The first invariant that this world breaks. */
 export function brokenIn(world: World): Violation | undefined {
   const { servers, past } = world;
@@ -36,7 +38,7 @@ export function brokenIn(world: World): Violation | undefined {
 }
 
 /** Log Matching: if two logs have the same entry, they are equal up to that entry (§5.3). */
-function mismatchedLogs(servers: readonly ServerState[]): Violation | undefined {
+export function mismatchedLogs(servers: readonly Running[]): Violation | undefined {
   for (let a = 1; a < servers.length; a++) {
     for (let b = 0; b < a; b++) {
       const one = servers[a]?.raft.log.entries ?? [];
@@ -52,22 +54,25 @@ function mismatchedLogs(servers: readonly ServerState[]): Violation | undefined 
 }
 
 function matchAfterConflict(one: readonly Entry[], other: readonly Entry[]): number {
-  const length = Math.min(one.length, other.length);
+  const first = other[0]?.index ?? 0;
   let hasConflict = false;
-  for (let at = 0; at < length; at++) {
-    const isSame = one[at]?.term === other[at]?.term;
-    if (isSame && hasConflict) return at + 1;
+  for (const { index, term } of one) {
+    // The other log may have compacted this entry, or end before it.
+    if (index < first || index >= first + other.length) continue;
+    const isSame = term === other[index - first]?.term;
+    if (isSame && hasConflict) return index;
     if (!isSame) hasConflict = true;
   }
   return 0;
 }
 
 /** Leader Completeness: the leader of a later term has every committed entry (§5.4). */
-function incompleteLeader(servers: readonly ServerState[], past: Past): Violation | undefined {
+export function incompleteLeader(servers: readonly Running[], past: Past): Violation | undefined {
   for (const { raft } of servers) {
     if (raft.role.kind !== "leader") continue;
     for (const [at, { term, during }] of past.committed.entries()) {
-      if (during >= raft.term || raft.log.entries[at]?.term === term) continue;
+      if (during >= raft.term || at + 1 < raft.log.startIndex || raft.log.matches(at + 1, term))
+        continue;
       const id = raft.config.id;
       const detail = `${id} leads term ${raft.term} without ${at + 1}^${term}, committed in ${during}`;
       return { invariant: "leader-completeness", detail };
@@ -108,13 +113,16 @@ export function secondEntry(past: Past, id: NodeId, entry: Entry): Violation | u
 export function brokenPromise(message: Message, disk: Disk): Violation | undefined {
   const { term, vote } = disk.hardState;
   const { from, to, kind } = message;
+  const lastIndex = Math.max(disk.start.index + disk.entries.length, disk.snapshot?.index ?? 0);
   let isKept = term >= message.term;
   if (kind === "vote-request" && !message.preVote && term === message.term) {
     isKept = vote === from;
   } else if (kind === "vote-response" && !message.preVote && message.granted) {
     isKept = term > message.term || (term === message.term && vote === to);
   } else if (kind === "append-response" && message.accepted) {
-    isKept = isKept && disk.entries.length >= message.index;
+    isKept = isKept && lastIndex >= message.index;
+  } else if (kind === "snapshot-response") {
+    isKept = isKept && lastIndex >= message.matchIndex;
   }
   return isKept ? undefined : { invariant: "promise", detail: `${kind} from ${from} to ${to}` };
 }

@@ -11,10 +11,8 @@ const LIMIT_MS = 300_000;
 
 /** Whether the test fails, with the bug if one is given. A file that can't be loaded doesn't. */
 export function testFails({ file, name }: CoveringTest, bug?: PlantedBug): Promise<boolean> {
-  const planting = `import { register } from "node:module";
-    register(${JSON.stringify(LOADER)}, { data: ${JSON.stringify(bug)} });`;
   const args = [
-    `--import=data:text/javascript,${encodeURIComponent(planting)}`,
+    plantingFlag(bug),
     `--test-name-pattern=^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$`,
     "--test-reporter=tap",
     fileURLToPath(new URL(file.replace(/\/test\/(.*)\.ts$/, "/dist/test/$1.js"), ROOT)),
@@ -27,4 +25,11 @@ export function testFails({ file, name }: CoveringTest, bug?: PlantedBug): Promi
       resolve(failures.some(([, failed]) => failed === name));
     });
   });
+}
+
+/** The flag with which Node plants this bug in the files that it loads. */
+export function plantingFlag(bug: PlantedBug | undefined): string {
+  const planting = `import { register } from "node:module";
+    register(${JSON.stringify(LOADER)}, { data: ${JSON.stringify(bug)} });`;
+  return `--import=data:text/javascript,${encodeURIComponent(planting)}`;
 }

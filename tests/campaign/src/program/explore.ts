@@ -6,6 +6,7 @@ import {
   type Flag,
   printError,
   printLine,
+  runCommand,
   type Settings,
   UsageError,
   wholeNumber,
@@ -17,6 +18,7 @@ import {
   type Scope,
   SMALLEST,
 } from "@holdfast/explorer";
+import { exploreCoarse } from "./explore-coarse.ts";
 
 const WORLDS = 100_000;
 
@@ -58,6 +60,7 @@ const FLAGS: readonly Flag[] = [
   },
   ...SWITCHES.map(([name, , help]) => ({ name, help })),
   { name: "worlds", value: "N", help: `Maximum number of distinct states (default ${WORLDS})` },
+  { name: "coarse", help: "Search coarse moves instead; see --coarse --help" },
 ];
 
 export const explore: Command = {
@@ -69,6 +72,10 @@ export const explore: Command = {
     "npm run explore -- --voters 3 --terms 1 --writes 1 --crashes 1",
     "npm run explore -- --voters 3 --delays none --worlds 1000000",
   ],
+  runForeign(argv) {
+    const others = argv.filter((word) => word !== "--coarse");
+    return others.length < argv.length ? runCommand(exploreCoarse, others) : undefined;
+  },
   async run(settings) {
     const scope = readScope(settings);
     const worldsMax = wholeNumber(settings, "worlds", { fallback: WORLDS, min: 1, max: 1e8 });

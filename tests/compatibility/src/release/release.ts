@@ -24,7 +24,7 @@ const SEEDS = 10_000;
 export const release: Command = {
   call: "npm run release --",
   summary:
-    "Run or resume what a release must pass: seeds, course, bugs, nodes, consumers, upgrades, kills, soak",
+    "Run or resume what a release must pass: seeds, course, explore, bugs, nodes, consumers, upgrades, kills, soak",
   flags: [
     { name: "keep", help: "Don't repeat the steps and seeds that have passed on another commit" },
     { name: "table", help: "Only print the table" },

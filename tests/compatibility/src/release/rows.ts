@@ -25,6 +25,7 @@ export interface Seeds {
 
 const PROGRAMS = {
   sim: ["tests/campaign/dist/src/main.js", "sim"],
+  explore: ["tests/campaign/dist/src/main.js", "explore"],
   soak: ["tests/campaign/dist/src/main.js", "soak"],
   upgrade: ["tests/compatibility/dist/src/main.js", "upgrade"],
   consumers: ["tests/compatibility/dist/src/main.js", "consumers"],
@@ -60,6 +61,7 @@ export function releaseRows(seeds: Seeds): readonly Row[] {
     recipeRow(seeds),
     keptRow(),
     courseRow(seeds),
+    exploreRow(seeds),
     ...WORLDS.map(bugRow),
     ...NODE_VERSIONS.map(nodeRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
@@ -136,6 +138,17 @@ function courseRow({ from }: Seeds): Row {
     return { ...step, count: counter(/^(\d+) of (\d+) runs passed/m) };
   });
   return { name: "course", unit: "runs", lane: "simulated", steps };
+}
+
+/** The coarse search of the core, for ten minutes in all. */
+function exploreRow({ from }: Seeds): Row {
+  const searches = [
+    "--voters 5 --cost 5 --seconds 150",
+    "--voters 3 --spares 1 --cost 5 --seconds 150",
+    `--walks 1000000 --seed ${from} --seconds 300`,
+  ];
+  const steps = searches.map((flags) => stepOf("explore", `--coarse ${flags}`));
+  return { name: "explore", unit: "searches", lane: "simulated", steps };
 }
 
 function recipeRow(seeds: Seeds): Row {
