@@ -74,12 +74,17 @@ export class Copies {
 
   /** Whether a copy is on its way to this member, or from it to all. */
   get isBusy(): boolean {
-    return this.#transfer !== undefined && this.#options.clock.now() - this.#heardAt <= SILENCE_MS;
+    if (this.#transfer === undefined) return false;
+    if (this.#options.clock.now() - this.#heardAt <= SILENCE_MS) return true;
+    // The copies of older members end as they always have, so that their logs replay the same.
+    if (this.#transfer.expires !== true) this.drop();
+    return false;
   }
 
   /** Drops a transfer that has lost its source. Call it before each entry of the ledger. */
   expire({ time }: Moment): void {
-    if (time - (this.#transfer?.time ?? time) > ABANDONED_MS) this.drop();
+    const transfer = this.#transfer;
+    if (transfer?.expires === true && time - transfer.time > ABANDONED_MS) this.drop();
   }
 
   drop(): void {

@@ -91,6 +91,8 @@ export interface CopyEntry {
   readonly file?: string;
   /** The copy is the state that `source` had saved before all members got other code. */
   readonly isSaved?: boolean;
+  /** Log time decides when the copy is abandoned. Absent in the entries of versions up to 0.9. */
+  readonly expires?: boolean;
 }
 
 export interface ChunkEntry {

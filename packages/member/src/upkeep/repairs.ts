@@ -175,7 +175,8 @@ export class Repairs {
 
   async #write(entry: LedgerEntry): Promise<Uint8Array> {
     const limits = { timeoutMs: WRITE_MS, signal: this.#stopped };
-    return (await this.#calls.propose(this.#machine.ledgerEntry(entry), limits)) as Uint8Array;
+    const marked = entry.kind === "copy" ? { ...entry, expires: true } : entry;
+    return (await this.#calls.propose(this.#machine.ledgerEntry(marked), limits)) as Uint8Array;
   }
 
   /** The first pause lasts up to `PAUSE_MS`. */
