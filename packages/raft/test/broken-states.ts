@@ -1,7 +1,6 @@
-/** Valid states, and tests that break them to see the assertions of the invariants fail. */
+/** Valid states, and ways to break them to see the assertions of the invariants fail. */
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { checkState, checkStep, type Raft, remember } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { Bench, entryOf, matchedLeader } from "./kit.ts";
@@ -33,23 +32,17 @@ export function appendMembers({ log, term }: Raft, voters: readonly number[]): v
   log.push({ ...entry, kind: "members", members: membersOf(voters) });
 }
 
-export function testBroken(states: readonly Broken[], steps: readonly Broken[]): void {
-  for (const { message, scene, breakIt } of states) {
-    test(`checkState reports '${message}'`, () => {
-      const node = scene();
-      checkState(node.raft);
-      breakIt(node.raft, node);
-      assert.throws(() => checkState(node.raft), { code: "RAFT_INVARIANT", message });
-    });
-  }
+export function assertStateFails({ message, scene, breakIt }: Broken): void {
+  const node = scene();
+  checkState(node.raft);
+  breakIt(node.raft, node);
+  assert.throws(() => checkState(node.raft), { code: "RAFT_INVARIANT", message });
+}
 
-  for (const { message, scene, breakIt } of steps) {
-    test(`checkStep reports '${message}'`, () => {
-      const node = scene();
-      const before = remember(node.raft);
-      checkStep(before, node.raft);
-      breakIt(node.raft, node);
-      assert.throws(() => checkStep(before, node.raft), { code: "RAFT_INVARIANT", message });
-    });
-  }
+export function assertStepFails({ message, scene, breakIt }: Broken): void {
+  const node = scene();
+  const before = remember(node.raft);
+  checkStep(before, node.raft);
+  breakIt(node.raft, node);
+  assert.throws(() => checkStep(before, node.raft), { code: "RAFT_INVARIANT", message });
 }

@@ -6,11 +6,12 @@ import { checkState, checkStep, InvariantError, type Raft, remember } from "@hol
 import { assert as assertInvariant, membersOf } from "@holdfast/raft/internal";
 import {
   appendMembers,
+  assertStateFails,
+  assertStepFails,
   type Broken,
   committed,
   compacted,
   plain,
-  testBroken,
   top,
 } from "./broken-states.ts";
 import { Bench, candidate, entryOf, leader, matchedLeader } from "./kit.ts";
@@ -359,7 +360,8 @@ const STEPS: readonly Broken[] = [
   },
 ];
 
-testBroken(STATES, STEPS);
+for (const one of STATES) test(`checkState reports '${one.message}'`, () => assertStateFails(one));
+for (const one of STEPS) test(`checkStep reports '${one.message}'`, () => assertStepFails(one));
 
 test("the tables have 31 assertions on states and 14 on steps", () => {
   assert.equal(new Set(STATES.map(({ message }) => message)).size, 31);

@@ -1,12 +1,14 @@
 /** The invariants report state that outlasts its term, role or configuration (§5.1, §5.2). */
 
+import { test } from "node:test";
 import {
   appendMembers,
+  assertStateFails,
+  assertStepFails,
   type Broken,
   committed,
   compacted,
   plain,
-  testBroken,
 } from "./broken-states.ts";
 import { Bench, candidate, entryOf, leader } from "./kit.ts";
 import { snapshotRequest } from "./messages.ts";
@@ -102,4 +104,5 @@ const STEPS: readonly Broken[] = [
   },
 ];
 
-testBroken(STATES, STEPS);
+for (const one of STATES) test(`checkState reports '${one.message}'`, () => assertStateFails(one));
+for (const one of STEPS) test(`checkStep reports '${one.message}'`, () => assertStepFails(one));

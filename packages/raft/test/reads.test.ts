@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message, NodeId } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY, isVoter } from "@holdfast/raft/internal";
 import { READS_MAX } from "../src/reads.ts";
 import { Cluster } from "./cluster.ts";
 import {
@@ -73,6 +73,7 @@ test("reads-7 a request needs a round unless its sender and the leader are a maj
   for (const change of changes) {
     const node = idleLeader(5);
     node.raft.log.members = { ...membersUpTo(3), ...change };
+    for (const peer of node.leader.peers) peer.hasVote = isVoter(node.raft.log.members, peer.id);
     node.step({ kind: "read", id: 1, from: 2 });
     node.settle();
     assert.equal(node.reads.size, 0, JSON.stringify(change));
@@ -251,6 +252,7 @@ test("reads-4 F8 a read that waits is confirmed when the majority becomes smalle
   const { log, term } = node.raft;
   const members = membersUpTo(3);
   log.push({ ...entryOf(log.lastIndex + 1, term), kind: "members", data: EMPTY, members });
+  for (const peer of node.leader.peers) peer.hasVote = isVoter(members, peer.id);
   node.take();
   assert.deepEqual([...node.reads.keys()], [1]);
 });

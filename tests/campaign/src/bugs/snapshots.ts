@@ -165,10 +165,10 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: LOCAL,
-        find: "await this.#store.save(meta, chunks);",
+        find: "await this.#store.save(meta,",
         put: `const { index } = meta;
             this.#core.step({ kind: "snapshot-taken", index, neededAfter: index });
-            await this.#store.save(meta, chunks);`,
+            await this.#store.save(meta,`,
       },
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
