@@ -22,6 +22,7 @@ export {
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,
+  TOO_MANY_WATCHES,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
 export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";

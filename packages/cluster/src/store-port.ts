@@ -31,7 +31,7 @@ export interface StorePort {
    * Otherwise it rejects. Without `startRevision` it starts at this call, not at the first `next`.
    * `prevKv` may lack its value.
    */
-  watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents>;
+  watch(request: EventsRequest, signal: Signal): AsyncIterable<StoreEvents>;
 }
 
 export interface KeysRequest extends RangeRequest {
@@ -44,6 +44,14 @@ export interface KeysRequest extends RangeRequest {
   readonly isPage?: boolean;
   /** A member without a majority answers from its local copy. Clients have none. */
   readonly orLocal?: boolean;
+}
+
+export interface EventsRequest extends WatchRequest {
+  /**
+   * The program has asked for this watch, or for its map. A client's member limits these watches
+   * separately from those that locks and schedules need.
+   */
+  readonly isOfProgram?: boolean;
 }
 
 export interface RangeOptions extends CallOptions {

@@ -20,7 +20,14 @@ import type { MemberLinkOptions } from "./link-events.ts";
 import { MemberLink } from "./member-link.ts";
 import { Move } from "./move.ts";
 import { MovePolicy, ROUND_TRIP_MS_MAX } from "./move-policy.ts";
-import { encodeLimited, encodePacket, LOST, type Packet, REFUSED } from "./packets.ts";
+import {
+  encodeLimited,
+  encodePacket,
+  LOST,
+  type Packet,
+  REFUSED,
+  TOO_MANY_WATCHES,
+} from "./packets.ts";
 import { CallEnded, type Request, ResultAwaited, Waiting } from "./waiting-call.ts";
 
 export interface CallsOptions extends MemberLinkOptions {
@@ -56,6 +63,7 @@ export class Calls {
   #move: Move | undefined;
   #onSettled: () => void = () => {};
   #lastId = 0;
+  #hasReportedWatches = false;
   #isClosed = false;
 
   constructor(options: CallsOptions) {
@@ -374,6 +382,9 @@ export class Calls {
     if (isTooLate) this.#giveUp(id, reason, message);
     else this.#alarm.by(waiting.retryAt);
     if (reason === OLD_MEMBERS) waiting.onPutOff?.();
+    if (message !== TOO_MANY_WATCHES || this.#hasReportedWatches) return;
+    this.#hasReportedWatches = true;
+    this.#options.observe?.({ kind: "too-many-watches" });
   }
 
   /** The caller no longer wants the answer. */

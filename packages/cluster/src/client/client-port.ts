@@ -13,7 +13,7 @@ import type { Signal } from "@holdfast/replica";
 import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
-import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
+import type { EventsRequest, RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
 import { Calls, type CallsOptions } from "./calls.ts";
@@ -169,12 +169,12 @@ class ClientStore implements StorePort {
     return (await this.#pacing.read(call, options)) as RangeAnswer;
   }
 
-  watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
+  watch(request: EventsRequest, signal: Signal): AsyncIterable<StoreEvents> {
     return this.#events(request, this.#starts.begin(request.startRevision, signal), signal);
   }
 
   async *#events(
-    request: WatchRequest,
+    request: EventsRequest,
     start: () => Promise<number | undefined>,
     signal: Signal,
   ): AsyncGenerator<StoreEvents, void> {
@@ -197,7 +197,9 @@ class ClientStore implements StorePort {
       if (isNew) startRevision = revision + 1;
       return isNew;
     };
-    const next = () => ["events", encodeWatch({ ...request, startRevision }), true] as const;
+    const isInternal = request.isOfProgram !== true;
+    const next = () =>
+      ["events", encodeWatch({ ...request, startRevision }), true, isInternal] as const;
     yield* this.#calls.follow(next, advance, signal);
   }
 }

@@ -28,7 +28,9 @@ export type LinkEvent =
   /** Members can be reached, but keep sending the client away. Reported once for each cause. */
   | { readonly kind: "unserved"; readonly why: string }
   /** This member answers, but late. Reported once, until it has been fast for a while. */
-  | { readonly kind: "slow"; readonly member: string };
+  | { readonly kind: "slow"; readonly member: string }
+  /** The member has put off a watch, because the client has too many. Reported once. */
+  | { readonly kind: "too-many-watches" };
 
 export interface LinkEvents {
   /** A member is ready for calls. Those to the last one are lost. */

@@ -217,7 +217,8 @@ export class Kv {
     checkSignal(signal);
     const range = rangeOf(keys);
     // Only the key as it was shows whether a deleted one was hidden.
-    const request = { ...range, startRevision: countOf("revision", revision), prevKv: true };
+    const startRevision = countOf("revision", revision);
+    const request = { ...range, startRevision, prevKv: true, isOfProgram: true };
     const stop = eitherOf(signal ?? undefined, this.#closed);
     return this.#publisher.stream(() =>
       this.#changes(this.#store.watch(request, stop), range, stop),

@@ -252,7 +252,7 @@ export class LiveMap<V> implements SharedMap<V> {
 
   /** Ends when the next change can't be had: it is compacted, or too large for a client. */
   async #watch(): Promise<void> {
-    const request = { ...this.#layout.keys, startRevision: this.#revision + 1 };
+    const request = { ...this.#layout.keys, startRevision: this.#revision + 1, isOfProgram: true };
     try {
       for await (const { events, revision } of this.#platform.store.watch(request, this.#stop)) {
         if (this.#stop.aborted) return;

@@ -18,6 +18,7 @@ import {
   REFUSED,
   SIGN_OF_LIFE,
   SMALL_BYTES,
+  TOO_MANY_WATCHES,
   textOf,
 } from "@holdfast/cluster/internal";
 import type { WatchEvent } from "@holdfast/kv";
@@ -34,8 +35,16 @@ import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost } from "./client-host.ts";
 import { OpenCall } from "./open-call.ts";
 
-/** Calls and watches of one client at a time. More than a client sends. */
+/**
+ * Open calls of one client, of each kind. A client sends fewer calls with one answer than this. The
+ * kinds count separately, so that a program's watches can't crowd out its writes and locks.
+ */
 const CALLS_MAX = 20_000;
+const TOO_MANY: Readonly<Record<CallKind, string>> = {
+  single: `More than ${CALLS_MAX} calls`,
+  watch: TOO_MANY_WATCHES,
+  internal: `More than ${CALLS_MAX} locks and schedules are waiting`,
+};
 /** Reads whose answers are made at a time. So a client that doesn't take them fills no memory. */
 const READS_MAX = 64;
 const READS: readonly string[] = ["ask", "range", "operate"];
@@ -43,6 +52,9 @@ const READS: readonly string[] = ["ask", "range", "operate"];
 const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
 const REMOVED = "This member was removed from the cluster: use another one";
+
+/** `internal` is a watch on which a lock or a schedule depends. */
+type CallKind = "single" | "watch" | "internal";
 
 /** What a member tells its clients about the cluster. */
 export interface View {
@@ -61,6 +73,8 @@ export class ServedClient {
   readonly #view: () => View;
   readonly #answers: ClientAnswers;
   readonly #calls = new SlotMap<number, OpenCall>();
+  /** How many of the calls are watches. */
+  readonly #watches = { watch: 0, internal: 0 };
   #reads = 0;
   readonly #waitingReads = new SlotMap<number, OpenCall>();
   #lastLargeEvents: Promise<void> = Promise.resolve();
@@ -170,16 +184,28 @@ export class ServedClient {
       open?.cancel();
       this.#answers.forget(id);
     } else if (word === "more") open?.more(Number(packet[2] ?? 1), packet[3] === true);
-    else if (this.#calls.size >= CALLS_MAX) {
-      this.#line.send(encodePacket(id, "later", "overloaded", `More than ${CALLS_MAX} calls`));
-    } else {
+    else {
       // A client may send a call again.
-      open?.cancel();
-      const call = new OpenCall(id, word, packet.slice(2));
-      this.#calls.set(id, call);
-      if (READS.includes(word)) this.#inTurn(call);
-      else void this.#answer(call);
+      this.#calls.take(id)?.cancel();
+      this.#begin(new OpenCall(id, word, packet.slice(2)));
     }
+  }
+
+  #begin(call: OpenCall): void {
+    const [kind, watches] = [kindOf(call), this.#watches];
+    const count =
+      kind === "single" ? this.#calls.size - watches.watch - watches.internal : watches[kind];
+    if (count >= CALLS_MAX) {
+      this.#line.send(encodePacket(call.id, "later", "overloaded", TOO_MANY[kind]));
+      return;
+    }
+    this.#calls.set(call.id, call);
+    if (kind !== "single") {
+      watches[kind]++;
+      call.addEventListener("abort", () => watches[kind]--);
+    }
+    if (READS.includes(call.word)) this.#inTurn(call);
+    else void this.#answer(call);
   }
 
   /** A call that is canceled while it waits leaves the queue at once. */
@@ -311,6 +337,11 @@ export class ServedClient {
 
 function fieldsOf({ members, leader, isBehind }: View): readonly unknown[] {
   return isBehind ? [members, leader, true] : [members, leader];
+}
+
+function kindOf({ word, args }: OpenCall): CallKind {
+  if (word === "events") return args[2] === true ? "internal" : "watch";
+  return word === "watch" ? "watch" : "single";
 }
 
 function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined {

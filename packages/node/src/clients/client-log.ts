@@ -10,6 +10,9 @@ import { EventLog } from "../observing/event-log.ts";
 const UNSERVED = "finds no member that can serve it, so its calls, watches and maps wait";
 const SLOW =
   ", so its calls wait for their turn: give the members more CPU or a faster disk, or call less often";
+const TOO_MANY_WATCHES =
+  "has more maps and watches than its member takes, so the newest ones wait until others end: " +
+  "end those that you no longer need, or watch a prefix instead of single keys";
 const WORKER_LEVELS = {
   host: "info",
   "old-client": "warn",
@@ -34,6 +37,7 @@ export class ClientLog {
       this.#write("warn", "trouble", `${UNSERVED} (${event.why}): run holdfast status`);
     else if (kind === "slow")
       this.#write("warn", kind, `gets late answers from ${event.member}${SLOW}`);
+    else if (kind === "too-many-watches") this.#write("warn", "trouble", TOO_MANY_WATCHES);
     else this.#write("info", kind, `has lost ${event.member}: ${event.why}`);
   }
 
