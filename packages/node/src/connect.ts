@@ -1,6 +1,7 @@
 /** `connect`: a client of a cluster, without data and without a vote. */
 
 import { randomInt } from "node:crypto";
+import { resolve } from "node:path";
 import type { Cluster, Machine, NoCalls } from "@holdfast/cluster";
 import {
   type CallsOptions,
@@ -22,6 +23,7 @@ import {
   standardErrorLog,
   writeLog,
 } from "./basics/logger.ts";
+import { pathIn } from "./basics/written.ts";
 import { ClientLog } from "./clients/client-log.ts";
 import { openStandIn } from "./clients/stand-in.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
@@ -29,14 +31,16 @@ import { ClientDialer } from "./network/client-lane.ts";
 import { lookUpReplicas } from "./network/look-up.ts";
 import { openTls } from "./network/open-tls.ts";
 import { Reporter } from "./network/report.ts";
-import { PLAIN_TCP, type Transport } from "./network/transport.ts";
+import { PLAIN_TCP, type Transport, withAlias } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
-import { checkLog, checkObject } from "./settings/check-options.ts";
+import { checkLog, checkObject, need } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
 import { warnOfVariables } from "./settings/mistakes.ts";
 import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
+import { DirectoryClient } from "./sharing/directory-client.ts";
+import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
@@ -56,6 +60,11 @@ export interface ConnectOptions<S, C, Q, Log = Logger> {
    * `HOLDFAST_DISCOVER`, if `members` is missing.
    */
   readonly discover?: string | undefined;
+  /**
+   * The data directory of a member on this host, in place of `members`. The client finds whichever
+   * process runs that member, and never runs it itself. `HOLDFAST_DIR` is not a default for it.
+   */
+  readonly dir?: string | undefined;
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
   readonly machine?: Machine<S, C, Q> | undefined;
   /** Files for TLS, if the members have it. */
@@ -110,9 +119,12 @@ export async function connect<
 async function openClient<S extends object, C extends object, Q extends object>(
   options: Optional<ConnectOptions<S, C, Q, AnyLogger>>,
 ): Promise<Client<C, Q>> {
-  checkObject(options, ["members", "discover", "machine", "tls", "log"]);
+  checkObject(options, ["members", "discover", "dir", "machine", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;
   checkLog(log);
+  if (options.dir !== undefined) {
+    return await openInDirectory(dirIn(options), { machine, tls: options.tls, log });
+  }
   if (options.members === undefined && options.discover === undefined) {
     warnOfVariables((line) => writeLog(log, "warn", { event: "variable" }, line));
   }
@@ -131,6 +143,35 @@ async function openClient<S extends object, C extends object, Q extends object>(
     },
   );
   return new ConnectedClient({ ...parts, platform: { ...parts.platform, shareTasks } });
+}
+
+async function openInDirectory<S extends object, C extends object, Q extends object>(
+  dir: string,
+  settings: Pick<ClientSettings<S, C, Q>, "machine" | "tls" | "log">,
+): Promise<Client<C, Q>> {
+  const shareTasks = scheduleNotes(dir);
+  const clientLog = new ClientLog(settings.log);
+  const dialer = new DirectoryDialer(dir);
+  const parts = await openClientParts(
+    {
+      ...settings,
+      clientLog,
+      openStandIn: () => client.openStandIn(settings.tls),
+      dialerOn: (transport) => dialer.on(withAlias(transport, () => client.certifiedHost)),
+    },
+    {
+      members: [],
+      observe: (event) => client.onLink(event),
+      whereabouts: () => client.whereabouts,
+    },
+  );
+  const client: DirectoryClient = new DirectoryClient(parts.port, dialer, clientLog);
+  return new ConnectedClient({
+    ...parts,
+    platform: { ...parts.platform, shareTasks },
+    close: (waitMs) => parts.close(waitMs).finally(() => client.close()),
+    trouble: () => client.trouble,
+  });
 }
 
 /** Opens what a client runs on. `link` says how it finds its members. */
@@ -191,11 +232,13 @@ export class ConnectedClient<S, C extends object, Q extends object>
 {
   readonly #port: ClientPort;
   readonly #events: EventLog;
+  readonly #trouble: () => string | undefined;
 
   constructor(options: ClientParts<S, C, Q>) {
     super(options);
     this.#port = options.port;
     this.#events = options.events;
+    this.#trouble = options.trouble ?? (() => this.#port.trouble);
   }
 
   static portOf(client: ConnectedClient<object, object, object>): ClientPort {
@@ -203,8 +246,8 @@ export class ConnectedClient<S, C extends object, Q extends object>
   }
 
   status(): ClientStatus {
-    const { member, members, trouble } = this.#port;
-    return { member, members, trouble };
+    const { member, members } = this.#port;
+    return { member, members, trouble: this.#trouble() };
   }
 
   events(
@@ -227,6 +270,21 @@ export interface ClientParts<S, C extends object, Q extends object>
   extends ClusterHandleOptions<S, C, Q> {
   readonly port: ClientPort;
   readonly events: EventLog;
+  /** Why no member can be reached. Default: what the port says. */
+  readonly trouble?: () => string | undefined;
+}
+
+/** Returns an absolute path, because the program may change its working directory. */
+function dirIn(
+  options: Optional<Pick<ConnectOptions<never, never, never>, "dir" | "members" | "discover">>,
+): string {
+  const dir = typeof options.dir === "string" ? pathIn(options.dir) : "";
+  need(dir !== "", "dir", "must name a directory", options.dir);
+  for (const other of ["members", "discover"] as const) {
+    if (options[other] === undefined) continue;
+    throw new NodeConfigError("dir", `replaces ${other}: leave out one of the two`);
+  }
+  return resolve(dir);
 }
 
 function nameIn({

@@ -38,9 +38,9 @@ export class TlsTransport implements Transport {
     );
   }
 
-  connect({ host, port, lookup, socket: open }: Target, onReady: () => void): Socket {
+  connect({ host, port, lookup, socket: open, alias = host }: Target, onReady: () => void): Socket {
     const { context: secureContext } = this.#tls.current;
-    const names = [...new Set([...this.#sharedNames, host])];
+    const names = [...new Set([...this.#sharedNames, alias, host])];
     const checkServerIdentity = (_: string, { raw }: { readonly raw: Buffer }) => {
       const fault = nameFault(fromDer(raw), names) ?? this.#tls.admit(socket);
       return fault === undefined ? undefined : new Error(`its certificate ${fault}`);

@@ -11,6 +11,8 @@ export interface Target extends Address {
   readonly lookup: LookupFunction;
   /** A connection that leads there already. It is used in place of a new one. */
   readonly socket?: Socket;
+  /** With TLS, a certificate for this host is accepted too. */
+  readonly alias?: string | undefined;
 }
 
 export interface Transport {
@@ -58,6 +60,14 @@ export function viaIp(transport: Transport, ip: string): Transport {
 export function overSocket(transport: Transport, socket: Socket): Transport {
   return {
     connect: (target, onReady) => transport.connect({ ...target, socket }, onReady),
+    accept: (incoming, caller) => transport.accept(incoming, caller),
+  };
+}
+
+/** Also accepts a certificate for the host that `alias` returns at the time of each dial. */
+export function withAlias(transport: Transport, alias: () => string | undefined): Transport {
+  return {
+    connect: (target, onReady) => transport.connect({ ...target, alias: alias() }, onReady),
     accept: (incoming, caller) => transport.accept(incoming, caller),
   };
 }
