@@ -2,11 +2,20 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, type Program, tmpDir } from "@holdfast/testkit";
+import { eventually, missing, Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { openDiskOn } from "../src/disk/disk.ts";
 import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
@@ -125,18 +134,27 @@ test("the mark of a crash in the same container is removed unwatched", onLinux, 
   assert.equal((await next.kv.get("first", PATIENT))?.value, "1");
 });
 
-test("a live mark of release 0.9 stays, even in the same container", onLinux, async (t) => {
+test("a mark of release 0.9 is dead unless its process has a form of the name", {
+  skip: onLinux.skip || missing("python3"),
+}, async (t) => {
   const dir = freshDir(t);
-  // Its process has another version of Node, so it owns another form of the directory's name.
   const scope = placeOf(dir, `${bootId()} ${readlinkSync("/proc/self/ns/net")}`);
   const path = join(dir, `holdfast.lock.mark.${Date.now() - 1}.00000000.1.host.${scope}`);
   writeFileSync(path, "");
-  const timer = setInterval(() => writeFileSync(path, String(Date.now())), 20);
-  const opening = open({ dir, log: NO_LOG }).then((member) => member.close());
-  await assert.rejects(
-    opening.finally(() => clearInterval(timer)),
-    { code: "DIR_IN_USE" },
-  );
+  // If a start watches this mark, it takes it for alive.
+  const timer = setInterval(() => existsSync(path) && writeFileSync(path, `${Date.now()}`), 20);
+  t.after(() => clearInterval(timer));
+  // Node 20 can't listen at the form without padding, as that release does on a later Node.
+  const { dev, ino } = statSync(dir, { bigint: true });
+  const name = createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
+  const bind = `s = socket.socket(socket.AF_UNIX); s.bind(b"\\0holdfast-${name}"); s.listen()`;
+  const code = `import socket, time; ${bind}; print("listens", flush=True); time.sleep(600)`;
+  const owner = new Program(["python3", "-c", code], { t });
+  await owner.prints(/listens/);
+
+  await assert.rejects(open({ dir, log: NO_LOG }), { code: "DIR_IN_USE" });
+  await owner.kill();
+  await (await open({ dir, log: NO_LOG })).close();
 });
 
 test("an idle member notices that its mark is gone", onLinux, async (t) => {

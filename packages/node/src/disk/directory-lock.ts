@@ -17,6 +17,7 @@ import {
   UNKNOWN_HOLDER,
 } from "./directory-claims.ts";
 import { awaitSilence, IN_OTHER_CONTAINER, type Mark, markDirectory } from "./directory-marks.ts";
+import { markerWithClaim, markerWithName } from "./mark-scopes.ts";
 import { THIS_PROCESS } from "./signature.ts";
 import { systemPathsOf } from "./system-names.ts";
 
@@ -106,7 +107,8 @@ export async function lockDirectory(dir: string): Promise<DirectoryLock> {
 export async function userOf(dir: string): Promise<string | undefined> {
   const holder = await holderOf(dir);
   if (holder !== undefined) return holder;
-  for (const path of await namePathsOf(dir)) if (await accepts(path)) return UNKNOWN_HOLDER;
+  for (const path of await systemPathsOf(nameOf(dir)))
+    if (await accepts(path)) return UNKNOWN_HOLDER;
   return undefined;
 }
 
@@ -125,7 +127,8 @@ function remedyFor(holder: string): string {
 async function passMarks(dir: string, claim: HeldClaim | undefined): Promise<Mark | undefined> {
   if (process.platform === "win32") return undefined;
   const isSeenByAll = claim !== undefined && !mayHideSockets(dir);
-  const marking = await (isSeenByAll ? awaitSilence(dir, claim) : markDirectory(dir, claim));
+  const marker = claim ? markerWithClaim(dir, claim) : markerWithName(dir, nameOf(dir));
+  const marking = await (isSeenByAll ? awaitSilence(dir, marker) : markDirectory(dir, marker));
   if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
   return marking.kind === "held" ? marking.mark : undefined;
 }
@@ -149,9 +152,9 @@ const CLAIM_WAIT_MS = 100;
  * The name is a hash of device and inode, so all paths to the directory have the same name. It must
  * not change: version 0.1 locks by this name alone.
  */
-function namePathsOf(dir: string): Promise<readonly string[]> {
+function nameOf(dir: string): string {
   const { dev, ino } = statSync(dir, { bigint: true });
-  return systemPathsOf(createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32));
+  return createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
 }
 
 /** The first step is cheap, and decides at once between processes that see the same names. */
@@ -159,7 +162,7 @@ async function takeName(dir: string): Promise<(() => Promise<unknown>) | undefin
   const servers: Server[] = [];
   const release = (): Promise<unknown> => Promise.all(servers.map(closed));
   try {
-    for (const path of await namePathsOf(dir)) {
+    for (const path of await systemPathsOf(nameOf(dir))) {
       const server = createServer((socket) => socket.destroy());
       await listening(server, path);
       servers.push(server);

@@ -11,21 +11,9 @@
  * before each change to the directory and after each sync, and whatever it has acknowledged was
  * written before its successor began to read. One race remains: a process that is suspended between
  * its check and its write still makes that write when it resumes.
- *
- * Waiting for silence takes seconds, and a takeover within one container shouldn't. So the name of
- * a mark ends with its scope, which is the same for processes that can prove each other's death.
  */
 
-import {
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
-import { hostname } from "node:os";
+import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { DiskError } from "@holdfast/replica";
@@ -33,17 +21,16 @@ import { codeOf } from "../system/error-code.ts";
 import { startThread } from "../system/text-thread.ts";
 import { clearInterval, setInterval, sleep } from "../system/timers.ts";
 import { createForOwner } from "./data-owner.ts";
-import { type HeldClaim, MARK_PREFIX, removeClaim } from "./directory-claims.ts";
+import { MARK_PREFIX, removeClaim } from "./directory-claims.ts";
+import type { Marker } from "./mark-scopes.ts";
 import { FILE_MODE } from "./permissions.ts";
-import { bootId, placeOf } from "./place.ts";
-import { isSignature, newSignature, signerOf } from "./signature.ts";
+import { isSignature, signerOf } from "./signature.ts";
 
 /** Ends the description of a holder that this process has no way to reach. */
 export const IN_OTHER_CONTAINER = " in another container";
 
-/** The name of a mark goes on with its signature, and ends with its scope. */
+/** The name of a mark goes on with its signature, and ends with its scope (`mark-scopes.ts`). */
 const MARK = /^holdfast\.lock\.mark\.(.+)\.(\w+)$/;
-const UNKNOWN_SCOPE = "unknown";
 
 const BEAT_MS = 200;
 /** A mark that hasn't changed for this long is removed. */
@@ -73,13 +60,9 @@ export type Marking =
   /** No other process has a mark, and this one needs none or can't write one. */
   | { readonly kind: "unmarked" };
 
-/**
- * The caller must own the directory's name in its network namespace, and its claim if the file
- * system has sockets. Takes a few seconds after a crash in another container.
- */
-export async function markDirectory(dir: string, claim: HeldClaim | undefined): Promise<Marking> {
-  const signature = claim?.signature ?? newSignature();
-  const name = `${MARK_PREFIX}${signature}.${scopeOf(dir, claim)}`;
+/** Takes a few seconds after a crash in another container. */
+export async function markDirectory(dir: string, marker: Marker): Promise<Marking> {
+  const name = `${MARK_PREFIX}${marker.signature}.${marker.scope()}`;
   try {
     createForOwner(join(dir, name));
     writeFileSync(join(dir, name), "", { mode: FILE_MODE });
@@ -89,7 +72,7 @@ export async function markDirectory(dir: string, claim: HeldClaim | undefined): 
   }
   const mark = new Mark(join(dir, name));
   try {
-    const holder = await contend(dir, name, claim);
+    const holder = await contend(dir, marker);
     // This process may have been suspended for so long that another one has removed its mark.
     if (holder === undefined && mark.exists) return { kind: "held", mark: mark.keepBeating() };
     mark.release();
@@ -101,8 +84,8 @@ export async function markDirectory(dir: string, claim: HeldClaim | undefined): 
 }
 
 /** For a holder whose claim is enough. It still must not take the directory from a live mark. */
-export async function awaitSilence(dir: string, claim: HeldClaim): Promise<Marking> {
-  const holder = await contend(dir, MARK_PREFIX + claim.signature, claim);
+export async function awaitSilence(dir: string, marker: Marker): Promise<Marking> {
+  const holder = await contend(dir, marker);
   return holder === undefined ? { kind: "unmarked" } : { kind: "refused", holder };
 }
 
@@ -175,17 +158,12 @@ function beat(path: string): boolean {
 }
 
 /** Describes the process that has the directory. If there is none, all other marks are gone. */
-async function contend(
-  dir: string,
-  mine: string,
-  claim: HeldClaim | undefined,
-): Promise<string | undefined> {
+async function contend(dir: string, marker: Marker): Promise<string | undefined> {
   for (const name of readdirSync(dir).sort()) {
-    const [, signature = "", scope] = MARK.exec(name) ?? [];
-    if (name === mine || !isSignature(signature)) continue;
-    const isInScope = scope !== UNKNOWN_SCOPE && scope === scopeOf(dir, claim);
-    const isDead = isInScope && (claim === undefined || claim.dead.includes(signature));
-    if (!isDead && (await staysAlive(join(dir, name), name > mine))) {
+    const [, signature = "", scope = ""] = MARK.exec(name) ?? [];
+    if (signature === marker.signature || !isSignature(signature)) continue;
+    const isNewer = signature > marker.signature;
+    if (!marker.hasEnded(signature, scope) && (await staysAlive(join(dir, name), isNewer))) {
       const { pid, host } = signerOf(signature);
       return `process ${pid} on ${host}${IN_OTHER_CONTAINER}`;
     }
@@ -222,33 +200,5 @@ function lookAt(path: string): { readonly text: string; readonly mtimeMs: number
     return { text: readFileSync(path, "utf8"), mtimeMs: stats.mtimeMs };
   } catch {
     return { text: "", mtimeMs: stats.mtimeMs };
-  }
-}
-
-/**
- * With a claim, the scope is the kernel, under which a dead claim proves that its mark is dead too.
- *
- * Without a claim, it is the network namespace, in which the caller owns the directory's name. That
- * proves nothing about a process of release 0.9, which may own the other form of the name (see
- * `system-names.ts`). So the first word makes this scope differ from the one of that release.
- */
-function scopeOf(dir: string, claim: HeldClaim | undefined): string {
-  try {
-    if (claim !== undefined) return placeOf(dir, `claim ${kernelId()}`);
-    return placeOf(dir, `name ${bootId()} ${readlinkSync("/proc/self/ns/net")}`);
-  } catch {
-    return UNKNOWN_SCOPE;
-  }
-}
-
-/**
- * Older versions of gVisor have no boot id. Two sandboxes may have the same second of boot and the
- * same host name, but by default neither of them sees a claim of the other, dead or alive.
- */
-function kernelId(): string {
-  try {
-    return bootId();
-  } catch {
-    return `${/^btime \d+/m.exec(readFileSync("/proc/stat", "utf8"))} ${hostname()}`;
   }
 }

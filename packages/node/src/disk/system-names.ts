@@ -9,6 +9,7 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { codeOf } from "../system/error-code.ts";
 import { listening } from "./directory-claims.ts";
@@ -33,6 +34,23 @@ export async function systemPathsOf(name: string): Promise<readonly string[]> {
   if (PREFIX === undefined) return [];
   hasTwoForms ??= await tryBothForms();
   return hasTwoForms ? [PREFIX + name, padded(PREFIX + name)] : [PREFIX + name];
+}
+
+/** Whether this process listens at both forms of a name. Call it after `systemPathsOf`. */
+export function usesBothForms(): boolean {
+  return hasTwoForms === true;
+}
+
+/**
+ * Whether the owner of a name can be sure that no other process has another form of it. Node 20
+ * can't connect to the form without padding, so it looks into the kernel's list of sockets.
+ */
+export function ownsEveryForm(name: string): boolean {
+  try {
+    return usesBothForms() || !readFileSync("/proc/self/net/unix", "latin1").includes(`${name}\n`);
+  } catch {
+    return false;
+  }
 }
 
 /** The padding depends on the runtime and on its libuv, so a version number wouldn't tell. */
