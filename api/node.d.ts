@@ -96,6 +96,7 @@ export { ConfigError }; // from another package
 export interface ConnectOptions<S, C, Q, Log = Logger> {
     readonly members: readonly string[];
     readonly discover?: string | undefined;
+    readonly dir?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
     readonly tls?: TlsOptions | undefined;
     readonly log?: Log | undefined;
