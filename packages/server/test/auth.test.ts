@@ -9,6 +9,7 @@ import { eventually } from "@holdfast/testkit";
 import { systemClock } from "holdfast/internal";
 import { Gate } from "../src/auth/gate.ts";
 import { Passwords } from "../src/auth/passwords.ts";
+import { JOB_PATHS } from "../src/http/job-actions.ts";
 import { Call } from "../src/rpc/call.ts";
 import { Calls } from "../src/rpc/calls.ts";
 import { systemHost } from "../src/system-host.ts";
@@ -25,6 +26,7 @@ import {
   succeed,
 } from "./auth-scene.ts";
 import { FakeNode } from "./fake-node.ts";
+import { ask } from "./requests.ts";
 import { base64, bytes } from "./text.ts";
 
 interface Users extends Scene {
@@ -319,6 +321,26 @@ test("a member that is behind does nothing for an old password, or for no one", 
       asRoot({ kind: "auth-disable" });
       lag(node, () => node.apply({ kind: "auth-enable" }));
       assert.equal(await errorOf(gateway(url)(path, { ID: 1 })), EMPTY, path);
+    }
+  });
+});
+
+test("a member that is behind acts on no schedule for a caller who has lost the right", async () => {
+  await withUsers(async ({ node, url, root, token }) => {
+    const asRoot = (command: Parameters<FakeNode["apply"]>[0]) =>
+      node.machine.store.apply(command, 0, { user: "root", authRevision: 0 });
+    const statusOf = async (path: string, authorization: string) =>
+      (await ask(url + path, { headers: { authorization }, body: '{"name":"report"}' })).status;
+    for (const path of JOB_PATHS) {
+      await succeed(root, "auth/user/grant", { user: "alice", role: "root" });
+      assert.equal(await statusOf(path, token), 404, path);
+      lag(node, () => asRoot({ kind: "user-revoke-role", name: "alice", role: "root" }));
+      assert.equal(await statusOf(path, token), 403, path);
+    }
+    for (const path of JOB_PATHS) {
+      asRoot({ kind: "auth-disable" });
+      lag(node, () => node.apply({ kind: "auth-enable" }));
+      assert.equal(await statusOf(path, ""), 401, path);
     }
   });
 });
