@@ -134,6 +134,43 @@ test("a call that is sent again and ends at once takes the key out of the queue"
   });
 });
 
+test("a call that fails doesn't take the lock from another call with the same lease", async () => {
+  await withLeases(async ({ node, service, grpc }) => {
+    const { key } = await grpc.call(LOCK, { name, lease: 1n });
+    const campaign = grpc.call(CAMPAIGN, { name, lease: 2n, value: bytes("two") });
+    await queueIs(node, "n/1,n/2");
+    const lost = callOf();
+    const late = new LockQueue(service, name, lost).acquire(2n, bytes("two"));
+    await eventually("its put is applied", () => node.machine.store.revision === 4);
+    // The member of the late call is cut off, so its deletion reaches the log after the grant.
+    let heal = (): void => {};
+    const healed = new Promise<void>((resolve) => {
+      heal = resolve;
+    });
+    const propose = node.propose.bind(node);
+    const proposed = new Promise<void>((resolve) => {
+      node.propose = (...args) => {
+        node.propose = propose;
+        resolve();
+        return healed.then(() => propose(...args));
+      };
+    });
+    const left = assert.rejects(late);
+    lost.signal.fire();
+    await proposed;
+
+    await grpc.call(UNLOCK, { key });
+    await campaign;
+    const { proposals } = node;
+    heal();
+    await left;
+
+    await eventually("the deletion is applied", () => node.proposals > proposals);
+    const { kv } = await grpc.call(LEADER, { name });
+    assert.deepEqual([kv?.createRevision, kv?.lease, kv?.value], [3, 2n, bytes("two")]);
+  });
+});
+
 test("a key that is written after its call has timed out is deleted", async () => {
   await withLeases(async ({ node, grpc }) => {
     const propose = node.propose.bind(node);
@@ -229,6 +266,34 @@ test("observers see each value of each leader, and a former leader can't proclai
     await assert.rejects(grpc.call(PROCLAIM, { leader, value: bytes("d") }), {
       message: "election: not leader",
     });
+  });
+});
+
+test("observers see a new leader whose key was last written together with the old one's", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    const puts = ["n/1", "n/2"].map((key) => ({ kind: "put", key: bytes(key) }) as const);
+    for (const put of puts) node.apply(put);
+    node.apply({ kind: "txn", success: puts });
+    const observer = grpc.open(OBSERVE);
+    observer.end({ name });
+    await observer.next();
+
+    node.apply({ kind: "delete-range", key: bytes("n/1") });
+    node.apply({ kind: "put", key: bytes("n/2") });
+
+    const { kv } = (await observer.next()) ?? assert.fail();
+    assert.deepEqual([kv?.key, kv?.modRevision], [bytes("n/2"), 4]);
+  });
+});
+
+test("each read of a queue ends its call, which frees the revision that it has kept", async (t) => {
+  await withLeases(async ({ service, grpc }) => {
+    const { mock } = t.mock.method(service.store.reads, "stream");
+    await grpc.call(CAMPAIGN, { name, lease: 1n, value: bytes("a") });
+    await grpc.call(LEADER, { name });
+
+    const areOver = mock.calls.map(({ arguments: [, , , waiter] }) => waiter?.aborted);
+    assert.deepEqual(areOver, [true, true, true]);
   });
 });
 

@@ -84,12 +84,11 @@ function observerMethods(service: KvService): Method[] {
       isEndless: true,
       async *answer(requests, call) {
         const queue = new LockQueue(service, (await onlyRequest(requests)).name, call);
-        let shown = 0;
+        let shown: KeyValue | undefined;
         while (!call.signal.aborted) {
           for await (const found of holders(service, queue, call)) {
-            // A waiter's value is older than that of the leader before it, so `>` wouldn't do.
-            if (found.kv === undefined || found.kv.modRevision === shown) continue;
-            shown = found.kv.modRevision;
+            if (found.kv === undefined || isSameVersion(found.kv, shown)) continue;
+            shown = found.kv;
             yield found;
           }
         }
@@ -134,6 +133,11 @@ async function* holders(
   } catch (error) {
     if (!(error instanceof RpcError && error.reason === "compacted")) throw error;
   }
+}
+
+/** A new leader's key may have been written before the old leader's, or in the same revision. */
+function isSameVersion(kv: KeyValue, other: KeyValue | undefined): boolean {
+  return kv.modRevision === other?.modRevision && compareBytes(kv.key, other.key) === 0;
 }
 
 function affects(changed: KeyValue, holder: KeyValue | undefined): boolean {

@@ -77,7 +77,7 @@ export class LockQueue {
         // The reads have checked only the permission to read.
         const error = store.local.auth.whyNoAccess(this.#call.caller, "write", { key });
         if (error !== undefined) throw storeError(error);
-        if (before === undefined) return { header: own.header, leader };
+        if (before === undefined) return { header: await this.#claim(own, leader, place), leader };
         await this.#deletionOf([before.key, key], header.revision);
       }
     } catch (error) {
@@ -106,6 +106,23 @@ export class LockQueue {
       if (cause instanceof Unknown) this.#leaveAfter(cause, put.key, before).catch(() => {});
       throw error;
     }
+  }
+
+  /**
+   * Makes sure that no other call deletes the key, which is now the oldest in the queue. A call
+   * that fails deletes the key if it has put it last, and that deletion may arrive after an outage.
+   * So if another call with this lease has put the key since, this call puts it once more.
+   */
+  async #claim(own: Found, { key, lease }: LeaderKey, place: Place): Promise<ResponseHeader> {
+    if (own.kv?.modRevision === place.revision) return own.header;
+    const txn = {
+      kind: "txn",
+      compare: [{ key, target: "create", result: "equal", operand: place.createRevision }],
+      success: [{ kind: "put", key, lease, ignoreValue: true }],
+    } as const;
+    const { succeeded, header } = await this.#service.execute(txn, this.#detached());
+    if (!succeeded) throw expired();
+    return header;
   }
 
   /** The put has no answer, and may still be applied. `before` is the revision before the put. */
@@ -156,9 +173,15 @@ export class LockQueue {
 
   async #first(request: RangeRequest): Promise<Found> {
     const limited = { ...request, limit: 1 };
-    const { header, kvs } = await this.#service.range(limited, this.#detached(), RANGE_LIMIT);
-    const [kv] = await collect(kvs);
-    return { header, kv };
+    const call = this.#detached();
+    try {
+      const { header, kvs } = await this.#service.range(limited, call, RANGE_LIMIT);
+      const [kv] = await collect(kvs);
+      return { header, kv };
+    } finally {
+      // A read that waits for the disk keeps its revision until its call is over.
+      call.signal.fire();
+    }
   }
 
   /** Also ends with the call, after a change of auth, and if the history is compacted. */
