@@ -1,18 +1,18 @@
 /** A member that starts frees the names of workers that died while no member ran. */
 
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, missingOnWindows, type Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
 import {
+  CoworkerFiles,
   freeDeadWorkers,
   KERNEL,
   type Kernel,
   WorkerNote,
-  workerFilesIn,
 } from "../src/member/worker-notes.ts";
 import { kill, moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
@@ -170,7 +170,7 @@ test("locks-18 a worker is found by any of its leases, and writes a removed note
   const kernel = { ...KERNEL, uptimes: () => [uptimes[0] ?? 0, 0] as const };
   const note = new WorkerNote(dir, { holder: "h", firstLeaseId: 1000n }, kernel);
   t.after(() => note.close());
-  const files = workerFilesIn(dir);
+  const files = new CoworkerFiles(dir);
   const notes = () => filesIn(dir).filter((one) => one.endsWith(".txt"));
   note.touch();
   await eventually("it listens", () => files.isAlive(1007n));
@@ -179,9 +179,15 @@ test("locks-18 a worker is found by any of its leases, and writes a removed note
   assert.deepEqual([notes().length, await files.isAlive(999n)], [1, false]);
   files.removeNote(1007n);
   assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
+  assert.ok(await new CoworkerFiles(dir).isAlive(1007n), "a later host finds it too");
   uptimes[0] = 9000;
   note.touch();
   assert.match(readFileSync(join(dir, notes().join()), "utf8"), /^0+9000 /);
+
+  // Release 0.9 gives its files a random name.
+  for (const name of filesIn(dir)) renameSync(join(dir, name), join(dir, name.replace("-0", "-f")));
+  files.removeNote(1007n);
+  assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
 });
 
 test("locks-18 schedules-8 a new host renews for a blocked runner until it dies", {

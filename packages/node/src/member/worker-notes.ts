@@ -186,14 +186,51 @@ export class WorkerNote {
 }
 
 /** For the worker that runs the member, and renews the leases of blocked workers. */
-export function workerFilesIn(dir: string): WorkerFiles {
-  return {
-    isAlive: (lease) => isOwnerAlive(dir, lease).catch(() => false),
-    removeNote(lease) {
-      const name = ownerOf(dir, lease);
-      if (name !== undefined) removeClaim(dir, name + NOTE);
-    },
-  };
+export class CoworkerFiles implements WorkerFiles {
+  readonly #dir: string;
+  /** The notes that this process has removed, as only they identify a worker of release 0.9. */
+  readonly #removed = new Map<string, readonly string[]>();
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  isAlive(lease: bigint): Promise<boolean> {
+    return this.#isListening(this.#ownerOf(lease)).catch(() => false);
+  }
+
+  removeNote(lease: bigint): void {
+    const name = this.#ownerOf(lease);
+    if (name === undefined) return;
+    this.#removed.set(name, this.#noteOf(name));
+    removeClaim(this.#dir, name + NOTE);
+  }
+
+  async #isListening(name: string | undefined): Promise<boolean> {
+    if (name === undefined) return false;
+    const [, , , signature = ""] = this.#noteOf(name);
+    const short = shortPathTo(this.#dir);
+    return await isListening(join(short.path, name), signature).finally(() => short.close());
+  }
+
+  /** The name of the socket of the worker that has this lease. Never throws. */
+  #ownerOf(lease: bigint): string | undefined {
+    try {
+      const names = namesIn(this.#dir);
+      for (const name of this.#removed.keys())
+        if (!names.includes(name)) this.#removed.delete(name);
+      return names.find((name) => {
+        const [, , , , id = name.slice(WORKER_PREFIX.length)] = this.#noteOf(name);
+        return /^[\da-f]+$/.test(id) && isLeaseOf(lease, BigInt(`0x${id}`));
+      });
+    } catch {
+      return undefined;
+    }
+  }
+
+  #noteOf(name: string): readonly string[] {
+    return this.#removed.get(name) ?? noteIn(this.#dir, name);
+  }
 }
 
 /**
@@ -250,27 +287,6 @@ function sweep(
     if (!hasLeases) removeFiles(dir, name);
     return hasLeases;
   });
-}
-
-async function isOwnerAlive(dir: string, lease: bigint): Promise<boolean> {
-  const name = ownerOf(dir, lease);
-  if (name === undefined) return false;
-  const [, , , signature = ""] = noteIn(dir, name);
-  const short = shortPathTo(dir);
-  return await isListening(join(short.path, name), signature).finally(() => short.close());
-}
-
-/** The name of the socket of the worker that has this lease. Never throws. */
-function ownerOf(dir: string, lease: bigint): string | undefined {
-  try {
-    return namesIn(dir).find((name) => {
-      // Release 0.9 has the first lease id only in the note.
-      const [, , , , id = name.slice(WORKER_PREFIX.length)] = noteIn(dir, name);
-      return /^[\da-f]+$/.test(id) && isLeaseOf(lease, BigInt(`0x${id}`));
-    });
-  } catch {
-    return undefined;
-  }
 }
 
 async function deadWorkersIn(dir: string, kernel: Kernel): Promise<DeadWorker[]> {

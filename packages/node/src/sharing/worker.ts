@@ -21,7 +21,7 @@ import { WorkerFailures } from "../host/failures.ts";
 import type { Hello, MemberNotice, Notice } from "../host/notices.ts";
 import { COMMAND, isService } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
-import { workerFilesIn } from "../member/worker-notes.ts";
+import { CoworkerFiles } from "../member/worker-notes.ts";
 import { type Opener, type OpenOptions, openAs } from "../open.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
@@ -89,7 +89,7 @@ export class Worker {
     this.coworker = new Coworker({
       clock: this.#clock,
       command: COMMAND,
-      files: keepsNotes(settings) ? workerFilesIn(settings.dir) : undefined,
+      files: keepsNotes(settings) ? new CoworkerFiles(settings.dir) : undefined,
       send: (schedules) => this.#watch.greet({ schedules }),
       offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
     });
