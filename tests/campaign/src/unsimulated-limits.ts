@@ -159,19 +159,24 @@ export const UNSIMULATED_LIMITS = {
     sentence: "Such a container also misses a member outside it whose mount has sockets.",
   },
   "paused-worker-keeps-run": {
-    condition: "a worker is paused amid a run that the worker with the member has left to it",
+    condition: "a worker hangs or is paused amid a run that has no time limit",
     page: "reference/schedules.md",
-    sentence: "it keeps the run beyond `ttlMs`, until its process ends or you cancel the run.",
+    sentence: "Without a time limit, that lasts until the process ends or you cancel the run",
   },
   "paused-worker-keeps-locks": {
     condition: "such a worker holds names that it has asked for since the run began",
     page: "reference/schedules.md",
-    sentence: "It also keeps the first 256 locks and `once` names that it has asked for since",
+    sentence: "and the first 256 locks and `once` names that it has asked for since",
   },
-  "script-with-same-entry": {
-    condition: "a short script has the entry file of the service, and declares its schedules",
+  "worker-blocked-in-takeover": {
+    condition: "a cluster has several members, and one changes its worker while a task blocks",
     page: "reference/schedules.md",
-    sentence: "Arguments aren't compared, so a script with the service's entry file can get a run.",
+    sentence: "A worker that is blocked during a takeover keeps its run only in a cluster of one.",
+  },
+  "script-with-raised-ttl": {
+    condition: "a script declares a schedule of the service whose TTL is above the default",
+    page: "reference/schedules.md",
+    sentence: "so a script can then get a run.",
   },
   "retry-ended-by-older-process": {
     condition: "a process of version 0.8 or older makes the last attempt of a retry",
