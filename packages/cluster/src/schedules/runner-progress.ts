@@ -8,7 +8,7 @@
 import type { Clock } from "@holdfast/replica";
 import type { ScheduleRecord } from "./record.ts";
 
-/** A runner that shows no progress for this long is replaced. It may be dead, or have slow tasks. */
+/** A runner without progress for this long is replaced. It may be dead, or have slow tasks. */
 const SILENT_MS = 450;
 /** A run waits no longer for a busy runner, as other processes may have time for it. */
 const LATE_MS_MAX = 3000;

@@ -276,7 +276,7 @@ export class Schedule {
     return { kind: "step-in", waitMs, isBackup: !this.#hasRunnerLeft(record) };
   }
 
-  /** How long the attempt may still turn out to be brief. A test cluster must be exactly on time. */
+  /** How long the attempt may still prove brief. A test cluster must be exactly on time. */
   #briefMs({ token }: Run): number {
     const { clock, whenSettled } = this.#host.platform;
     if (whenSettled !== undefined) return 0;

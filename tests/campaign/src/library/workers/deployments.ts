@@ -7,7 +7,7 @@ import type { Service } from "./service.ts";
 const DEFAULT_TTL_MS = 10_000;
 const INTERRUPTED = /interrupted \d+ times/;
 
-/** Both other workers are scripts that import the schedule. They get runs only with a raised TTL. */
+/** The other workers are scripts with the schedule. They get runs only with a raised TTL. */
 export async function scripts(service: Service): Promise<void> {
   const { cluster, sharing } = service;
   sharing.startsScripts = true;
@@ -25,7 +25,7 @@ export async function scripts(service: Service): Promise<void> {
   }
 }
 
-/** One long run meets reloads and crashes in any order. Only the second crash is worth a warning. */
+/** One long run meets reloads and crashes in any order. Only the second crash warns. */
 export async function reloads(service: Service): Promise<void> {
   const { cluster } = service;
   await service.start({ ttlMs: 5000 });
