@@ -72,8 +72,14 @@ export class Fleet {
     return [...this.#running];
   }
 
+  /** The long-running processes that call `share`. */
   get workers(): readonly Process[] {
-    return this.running.filter(({ traits }) => traits.kind === "worker");
+    return this.running.filter(({ traits }) => traits.kind === "worker" && !traits.isClient);
+  }
+
+  /** The long-running processes that call `connect({ dir })`. */
+  get clients(): readonly Process[] {
+    return this.running.filter(({ traits }) => traits.kind === "worker" && traits.isClient);
   }
 
   /** The process that has started the member last, unless it was told to end. */

@@ -1,11 +1,11 @@
 /**
  * A worker or a script with the traits that its argument names. It appends what it sees to the
- * journal. It is copied beside each release, so it may use only what the last release has.
+ * journal. It is copied beside each release, so it may import only what the last release has.
  */
 
 import { appendFileSync, existsSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machine, NotDone, share } from "holdfast";
+import { connect, machine, NotDone, share } from "holdfast";
 import type { Note } from "../journal.ts";
 import type { Orders } from "./fleet.ts";
 
@@ -51,15 +51,19 @@ function block(ms: number): void {
 // The suite's own end must not leave this process behind.
 process.on("disconnect", () => process.exit(1));
 const writes = machine({ state: (): string[] => [], commands: { append1: append } });
-const cluster = await share({
+const ofClient = {
   dir: traits.hasOtherPath ? "link/data" : "volume/data",
   machine: (traits.hasMachine ? writes : undefined) as typeof writes,
+  log: { debug: onLine, info: onLine, warn: onProblem, error: onProblem },
+};
+const ofWorker = {
+  ...ofClient,
   backup: traits.hasBackup ? { dir: "volume/backups", everyMs: 5000, keep: 2 } : undefined,
   listen: traits.hasFixedPort ? `127.0.0.1:${port}` : undefined,
   snapshot: { everyEntries: traits.snapshotEntries },
-  log: { debug: onLine, info: onLine, warn: onProblem, error: onProblem },
   onFailure,
-});
+};
+const cluster = await (traits.isClient ? connect(ofClient) : share(ofWorker));
 
 /** An outage may fail a write. `NotDone` promises that it has had no effect. */
 async function write(name: string, options = {}): Promise<void> {

@@ -13,6 +13,8 @@ export interface Traits {
    */
   readonly kind: "worker" | "script" | "crasher";
   readonly user: User;
+  /** Whether it calls `connect({ dir })` in place of `share`, and so must never run the member. */
+  readonly isClient: boolean;
   /** Whether it runs the last release, in place of the working tree. */
   readonly isOld: boolean;
   /** A container has its own network, process IDs and host name. */
@@ -78,6 +80,7 @@ export function drawTraits(
     kind,
     // With release 0.8, root locks the service out.
     user: isOld ? "service" : user,
+    isClient: false,
     isOld,
     isContainer,
     hasOtherPath: dice.oneIn(3),
@@ -89,10 +92,20 @@ export function drawTraits(
   };
 }
 
+/** Only the working tree has `connect({ dir })`, and that takes none of a member's options. */
+export const OF_CLIENT: Partial<Traits> = {
+  isClient: true,
+  isOld: false,
+  hasBackup: false,
+  hasFixedPort: false,
+  snapshotEntries: undefined,
+};
+
 /** Such as `worker of root, container, backup`. */
 export function describeTraits(traits: Traits): string {
   const words = [
     `${traits.kind} of ${traits.user}`,
+    traits.isClient && "client",
     traits.isOld && "last release",
     traits.isContainer && "container",
     traits.hasOtherPath && "other path",

@@ -1,6 +1,7 @@
 /**
- * Takes unlike workers through kills and reloads, beside scripts and blocking jobs. After each step
- * the service must come back, which means that every worker gets a write through.
+ * Takes unlike workers through kills and reloads, beside clients, scripts and blocking jobs. After
+ * each step the service must come back, which means that every worker and client gets a write
+ * through.
  *
  * The seed decides the traits and the steps, but not which process wins a race. So the journal of a
  * failed run says what each process was.
@@ -14,9 +15,10 @@ import { sleep } from "@holdfast/testkit";
 import type { Scene } from "../../scene.ts";
 import { savedWrites } from "../saved-writes.ts";
 import { type Fleet, nameOf, type Process } from "./fleet.ts";
-import { Dice, drawTraits, type Era, type Traits } from "./traits.ts";
+import { Dice, drawTraits, type Era, OF_CLIENT, type Traits } from "./traits.ts";
 
 const WORKERS = 4;
+const CLIENTS = 2;
 const STEPS_PER_ERA = 25;
 
 export class Turmoil {
@@ -31,9 +33,9 @@ export class Turmoil {
     this.#dice = new Dice(seed);
   }
 
-  /** Each step kills or reloads at least one worker. */
+  /** Each step kills or reloads at least one worker or client. */
   async run(steps: number): Promise<void> {
-    await this.#check("four workers start", () => this.#found());
+    await this.#check("four workers and two clients start", () => this.#found());
     for (let done = 0; done < steps; done += STEPS_PER_ERA) {
       const count = Math.min(STEPS_PER_ERA, steps - done);
       this.#era = done % (2 * STEPS_PER_ERA) === 0 ? "containers" : "releases";
@@ -56,6 +58,7 @@ export class Turmoil {
       } finally {
         // A broken promise says more than the wait that has failed because of it.
         journal.check();
+        this.#checkClients();
       }
     });
     const kinds = ["hosts", "acknowledged", "rejected", "unknown", "entered", "lost"] as const;
@@ -64,13 +67,21 @@ export class Turmoil {
     );
   }
 
+  #checkClients(): void {
+    const hosts = this.#fleet.journal.pidsOf("hosts");
+    for (const one of this.#fleet.started.filter(({ traits }) => traits.isClient)) {
+      assert.ok(!hosts.includes(one.id), `${nameOf(one)} has run the member`);
+    }
+  }
+
   #start(kind: Traits["kind"], changes: Partial<Traits> = {}): Process {
     const others = this.#fleet.running.map(({ traits }) => traits);
     return this.#fleet.start({ ...drawTraits(this.#dice, kind, this.#era, others), ...changes });
   }
 
-  /** The first worker makes the directory, and so decides who owns it. */
+  /** The first worker makes the directory, and so decides who owns it. A client waits for that. */
   async #found(): Promise<void> {
+    this.#start("worker", OF_CLIENT);
     this.#start("worker", { user: "service" });
     await this.#untilAllWrite();
     await this.#refill();
@@ -78,13 +89,14 @@ export class Turmoil {
 
   async #refill(): Promise<void> {
     while (this.#fleet.workers.length < WORKERS) this.#start("worker");
+    while (this.#fleet.clients.length < CLIENTS) this.#start("worker", OF_CLIENT);
     await this.#untilAllWrite();
   }
 
   async #untilAllWrite(): Promise<void> {
-    const { journal, workers } = this.#fleet;
+    const { journal, workers, clients } = this.#fleet;
     const from = journal.notes.length;
-    for (const worker of workers) {
+    for (const worker of [...workers, ...clients]) {
       const writes = (): boolean => journal.pidsOf("acknowledged", from).includes(worker.id);
       await this.#fleet.until(`${nameOf(worker)} writes`, writes);
     }
@@ -100,14 +112,15 @@ export class Turmoil {
       () => this.#reload(this.#dice.pick(fleet.workers)),
       () => this.#reload(this.#dice.pick(fleet.workers)),
       () => this.#restartBesideScript(),
+      () => fleet.kill(this.#dice.pick(fleet.clients)),
     ];
     // An era begins with a deployment, which replaces the workers of the last era.
-    const former = [...fleet.workers];
+    const former = [...fleet.clients, ...fleet.workers];
     for (let nth = 0; nth < count; nth++) {
       const oldest = former.shift();
       await sleep(this.#dice.below(300));
       if (oldest !== undefined) await this.#reload(oldest);
-      else if (this.#dice.oneIn(3)) await this.#besideScript(this.#dice.pick(steps));
+      else if (this.#dice.oneIn(3)) await this.#besideAnyScript(this.#dice.pick(steps));
       else await this.#dice.pick(steps)();
       await this.#refill();
     }
@@ -128,9 +141,13 @@ export class Turmoil {
 
   /** As pm2 does, this starts the new worker before it stops the old one. */
   async #reload(old: Process): Promise<void> {
-    this.#start("worker");
+    this.#start("worker", old.traits.isClient ? OF_CLIENT : {});
     await this.#untilAllWrite();
     await this.#fleet.stop(old);
+  }
+
+  #besideAnyScript(step: () => Promise<void>): Promise<void> {
+    return this.#besideScript(step, this.#dice.oneIn(3) ? OF_CLIENT : {});
   }
 
   async #besideScript(step: () => Promise<void>, changes: Partial<Traits> = {}): Promise<void> {
@@ -195,6 +212,7 @@ export class Turmoil {
   async #stop(): Promise<void> {
     const fleet = this.#fleet;
     await this.#untilTicksRun(0);
+    await Promise.all(fleet.clients.map((one) => fleet.stop(one)));
     await Promise.all(fleet.workers.map((one) => fleet.stop(one)));
     fleet.journal.checkWrites(await savedWrites(join(fleet.volume, "data")));
   }
