@@ -18,7 +18,7 @@ const v2 = nextVersion(v1, { activation: "manual", commands: { version: () => 2 
 
 /** The scene needs pm2, Express, croner and Holdfast. */
 export async function runOneHost(scene: Scene): Promise<void> {
-  const host = new Host(scene, await freePorts(2));
+  const host = new Host(scene, await freePorts(1));
   await scene.check("the guide's service starts, and a script writes beside it", async () => {
     host.release(1);
     await host.follow("Start it");
@@ -28,6 +28,7 @@ export async function runOneHost(scene: Scene): Promise<void> {
   });
   await scene.check("under traffic, it gets two versions and a rollback", () => deploy(host));
   await scene.check("it returns to its backup", () => restore(host));
+  await scene.check("a process for jobs runs them, also after a reload", () => runJobs(host));
   await scene.check("it keeps its data with a dedicated member", () => dedicate(host));
   await scene.check("pm2 --watch restarts it only for an edit", () => watch(host));
 }
@@ -69,8 +70,19 @@ async function restore(host: Host): Promise<void> {
   await host.answers("Hi", 3);
 }
 
+async function runJobs(host: Host): Promise<void> {
+  edit(host.scene, "srv/app/current/jobs.mjs", "everyMs: 60_000", "everyMs: 1000");
+  await host.follow("A process for jobs");
+  await eventually("the job runs", () => host.logs("out", "jobs") !== "");
+  await host.follow("Deploy and roll back");
+  const { length } = host.logs("out", "jobs");
+  await eventually("the job runs again", () => host.logs("out", "jobs").length > length);
+  await host.run("pm2 delete jobs");
+  assert.equal(host.logs("error", "jobs"), "");
+}
+
 async function dedicate(host: Host): Promise<void> {
-  host.release(4, quoted(/connect\(.*?\)/));
+  host.release(4, quoted(/(?<=`)connect\(.*?\)(?=`)/));
   const member = "srv/app/current/member.mjs";
   edit(host.scene, member, "onFailure", "machine: v2, onFailure");
   await host.follow("A dedicated member");
@@ -174,16 +186,14 @@ class Host {
     return this.logs("out").match(/^Report for .*/gm) ?? [];
   }
 
-  /** What all workers have written to one stream. */
-  logs(stream: "out" | "error"): string {
+  /** What all processes of a program have written to one stream. */
+  logs(stream: "out" | "error", program = "web"): string {
     const names = readdirSync(join(this.scene.dir, "pm2/logs"));
-    const own = names.filter((name) => name.startsWith(`web-${stream}`));
+    const own = names.filter((name) => name.startsWith(`${program}-${stream}`));
     return own.map((name) => this.read(`pm2/logs/${name}`)).join("");
   }
 
   #local(text: string): string {
-    return text
-      .replaceAll(/\/(srv|var\/lib|backups)\/app\b/g, `${this.scene.dir}$&`)
-      .replaceAll(":7101", `:${this.#ports[1]}`);
+    return text.replaceAll(/\/(srv|var\/lib|backups)\/app\b/g, `${this.scene.dir}$&`);
   }
 }
