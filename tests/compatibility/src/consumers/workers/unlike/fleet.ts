@@ -24,11 +24,8 @@ export interface Process extends Orders {
   readonly program: Program;
 }
 
-/** Folders in which `holdfast` is installed, and which all users can read. */
-export interface Projects {
-  readonly current: string;
-  readonly old: string;
-}
+/** By `Traits.release`, folders in which `holdfast` is installed, and which all users can read. */
+export type Projects = ReadonlyMap<string | undefined, string>;
 
 /** These users need no entry in `/etc/passwd`. */
 const USER_IDS: Readonly<Record<User, number>> = { service: 26_001, stranger: 26_002, root: 0 };
@@ -58,7 +55,7 @@ export class Fleet {
     symlinkSync("volume", join(this.dir, "link"));
     this.journal = new Journal(this.dir);
     chmodSync(join(this.dir, "journal"), 0o666);
-    for (const project of [projects.current, projects.old]) {
+    for (const project of projects.values()) {
       cpSync(new URL("program.js", import.meta.url), join(project, "unlike.mjs"));
     }
     this.#projects = projects;
@@ -90,7 +87,7 @@ export class Fleet {
 
   start(traits: Traits): Process {
     const orders: Orders = { id: this.started.length + 1, port: this.#port, traits };
-    const project = traits.isOld ? this.#projects.old : this.#projects.current;
+    const project = this.#projects.get(traits.release) ?? assert.fail("It isn't installed");
     const container = ["unshare", ...NAMESPACES, "sh", "-c", BOOT, `container-${orders.id}`];
     const command = [
       ...(traits.isContainer ? container : []),

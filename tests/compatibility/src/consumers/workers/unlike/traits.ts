@@ -2,9 +2,15 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { RELEASES } from "../../../checkout.ts";
 
 /** `stranger` is a user who may not read the data. */
 export type User = "service" | "root" | "stranger";
+
+/** The earlier releases whose workers may meet those of the working tree during a reload. */
+export const SHARING_RELEASES: readonly string[] = [...RELEASES.keys()].slice(
+  [...RELEASES.keys()].indexOf("0.8"),
+);
 
 export interface Traits {
   /**
@@ -15,8 +21,8 @@ export interface Traits {
   readonly user: User;
   /** Whether it calls `connect({ dir })` in place of `share`, and so must never run the member. */
   readonly isClient: boolean;
-  /** Whether it runs the last release, in place of the working tree. */
-  readonly isOld: boolean;
+  /** The earlier release that it runs, in place of the working tree. */
+  readonly release: string | undefined;
   /** A container has its own network, process IDs and host name. */
   readonly isContainer: boolean;
   /** Whether it reaches the directory through a symbolic link. */
@@ -72,7 +78,7 @@ export function drawTraits(
 ): Traits {
   const isUnlike = !dice.oneIn(3);
   const isOld = isUnlike && era === "releases" && !others.some((one) => one.isContainer);
-  const isContainer = isUnlike && era === "containers" && !others.some((one) => one.isOld);
+  const isContainer = isUnlike && era === "containers" && !others.some((one) => one.release);
   const user = dice.pick<User>(
     kind === "worker" ? ["service", "service", "service", "root"] : ["service", "root"],
   );
@@ -81,7 +87,7 @@ export function drawTraits(
     // With release 0.8, root locks the service out.
     user: isOld ? "service" : user,
     isClient: false,
-    isOld,
+    release: isOld ? dice.pick(SHARING_RELEASES) : undefined,
     isContainer,
     hasOtherPath: dice.oneIn(3),
     hasMachine: kind === "worker" || dice.oneIn(2),
@@ -95,7 +101,7 @@ export function drawTraits(
 /** Only the working tree has `connect({ dir })`, and that takes none of a member's options. */
 export const OF_CLIENT: Partial<Traits> = {
   isClient: true,
-  isOld: false,
+  release: undefined,
   hasBackup: false,
   hasFixedPort: false,
   snapshotEntries: undefined,
@@ -106,7 +112,7 @@ export function describeTraits(traits: Traits): string {
   const words = [
     `${traits.kind} of ${traits.user}`,
     traits.isClient && "client",
-    traits.isOld && "last release",
+    traits.release && `release ${traits.release}`,
     traits.isContainer && "container",
     traits.hasOtherPath && "other path",
     !traits.hasMachine && "no machine",

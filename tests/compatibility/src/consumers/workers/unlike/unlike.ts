@@ -5,11 +5,12 @@ import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli/internal";
 import { freePorts, whyNoNamespaces } from "@holdfast/testkit";
-import { buildRelease, RELEASES, WORKING_TREE } from "../../../checkout.ts";
+import { buildRelease, WORKING_TREE } from "../../../checkout.ts";
 import { packedProduct } from "../../install.ts";
 import { npm, save } from "../../project.ts";
 import type { Scene } from "../../scene.ts";
 import { Fleet } from "./fleet.ts";
+import { SHARING_RELEASES } from "./traits.ts";
 import { Turmoil } from "./turmoil.ts";
 
 export async function runUnlike(scene: Scene): Promise<void> {
@@ -20,12 +21,12 @@ export async function runUnlike(scene: Scene): Promise<void> {
   // Other users must be able to read the projects.
   process.umask(0o022);
   chmodSync(scene.dir, 0o755);
-  const last = [...RELEASES.keys()].at(-1) ?? assert.fail("There is no release");
-  const projects = {
-    current: await installIn(scene, "current", WORKING_TREE),
-    old: await installIn(scene, last, await buildRelease(last)),
-  };
-  printLine(`  unlike workers of seed ${SEED}, beside release ${last}`);
+  const projects = new Map<string | undefined, string>();
+  projects.set(undefined, await installIn(scene, "current", WORKING_TREE));
+  for (const release of SHARING_RELEASES) {
+    projects.set(release, await installIn(scene, release, await buildRelease(release)));
+  }
+  printLine(`  unlike workers of seed ${SEED}, beside releases ${SHARING_RELEASES.join(" and ")}`);
   const [port = 0] = await freePorts(1);
   await new Turmoil(scene, new Fleet(scene, projects, port), Number(SEED)).run(Number(STEPS));
 }
