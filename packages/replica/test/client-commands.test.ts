@@ -5,6 +5,7 @@ import { test } from "node:test";
 import type { Replica } from "@holdfast/replica";
 import { KnownPeers } from "../src/identity/known-peers.ts";
 import { ClientCommands } from "../src/requests/client-commands.ts";
+import type { Packet } from "../src/wire/packet.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { fakeCore } from "./fake-core.ts";
 import { inject, tap } from "./interference.ts";
@@ -245,6 +246,45 @@ test("sessions-8 a command without an answer is sent again, also if its client w
   nowMs = 50;
   ring();
   assert.equal(turns, 1);
+});
+
+test("sessions-9 a command that was forwarded twice is settled before it is refused", async () => {
+  const config = { id: 1, commandBytesMax: 100, messageBytesMax: 100, electionTimeoutMaxMs: 50 };
+  const sent: string[] = [];
+  const send = (packet: Packet): boolean => {
+    if (packet.kind === "forward-request") sent.push(...packet.commands.map(({ kind }) => kind));
+    return true;
+  };
+  const role = { kind: "follower", leader: 2 };
+  const core = fakeCore({ config, role, term: 1 }, { now: () => 0, requestTurn() {}, send });
+  const clock = { now: () => 0, setTimer: () => ({ cancel() {} }), soon() {} };
+  const clients = new ClientCommands<number>(core, clock, NOTHING_KNOWN, 10);
+  const refusedAfter = (tries: number, seq: number) => {
+    const answer = clients.propose(apply(7, seq));
+    for (let nth = 0; nth < tries; nth++) {
+      clients.lost(2);
+      clients.retry();
+    }
+    // Each copy is refused.
+    for (let nth = 0; nth < tries; nth++) {
+      const ends = { from: 2, to: 1, session: 7, seq };
+      clients.refused({ kind: "forward-response", ...ends, reason: "too-large" });
+      clients.retry();
+    }
+    return answer;
+  };
+
+  await assert.rejects(refusedAfter(1, 1), { reason: "too-large" });
+  assert.deepEqual(sent.splice(0), ["apply"]);
+
+  const stored = refusedAfter(2, 2);
+  assert.deepEqual(sent.splice(0), ["apply", "apply", "settle"]);
+  clients.answered(apply(7, 2), { kind: "applied", index: 9, term: 1, result: 5 });
+  assert.equal((await stored).kind, "applied");
+
+  const prevented = refusedAfter(2, 3);
+  clients.answered(apply(7, 3), { kind: "void" });
+  await assert.rejects(prevented, { reason: "too-large", message: /member 2/ });
 });
 
 test("sessions-11 a command in a session that has ended changes nothing", async () => {

@@ -33,7 +33,10 @@ export type ClientAnswer<R> =
   | { readonly kind: "forgotten" };
 
 interface Pending<R> {
-  readonly command: ClientCommand;
+  /** What is sent. After a `refusal`, this settles the command that the client has asked for. */
+  command: ClientCommand;
+  /** The call ends with this error, unless the log shows that an earlier copy was applied. */
+  refusal?: NotCommittedError;
   readonly deadline: number;
   /** It is sent again at this time, unless there is a reason to earlier. */
   retryAt: number;
@@ -120,10 +123,11 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const onAbort = (): void => refuse(pending, "aborted", "The client has given up");
       signal?.addEventListener("abort", onAbort);
       const end: Pending<R>["end"] = (answer) => {
-        if (this.#pending.delete(link)) this.#pendingBytes -= bytesOf(command);
+        if (this.#pending.delete(link)) this.#pendingBytes -= bytesOf(pending.command);
         map.delete(first, second);
         signal?.removeEventListener("abort", onAbort);
         if (answer instanceof NotCommittedError) reject(answer);
+        else if (answer.kind === "void" && pending.refusal) reject(pending.refusal);
         else resolve(answer);
       };
       const deadline = this.#core.now() + timeoutMs;
@@ -174,7 +178,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
     if (reason === "too-large") {
-      refuse(pending, reason, `The command exceeds commandBytesMax of member ${from}`);
+      this.#tooLarge(pending, `The command exceeds commandBytesMax of member ${from}`);
     } else if (from === leaderOf(this.#core.raft)) {
       pending.retryAt = this.#pause.begin();
       this.#alarm.by(pending.retryAt);
@@ -227,6 +231,29 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       return new NotCommittedError("too-large", message);
     }
     return this.overload;
+  }
+
+  /**
+   * A client that has sent a command once takes a refusal for certain. But if this node has sent it
+   * twice, a leader with a higher limit may have appended the other copy. So the command is settled
+   * first (sessions-9).
+   */
+  #tooLarge(pending: Pending<R>, message: string): void {
+    const { command, tries } = pending;
+    // Settling is never too large, so this is a late refusal of an earlier copy.
+    if (command.kind !== "apply") return;
+    const refusal = withoutStack(() => new NotCommittedError("too-large", message));
+    if (tries <= 1) {
+      pending.end(refusal);
+      return;
+    }
+    const { session, seq, floor } = command;
+    this.#pendingBytes -= bytesOf(command);
+    pending.command = { kind: "settle", session, seq, floor };
+    pending.refusal = refusal;
+    pending.retryAt = 0;
+    this.hasWork = true;
+    this.#core.requestTurn();
   }
 
   #send(batch: readonly Pending<R>[], bytes: number, leader: NodeId): void {
