@@ -77,6 +77,40 @@ test("restore-2 after a restore on any replica, the others are admitted, and thr
     await assertBack(scene, pods, 7);
   }));
 
+test("local-reads-3 no founder shows the empty state while a backup is being restored", () =>
+  withDiscovery(async (scene) => {
+    const [folder = newFolder()] = await lose(scene, 7);
+    const pods: Pod[] = [];
+    // Member 1 has lost its backups too.
+    for (const number of [1, 2, 3]) {
+      const own = number === 1 ? newFolder() : folder.copy({ clock: scene.clock });
+      pods.push(await scene.start(number, number, { folder: own, restore: true }));
+    }
+    let isAsked = false;
+    scene.onAnswer = (_from, to) => {
+      isAsked ||= to === at(1) && scene.calls.some((call) => call.match(`^backups . ${to}`));
+    };
+    const shown = new Set<string>();
+    const look = (): undefined => {
+      for (const { host, member } of pods.slice(isAsked ? 0 : 1)) {
+        const { store } = member.machine.store;
+        try {
+          shown.add(
+            `${host} ${member.replica.peek(() => (store.revision > 1 ? "data" : "empty"))}`,
+          );
+        } catch (error) {
+          assert.equal(Object(error).reason, "no-leader");
+        }
+      }
+    };
+    for (const { disk } of pods) disk.beforeOperation = look;
+
+    await assertBack(scene, pods, 7);
+
+    look();
+    assert.deepEqual([...shown].sort(), ["1 data", "2 data", "3 data"]);
+  }));
+
 test("restore-12 a caller that is not a member can't make a restored cluster give way", () =>
   withDiscovery(async (scene) => {
     const [folder = newFolder()] = await lose(scene, 7);

@@ -26,6 +26,8 @@ type Start = Pick<Directory, "hasDiscovery" | "mustListen">;
 const VETO_MS = 1.1 * PRESENT_MS;
 
 export class Entrance {
+  /** Another founder has found backups, so the cluster will probably not begin empty. */
+  isRestoreExpected = false;
   readonly #options: MeetingOptions;
   readonly #core: EntranceCore;
   #phase: Phase;

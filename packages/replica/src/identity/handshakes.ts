@@ -132,14 +132,18 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.peers.hasHeardAll ? this.#listings.own : "pending";
   }
 
-  /** Whether this directory has joined a cluster that others have founded, or waits to. */
+  /**
+   * Whether this directory has entered a cluster that had data before, or waits to. That is a
+   * cluster which others have founded, or one that continues a backup.
+   */
   get isNewcomer(): boolean {
     const { founding, storeId, nodeId, number } = this.#options.identity;
-    if (founding !== undefined) return nodeId !== number;
-    const { phase, veto } = this.entrance;
+    if (founding !== undefined) return nodeId !== number || founding.origin !== undefined;
+    const { phase, veto, isRestoreExpected } = this.entrance;
     if (veto !== undefined) return true;
-    if (phase.kind === "entering") return !isFounder(phase.founding, { id: number, storeId });
-    return phase.kind !== "new";
+    if (phase.kind !== "entering") return phase.kind !== "new" || isRestoreExpected;
+    const isRestoring = phase.founding.origin !== undefined;
+    return isRestoring || !isFounder(phase.founding, { id: number, storeId });
   }
 
   /** Whether an empty or a restored directory has yet to hear if the others have a cluster. */
