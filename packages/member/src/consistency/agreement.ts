@@ -81,7 +81,9 @@ export class Agreement {
       reached: (index) => verdicts.replaced("state", index, true),
       taken: () => {
         this.digests.replaced();
-        this.#forgetResults();
+        // Several members forget the results together, at the end of the copy. One that did so
+        // earlier would count fewer bytes, and could keep a session that the others end.
+        if (this.start?.isAlone === true) this.#forgetResults();
       },
     });
     this.shadows = shadows;
