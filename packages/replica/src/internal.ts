@@ -48,7 +48,7 @@ export { applySkip } from "./machine/skip.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export type { ReplayHook } from "./open-replica.ts";
 export type { ReplicaHooks } from "./options.ts";
-export { DEFAULTS as REPLICA_DEFAULTS } from "./options.ts";
+export { DEFAULTS as REPLICA_DEFAULTS, RELEASE_BYTES_MAX } from "./options.ts";
 export { Chain, Link } from "./pending/chain.ts";
 export { SerialMap } from "./pending/serial-map.ts";
 export { SlotMap } from "./pending/slot-map.ts";

@@ -84,7 +84,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     };
     // The getter that `createRaft` adds can turn the state into a slow dictionary on Node 20.
     const raft = createState(config, restored, filled.clock.now());
-    const sessions = new Sessions<R>(filled.machine.results);
+    const sessions = sessionsFor(filled);
     const { snapshots } = store;
     const open = (index: Index) => snapshots.streamToMachine(index, takesViews(filled.machine));
     packUser?.attach(snapshots.reader);
@@ -111,6 +111,14 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     await closeStore(store);
     throw error;
   }
+}
+
+/**
+ * After a start, a machine with `position` doesn't compute the results of earlier commands again.
+ * Its node then counts fewer bytes than the others, and at the limit keeps a session that they end.
+ */
+function sessionsFor<R>({ machine, onLargeResults }: FilledOptions<R>): Sessions<R> {
+  return new Sessions<R>(machine.results, machine.position && onLargeResults);
 }
 
 function machineStartOf<R>(disk: Disk, opened: Opened<R>): MachineStart {

@@ -27,6 +27,8 @@ export interface ReplicaHooks {
   readonly restoring?: Restoring | undefined;
   /** Whether the leader may delay a command while its machine lags (overload-6). Default: no. */
   readonly isPaced?: ((command: Uint8Array) => boolean) | undefined;
+  /** Called for a machine with `position` while its kept results are large (sessions-13). */
+  readonly onLargeResults?: (bytes: number) => void;
 }
 
 export interface ReplicaOptions<R> {
@@ -158,7 +160,7 @@ export const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
 };
 
 /** A handshake has at most 64 KiB. */
-const RELEASE_BYTES_MAX = 32 << 10;
+export const RELEASE_BYTES_MAX: number = 32 << 10;
 
 /** Options with all defaults filled in. */
 export type FilledOptions<R> = ReplicaOptions<R> &

@@ -200,7 +200,7 @@ function replicaOptions<R>(
     readonly leaderlessMs: () => number | undefined;
     readonly metrics: NodeMetrics;
   },
-): ReplicaOptions<R> {
+): ReplicaOptions<R> & ReplicaHooks {
   const { peers, onFailure, release } = options;
   const { machine, disk, network, probe, log, leaderlessMs, metrics } = parts;
   return {
@@ -210,6 +210,7 @@ function replicaOptions<R>(
     logMemoryBytes: logMemoryBytes(),
     firstAnswersMs: FIRST_ANSWERS_MS,
     onListening: (forMs) => log.listening(forMs),
+    onLargeResults: (bytes) => log.largeResults(bytes),
     disk,
     network,
     clock: systemClock(),

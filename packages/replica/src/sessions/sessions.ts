@@ -23,6 +23,8 @@ import { TermStarts } from "./term-starts.ts";
 export const SESSIONS_MAX = 10_000;
 /** Beyond this size of all results, too (sessions-13). */
 export const RESULT_BYTES_MAX: number = 64 << 20;
+/** Results count as large long before that, so that a warning leaves time to act. */
+const LARGE_RESULT_BYTES = RESULT_BYTES_MAX / 4;
 /** Commands with numbers this far above the floor are ignored (sessions-4). */
 export const SESSION_WINDOW = 65_536;
 
@@ -53,6 +55,7 @@ export class Sessions<R> {
   /** Which entries were committed in which term. */
   terms: TermStarts = new TermStarts();
   readonly #results: ResultCodec<R> | undefined;
+  readonly #onLargeResults: ((bytes: number) => void) | undefined;
   /** By id, the least recently used first. */
   #sessions = new Map<Index, Session>();
   /** The id of the session of each client. */
@@ -68,9 +71,13 @@ export class Sessions<R> {
   /** The prefix, if `forgetResults` was called while that command is applied. */
   #forgotten: Uint8Array | undefined;
 
-  /** Without `results`, only the fact that a command was applied is kept. */
-  constructor(results: ResultCodec<R> | undefined) {
+  /**
+   * Without `results`, only the fact that a command was applied is kept. `onLargeResults` gets the
+   * size of all results after each new one, while that size is large.
+   */
+  constructor(results: ResultCodec<R> | undefined, onLargeResults?: (bytes: number) => void) {
     this.#results = results;
+    this.#onLargeResults = onLargeResults;
   }
 
   /**
@@ -177,6 +184,7 @@ export class Sessions<R> {
     kept.result = result;
     session.resultBytes += result.length;
     this.#resultBytes += result.length;
+    if (this.#resultBytes > LARGE_RESULT_BYTES) this.#onLargeResults?.(this.#resultBytes);
     this.#endOldest();
   }
 
