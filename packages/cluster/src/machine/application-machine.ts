@@ -348,6 +348,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const command = this.#commandFor(name, version);
     if (agreed === undefined) this.#reportSwitch();
     const schema = nth === 0 && call.version < version && this.current.version.inputs.get(name);
+    if (schema) this.#options.onRevalidation?.();
     if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
     // application-6
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);

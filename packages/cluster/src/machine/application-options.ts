@@ -21,6 +21,8 @@ export interface ApplicationMachineOptions {
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
   readonly isProvisional?: () => boolean;
+  /** Called when a validator checks a call again, because an upgrade has overtaken that call. */
+  readonly onRevalidation?: () => void;
   /** Gets the input of each command before the command can change it. */
   readonly onInput?: (input: unknown) => void;
   /** Gets the outcome of each command, with its entry. */

@@ -23,6 +23,7 @@ import {
 import { assert } from "@holdfast/raft/internal";
 import { backoffMs, listed, numberOf } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../basics/capabilities.ts";
+import { commandsAt, commonVersion } from "../basics/version-chain.ts";
 import { ledgerAwaits, rolloutAwaits } from "../calls/awaited-members.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import { LEDGER_FORMAT, RELEASE_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
@@ -105,7 +106,7 @@ export class Releases {
     const heard = this.#heard();
     const members = { [numberOf(this.#calls.replica.coreStatus().id)]: release.version };
     for (const [id, one] of heard) if (one !== undefined) members[numberOf(id)] = one.version;
-    const { version } = commonRelease(release, heard);
+    const version = this.#commonVersion(heard);
     const isHeld = version > Math.max(this.#automaticVersion(heard), agreed?.failed ?? 0);
     return {
       running,
@@ -153,13 +154,13 @@ export class Releases {
       return new NotDone(OLD_MEMBERS, `${message}: ${remedy}`);
     }
     const { agreed, newest } = application;
+    // The log keeps the names of a release that has been taken back.
+    const isOwn = application.current.version.commands.has(name);
     // A member below the agreed version can't follow the log anyway, so nothing would spare it.
-    const old = membersWithout(name, heard).filter(
+    const old = membersWithout(name, isOwn ? atVersion(heard, this.version) : heard).filter(
       (id) => (heard.get(id)?.version ?? 0) >= (agreed?.version ?? 0),
     );
     const known = (agreed ?? newest.for(this.version)).commands;
-    // The log keeps the names of a release that has been taken back.
-    const isOwn = application.current.version.commands.has(name);
     if (old.length === 0 && known.has(name) && isOwn) return undefined;
     if (old.length > 0 && application.release.commands.has(name)) {
       const message = `Members with an older program don't know the command ${shown(name)}`;
@@ -201,7 +202,8 @@ export class Releases {
     const { agreed, current } = this.#machine.application;
     if (agreed?.commands.has(name) !== true || !current.version.commands.has(name)) return false;
     for (const bytes of this.#calls.replica.releases.values()) {
-      if (decodeCapabilities(bytes)?.commands.has(name) === false) return false;
+      const other = decodeCapabilities(bytes);
+      if (other !== undefined && !commandsAt(other, agreed.version).has(name)) return false;
     }
     return true;
   }
@@ -267,14 +269,20 @@ export class Releases {
    */
   #automaticVersion(heard: Heard): number {
     const { release, running } = this.#machine.application;
-    const { version } = commonRelease(release, heard);
+    const version = this.#commonVersion(heard);
     const isManual = [release, ...heard.values()].some((one) => one?.manualVersions !== undefined);
     return isManual && running > 0 ? Math.min(version, running) : version;
   }
 
+  #commonVersion(heard: Heard): number {
+    const { application, chain } = this.#machine;
+    const others = [...heard.values()].filter((one) => one !== undefined);
+    return commonVersion([{ chain, ...application.release }, ...others], application.running);
+  }
+
   #entryFor(version: number, heard: Heard): ReleaseEntry {
     const { release, newest } = this.#machine.application;
-    const all = commonRelease(release, heard).commands;
+    const all = commonRelease(release, atVersion(heard, version)).commands;
     const names = [...newest.for(version).commands.keys()].filter((name) => all.has(name));
     const hasFormat = version > 0 && this.#calls.replica.status().format >= RELEASE_FORMAT;
     const entry = { kind: "release", version, commands: new Set(names) } as const;
@@ -310,6 +318,15 @@ export class Releases {
       heard.set(id, decodeCapabilities(bytes));
     return heard;
   }
+}
+
+/** The releases with only the commands that they have while the cluster runs this version. */
+function atVersion(heard: Heard, version: number): Heard {
+  const narrowed = (one: Release): Release => ({
+    version: one.version,
+    commands: commandsAt(one, version),
+  });
+  return new Map(Array.from(heard, ([id, one]) => [id, one && narrowed(one)]));
 }
 
 function unheardIn(heard: Heard): number[] {

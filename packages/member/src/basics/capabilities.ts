@@ -1,16 +1,18 @@
 /**
  * What a member tells the others about itself when it connects: its machine, its quota and its
- * priority. Version 0.2 reads nothing but a version and names of commands there. So the quota and
- * the priority travel as two more names, which it takes for commands that it doesn't have. Layout:
+ * priority. Version 0.2 reads nothing but a version and names of commands there. So all other
+ * fields travel as more names, which it takes for commands that it doesn't have. Layout:
  * docs/reference/wire-format.md.
  */
 
-import { decodeRelease, encodeRelease, type Release } from "@holdfast/cluster/internal";
+import { decodeRelease, encodeRelease } from "@holdfast/cluster/internal";
 import { ConfigError } from "@holdfast/raft";
 import { isCount } from "@holdfast/raft/internal";
+import { RELEASE_BYTES_MAX } from "@holdfast/replica/internal";
 import { isPriority, PRIORITY_DEFAULT } from "./settings.ts";
+import { type ChainedRelease, decodeChain, encodeChain } from "./version-chain.ts";
 
-export interface Capabilities extends Release {
+export interface Capabilities extends ChainedRelease {
   /** Infinity if the member has no quota. */
   readonly quotaBytes: number;
   /** Set if only this much of the quota may be in memory. Version 0.4 has all in memory. */
@@ -25,6 +27,8 @@ const QUOTA = "\0quota=";
 const MEMORY_QUOTA = `${QUOTA}memory:`;
 const PRIORITY = "\0priority=";
 const MANUAL = "\0manual=";
+/** Version 0.9 ignores a name that begins like `MANUAL`, but would take another for a command. */
+const CHAIN = `${MANUAL}chain:`;
 
 /** The bytes of a peer stay the same until it connects again, and are read for each command. */
 const decoded = new WeakMap<Uint8Array, Capabilities | undefined>();
@@ -32,7 +36,7 @@ const decoded = new WeakMap<Uint8Array, Capabilities | undefined>();
 /** Throws `ConfigError` if the name of a command would be read as one of the other fields. */
 export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
   const { version, commands, quotaBytes, priority, priorityChanges } = capabilities;
-  const { memoryQuotaBytes = quotaBytes, manualVersions } = capabilities;
+  const { memoryQuotaBytes = quotaBytes, manualVersions, chain } = capabilities;
   const names = [...commands];
   const reserved = names.find(isReserved);
   if (reserved !== undefined) {
@@ -47,12 +51,18 @@ export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
     names.push(`${PRIORITY}${priority},${priorityChanges}`);
   if (manualVersions !== undefined) names.push(`${MANUAL}${manualVersions.join()}`);
   // Version 0.5 switches as soon as all members announce a version. So it is shown only the oldest.
-  return encodeRelease({ version: manualVersions?.at(-1) ?? version, commands: new Set(names) });
+  const shown = manualVersions?.at(-1) ?? version;
+  const encode = (...more: string[]): Uint8Array =>
+    encodeRelease({ version: shown, commands: new Set([...names, ...more]) });
+  if (chain === undefined || version === 0) return encode();
+  const bytes = encode(`${CHAIN}${encodeChain(chain, [...commands])}`);
+  // A machine whose names only just fit must still start.
+  return bytes.length <= RELEASE_BYTES_MAX ? bytes : encode();
 }
 
 /**
  * Undefined if there are no bytes, or they can't be read: treat their sender as never heard. A
- * quota or a priority that is malformed counts as missing, and leaves the rest valid.
+ * quota, priority or chain that is malformed counts as missing, and leaves the rest valid.
  */
 export function decodeCapabilities(bytes: Uint8Array | undefined): Capabilities | undefined {
   if (bytes === undefined) return undefined;
@@ -69,11 +79,14 @@ function read(bytes: Uint8Array): Capabilities | undefined {
   const memoryQuotaBytes = quotaIn(textAfter(MEMORY_QUOTA));
   const manual = textAfter(MANUAL);
   const manualVersions = /^\d+(,\d+)*$/.test(manual) ? manual.split(",").map(Number) : undefined;
+  const commands = names.filter((name) => !isReserved(name));
+  const chain = decodeChain(textAfter(CHAIN), commands);
   return {
     ...(manualVersions && { manualVersions }),
+    ...(chain && { chain }),
     ...(Number.isFinite(memoryQuotaBytes) && { memoryQuotaBytes }),
     version: manualVersions?.[0] ?? release.version,
-    commands: new Set(names.filter((name) => !isReserved(name))),
+    commands: new Set(commands),
     quotaBytes: quotaIn(textAfter(QUOTA)),
     ...priorityIn(textAfter(PRIORITY)),
   };

@@ -3,11 +3,12 @@
  * enough for these, because a member stops at an entry that it can't read or apply.
  */
 
-import type { ApplicationMachine } from "@holdfast/cluster/internal";
+import type { ApplicationMachine, Release } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { FORMATS, listed } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../basics/capabilities.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";
+import { commandsAt } from "../basics/version-chain.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 
 type Peers = Pick<MemberReplica, "releases" | "formatsFile">;
@@ -24,7 +25,7 @@ export function ledgerAwaits(replica: Peers | undefined): string {
 /** What this member has but can't use yet, as the predicate of a sentence for its status. */
 export function rolloutAwaits(
   { releases, formatsFile }: Peers,
-  { release, agreed }: Pick<ApplicationMachine, "release" | "agreed">,
+  { release, agreed, newest }: Pick<ApplicationMachine, "release" | "agreed" | "newest">,
 ): string | undefined {
   const peers = [...releases.keys()];
   const unheard = peers.filter((id) => formatsFile.newestOf(id) === undefined);
@@ -33,11 +34,12 @@ export function rolloutAwaits(
   const older = peers.filter((id) => (formatsFile.newestOf(id) ?? 0) < FORMATS.newest);
   if (older.length > 0)
     return `can't use all features of its release of Holdfast yet: ${remedyFor(older)}`;
-  const isBehind = (other: Pick<typeof release, "version" | "commands"> | undefined): boolean =>
+  const commands = [...newest.commands.keys()];
+  const isBehind = (other: Release | undefined): boolean =>
     other === undefined ||
     other.version < release.version ||
     (other.version === release.version &&
-      [...release.commands].some((name) => !other.commands.has(name)));
+      commands.some((name) => !commandsAt(other, other.version).has(name)));
   // An upgrade that has failed isn't tried again, whichever members have it.
   if (release.version === 0 || agreed?.failed === release.version || !isBehind(agreed))
     return undefined;

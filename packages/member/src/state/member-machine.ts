@@ -26,6 +26,7 @@ import { type Clock, type CombinedMachine, combineMachines } from "@holdfast/rep
 import type { MemberHooks, SnapshotRequests, SnapshotRuling } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../basics/capabilities.ts";
 import { type FilledSettings, fillSettings } from "../basics/settings.ts";
+import { chainOf, type VersionChain } from "../basics/version-chain.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Digests } from "../consistency/digests.ts";
 import { encodeEntry, type LedgerEntry } from "../consistency/ledger-entries.ts";
@@ -49,9 +50,13 @@ const MUST_JOIN_AGAIN =
   "has another store than the majority, and theirs is too large for a copy in memory: " +
   "stop it, move its directory away, and start it again";
 
+/** The calls that an upgrade has overtaken arrive within about this time, and share a snapshot. */
+const OVERTAKEN_MS = 100;
+
 export class MemberMachine {
   readonly settings: FilledSettings;
   readonly application: ApplicationMachine;
+  readonly chain: VersionChain;
   readonly store: StoreMachine;
   /** What the replica runs. */
   readonly combined: CombinedMachine<"app" | "store" | "ledger" | "dates", unknown>;
@@ -82,6 +87,7 @@ export class MemberMachine {
   #runtime: Runtime | undefined;
   /** Whether the last command with a lease has found it held. */
   #wasHeld = false;
+  #isPinDue = false;
 
   /** Throws `ConfigError` if the declared machine can't be used. */
   constructor(options: MemberMachineOptions) {
@@ -97,6 +103,7 @@ export class MemberMachine {
       aheadBytes: options.aheadBytes,
       onRunning: options.onRunning,
       isProvisional: () => this.agreement.saved.coversReplay,
+      onRevalidation: () => void this.#pinValidations(),
       onInput: (input) => this.agreement.record.spans.noteInput(input),
       onOutcome: (name, outcome, input, index) => {
         this.digests.noteOutcome(name, outcome);
@@ -114,6 +121,7 @@ export class MemberMachine {
     this.#memoryQuotaBytes = options.memoryQuotaBytes;
     this.observe = observe;
     this.application = application;
+    this.chain = chainOf(application.newest);
     this.settings = fillSettings(options);
     const runtime = (): Runtime | undefined => this.#runtime;
     const sources = (): ValueSources | undefined => this.valueSources;
@@ -158,6 +166,7 @@ export class MemberMachine {
   releaseWith(priority: number, priorityChanges: number): Uint8Array {
     return encodeCapabilities({
       ...this.application.release,
+      chain: this.chain,
       quotaBytes: this.quota.ownBytes,
       memoryQuotaBytes: this.#memoryQuotaBytes,
       priority,
@@ -257,6 +266,18 @@ export class MemberMachine {
   /** The status reports a failure. */
   #requestSnapshot(reason: "repair" | "pin-state"): void {
     this.snapshots?.request(reason).catch(() => {});
+  }
+
+  /**
+   * Takes a snapshot soon after a validator has run on an entry. Validators may read the clock, so
+   * a later replay could refuse a call that has succeeded (application-23).
+   */
+  async #pinValidations(): Promise<void> {
+    if (this.#isPinDue) return;
+    this.#isPinDue = true;
+    await this.#runtime?.replica.pause(OVERTAKEN_MS, undefined);
+    this.#isPinDue = false;
+    this.#requestSnapshot("pin-state");
   }
 
   #combine(pause: () => Promise<void>): MemberMachine["combined"] {

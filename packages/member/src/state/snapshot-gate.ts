@@ -65,7 +65,10 @@ const RULES: Record<Reason, Rule> = {
   space: { refuse: [...VETO, "unchecked", "differing"], defer: [] },
   /** The regular snapshot is due. The log grows while it waits, until `log-limit` applies. */
   interval: { refuse: [], defer: [...VETO, "unchecked", "differing", "converted"] },
-  /** A copy was adopted, an upgrade has failed, or the log lacks the first state. */
+  /**
+   * A copy was adopted, an upgrade has failed or has overtaken a validated call, or the log lacks
+   * the first state.
+   */
   "pin-state": {
     refuse: [],
     defer: [...VETO, "doubtfulReplay", "copying", "unversioned", "converted"],

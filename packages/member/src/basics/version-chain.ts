@@ -1,0 +1,77 @@
+/**
+ * The chain of a member has each version in its code, with the commands of that version. The other
+ * members need it because a newer release may have skipped a version, or removed a command
+ * (application-2, application-3). Members of 0.9 announce no chain, and are taken to have every
+ * lower version, with all their commands in each.
+ */
+
+import type { ApplicationMachine, Release } from "@holdfast/cluster/internal";
+
+/** Newest first. */
+export type VersionChain = readonly Release[];
+
+export interface ChainedRelease extends Release {
+  readonly chain?: VersionChain;
+}
+
+export function chainOf(newest: ApplicationMachine["newest"]): VersionChain {
+  const own = { version: newest.number, commands: new Set(newest.commands.keys()) };
+  return newest.previous === undefined ? [own] : [own, ...chainOf(newest.previous)];
+}
+
+/** The commands that a member has while the cluster runs this version. */
+export function commandsAt(release: ChainedRelease, version: number): ReadonlySet<string> {
+  const { chain, commands } = release;
+  return (chain?.findLast((one) => one.version >= version) ?? chain?.[0])?.commands ?? commands;
+}
+
+/**
+ * The lowest version of these members, unless one of them has skipped it. Then a cluster stays with
+ * the version that is `running`, and a new one begins with the highest that none has skipped.
+ */
+export function commonVersion(members: readonly ChainedRelease[], running: number): number {
+  const lowest = Math.min(...members.map(({ version }) => version));
+  const chains = members.flatMap(({ chain }) => (chain ? [chain.map((one) => one.version)] : []));
+  if (running === 0) {
+    const isSkipped = (version: number): boolean =>
+      chains.some((chain) => !chain.includes(version) && chain.some((one) => one < version));
+    return Math.max(
+      ...[lowest, ...chains.flat()].filter((one) => one <= lowest && !isSkipped(one)),
+    );
+  }
+  // A version without `previous` stands in for all lower ones. That is enough as long as no member
+  // has an older version, whose state it would convert at the entry of the switch.
+  const hasOlder = chains.flat().some((one) => one < lowest);
+  const isSkipped = hasOlder && chains.some((chain) => !chain.includes(lowest));
+  return isSkipped ? Math.min(lowest, running) : lowest;
+}
+
+/**
+ * Lists the versions with commas. After each come the positions in `names` of the commands in which
+ * it differs from the version to its left, or from all names. Each position has a dot before it.
+ */
+export function encodeChain(chain: VersionChain, names: readonly string[]): string {
+  const parts = chain.map(({ version, commands }, nth) => {
+    const isInNewer = (name: string): boolean => chain[nth - 1]?.commands.has(name) ?? true;
+    const changes = names.flatMap((name, at) => (commands.has(name) === isInNewer(name) ? [] : at));
+    return [version, ...changes].join(".");
+  });
+  return parts.join();
+}
+
+/** Undefined if the text is malformed. */
+export function decodeChain(text: string, names: readonly string[]): VersionChain | undefined {
+  if (!/^\d+([.,]\d+)*$/.test(text)) return undefined;
+  const chain: Release[] = [];
+  for (const part of text.split(",")) {
+    const [version = 0, ...changes] = part.split(".").map(Number);
+    const commands = new Set(chain.at(-1)?.commands ?? names);
+    for (const at of changes) {
+      const name = names[at];
+      if (name === undefined) return undefined;
+      if (!commands.delete(name)) commands.add(name);
+    }
+    chain.push({ version, commands });
+  }
+  return chain;
+}
