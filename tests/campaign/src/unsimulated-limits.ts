@@ -183,6 +183,21 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/holdfast-versions.md",
     sentence: "its time may still count as failed, so don't retry it again.",
   },
+  "peek-after-crash": {
+    condition: "a member has shown an entry that a crash then takes from its own log",
+    page: "reference/guarantees.md",
+    sentence: "It goes back in time only after a crash of its member.",
+  },
+  "write-on-old-copy": {
+    condition: "a member starts unnoticed from an old copy, and forwards a write",
+    page: "reference/guarantees.md",
+    sentence: "It can acknowledge a write that is never applied.",
+  },
+  "large-results-with-position": {
+    condition: "a machine with `position` and `results` has restarted, and sessions end for size",
+    page: "reference/state-machine.md",
+    sentence: "it can apply a command twice once the kept results exceed 64 MiB",
+  },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
     page: "reference/stability.md",
