@@ -36,6 +36,8 @@ interface Ports extends Pick<MemberHost, "random" | "peers" | "discovery" | "res
   readonly replica: Omit<ReplicaOptions<unknown>, "config" | "clock" | "machine">;
   /** Default: slow heartbeats and few trailing entries. Pass `{}` for the defaults of `open`. */
   readonly timing?: Partial<RaftConfig> | undefined;
+  /** Default: those of `open`. */
+  readonly limits?: Partial<RaftConfig> | undefined;
   /** What it tells operators. */
   readonly answers: NonNullable<PeerPortParts["answers"]>;
   /** Called before the log is replayed into the machine. */
@@ -60,7 +62,7 @@ export async function openSimulated(
 ): Promise<Simulated> {
   const { random, peers, discovery, restorer, answers } = ports;
   const timing = ports.timing ?? { heartbeatMs: HEARTBEAT_MS, trailingEntries: TRAILING_ENTRIES };
-  const config = makeConfig({ id, members: membersOf(ports.listed), ...timing });
+  const config = makeConfig({ id, members: membersOf(ports.listed), ...timing, ...ports.limits });
   const host: MemberHost = {
     ...{ clock, random, peers, discovery, restorer, date: platform.date },
     async openReplica(own, machine) {

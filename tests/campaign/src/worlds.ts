@@ -35,6 +35,7 @@ export const WORLDS: readonly World[] = [
     "mishaps",
     "operators",
     "requests",
+    "rollouts",
     "runs",
     "schedules",
     "versions",

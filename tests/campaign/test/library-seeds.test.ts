@@ -156,6 +156,10 @@ test("four versions, an inherited migration and new builds pass while members cr
   for (const seed of [1, 5]) await passes(seed, profile);
 });
 
+test("application-23 abandoned rollouts, commands that return and unequal limits pass", async () => {
+  for (const seed of [1, 9]) await passes(seed, { recipe: "rollouts" });
+});
+
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
   const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
   assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);

@@ -25,6 +25,7 @@ import { LIBRARY_LINKS_BUGS } from "./library-links.ts";
 import { LIBRARY_MINORITY_BUGS } from "./library-minority.ts";
 import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
+import { LIBRARY_ROLLOUT_BUGS } from "./library-rollouts.ts";
 import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
 import { LIBRARY_SPACE_BUGS } from "./library-space.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
@@ -73,6 +74,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_STATE_BUGS,
   ...LIBRARY_DIFFERENCE_BUGS,
   ...LIBRARY_DEPLOY_BUGS,
+  ...LIBRARY_ROLLOUT_BUGS,
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_OVERLOAD_BUGS,
   ...LIBRARY_SPACE_BUGS,

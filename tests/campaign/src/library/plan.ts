@@ -226,6 +226,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   },
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   versions: { ...SCRIPTED, script: "versions", members: 3, clients: 1, snapshotEvery: 0 },
+  rollouts: { ...SCRIPTED, script: "rollouts", members: 3, clients: 1, snapshotEvery: 0 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
   minority: {
     ...SCRIPTED,

@@ -10,6 +10,7 @@ import { playLinks } from "./links/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
 import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
+import { RolloutsRun } from "./rollouts/run.ts";
 import { playRuns } from "./runs/run.ts";
 import { playWaits } from "./waits/run.ts";
 import { playWorkers } from "./workers/run.ts";
@@ -24,6 +25,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   mishaps: playMishaps,
   api: playApi,
   versions: (setting) => new VersionsRun(setting).play(),
+  rollouts: (setting) => new RolloutsRun(setting).play(),
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,

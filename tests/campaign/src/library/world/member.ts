@@ -19,7 +19,7 @@ import {
   PeerPort,
   type PeerPortParts,
 } from "@holdfast/member/internal";
-import type { Entry } from "@holdfast/raft";
+import type { Entry, RaftConfig } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import type { Clock, Founding, Replica, ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, numberOf, type Probe, packName } from "@holdfast/replica/internal";
@@ -69,6 +69,7 @@ export interface MemberOptions
   readonly listed: readonly number[];
   readonly folder?: CopyFolder;
   readonly priority?: number | undefined;
+  readonly limits?: Partial<RaftConfig> | undefined;
   /** What TCP's acknowledgments would say about the member with this number. */
   readonly reaches?: (number: number) => boolean;
   readonly backups?: HostedBackups | undefined;
@@ -181,6 +182,7 @@ export class Member {
       folder,
       backups,
       budget,
+      limits,
       dialer: _,
       ...others
     } = this.#options;
@@ -194,7 +196,7 @@ export class Member {
     const { member, port, close } = await openSimulated(
       this.#program,
       {
-        ...{ listed, timing, random: () => id, peers: this.#peers(), answers: ANSWERS },
+        ...{ listed, timing, limits, random: () => id, peers: this.#peers(), answers: ANSWERS },
         replica: {
           ...ports,
           ...(founding && { founding }),

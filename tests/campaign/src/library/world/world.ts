@@ -16,7 +16,7 @@ import {
   type HostedBackups,
   type Remote,
 } from "@holdfast/member/internal";
-import type { Entry } from "@holdfast/raft";
+import type { Entry, RaftConfig } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
 import { joinProbes } from "@holdfast/replica/internal";
 import { Dice, DiskPlan } from "@holdfast/sim/internal";
@@ -62,6 +62,8 @@ export interface Host {
   zone: number;
   /** The option of the next process. */
   priority: number | undefined;
+  /** The limits of the next process that don't have their defaults. */
+  limits?: Partial<RaftConfig>;
 }
 
 /** How a cluster begins that an operator has made from an earlier one. */
@@ -309,6 +311,7 @@ export class World {
       founding: isFounded ? foundingOf(plan.members) : undefined,
       ...(folder && { folder }),
       priority: host.priority,
+      limits: host.limits,
       reaches: (other) => this.#isConnected(host.node, other),
       backups: events.backupsOf?.(host, program),
       listed: isAlone ? [host.node] : this.#numbers(),
