@@ -198,6 +198,11 @@ export const UNSIMULATED_LIMITS = {
     page: "reference/state-machine.md",
     sentence: "it can apply a command twice once the kept results exceed 64 MiB",
   },
+  "large-results-after-repair": {
+    condition: "a member has forgotten the results of its wrong state, and sessions end for size",
+    page: "reference/comparing.md",
+    sentence: "If those of the others then exceed 64 MiB, it can apply a command twice.",
+  },
   "expired-ca-on-deno": {
     condition: "a member runs on Deno, and its CA has expired",
     page: "reference/stability.md",
