@@ -948,7 +948,7 @@ class Sessions<R> {
     watcher: SessionWatcher<R> | undefined;
     deadline: number;
     terms: TermStarts;
-    constructor(results: ResultCodec<R> | undefined);
+    constructor(results: ResultCodec<R> | undefined, onLargeResults?: (bytes: number) => void);
     save(index: Index): Uint8Array;
     restore(chunks: AsyncIterable<Uint8Array>, index: Index): Promise<AsyncIterable<Uint8Array>>;
     take(entry: Entry): Uint8Array | undefined;
