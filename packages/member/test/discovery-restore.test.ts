@@ -79,12 +79,17 @@ test("restore-2 after a restore on any replica, the others are admitted, and thr
 
 test("local-reads-3 no founder shows the empty state while a backup is being restored", () =>
   withDiscovery(async (scene) => {
-    const [folder = newFolder()] = await lose(scene, 7);
+    const [folder, list] = [newFolder(), { 1: at(1), 2: at(2), 3: at(3) }];
+    const { member: lost } = await scene.start(1, 1, { folder, list });
+    for (const number of [2, 3]) await scene.start(number, number, { list });
+    await lost.store.execute({ kind: "put", key, value: Uint8Array.of(7) });
+    await scene.clock.sleep(5000);
+    await scene.stopAll();
     const pods: Pod[] = [];
     // Member 1 has lost its backups too.
     for (const number of [1, 2, 3]) {
       const own = number === 1 ? newFolder() : folder.copy({ clock: scene.clock });
-      pods.push(await scene.start(number, number, { folder: own, restore: true }));
+      pods.push(await scene.start(number, number, { list, folder: own, restore: true }));
     }
     let isAsked = false;
     scene.onAnswer = (_from, to) => {
