@@ -324,6 +324,7 @@ export class Store {
     get hasPacks(): boolean;
     get packedBytes(): number;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+    replace(chunks: AsyncIterable<Uint8Array>, pause?: () => Promise<void>): Promise<void>;
     clean(stepsMax: number): boolean;
 }
 
@@ -357,6 +358,7 @@ export class StoreMachine {
     hashFor(waiter: Waiter, revision: number): Promise<HistoryHash | Refusal>;
     hashChecksums(): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+    adopt(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 export interface StoreMachineOptions extends KeySpaceOptions, Pick<StoreOptions, "lagBytesMax" | "responseBytesMax"> {
@@ -420,12 +422,13 @@ export class Watch {
     constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner);
     get neededFrom(): number;
     get nextChange(): number;
-    skipAll(): void;
+    get isUndone(): boolean;
+    skipAll(events?: readonly WatchEvent[]): void;
     read(): WatchBatch | Refusal;
     readShared(): WatchBatch | Refusal;
     preview(revision: number): Generator<readonly WatchEvent[], void>;
     changed(revision: number): void;
-    replaced(from: number): void;
+    replaced(from: number, hasOtherPast?: boolean): void;
     close(): void;
 }
 

@@ -256,6 +256,15 @@ export class StoreMachine {
     this.#recent.clear();
   }
 
+  /**
+   * @internal Like `restore`, for a snapshot that is not a later state of this store, but another
+   * outcome of the same commands. The watches of keys that differ in it end.
+   */
+  async adopt(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    await this.store.replace(chunks, this.#pause);
+    this.#recent.clear();
+  }
+
   /** Frees a little space now, and the rest while there is nothing else to do. */
   #clean(): void {
     if (!this.store.clean(CLEAN_STEPS)) void this.#cleanAll();

@@ -8,6 +8,7 @@
 
 import type { KeyValue, WatchEvent } from "@holdfast/kv";
 import { decodeJson } from "../keyspace/json-value.ts";
+import { Hash } from "../values/hash.ts";
 import { type Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
 import type { Change } from "./map-changes.ts";
 import type { MapLayout, Slot } from "./map-layout.ts";
@@ -17,6 +18,8 @@ interface Stored<V> extends Slot {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly bytes: number;
+  /** Of the value. After an adoption, the store may have another value at the same revision. */
+  readonly hash: number;
   /** The last call of `replace` that has found it in the store. */
   load: number;
 }
@@ -51,6 +54,11 @@ export class MapCopy<V> {
     return this.#values;
   }
 
+  /** Whether the copy has the key, even if `values` doesn't show that yet. */
+  hasTaken(key: string): boolean {
+    return this.#shown(key) !== undefined;
+  }
+
   /** Takes the events of whole revisions. Returns the changes of the map. */
   *apply(events: readonly WatchEvent[], meter: Meter): Steps<Change<V>[]> {
     const changes: Change<V>[] = [];
@@ -69,8 +77,8 @@ export class MapCopy<V> {
       const slot = this.#layout.slotOf(kv.key);
       const known = this.#slots(slot).get(slot.key);
       if (known !== undefined) known.load = load;
-      if (known?.modRevision !== kv.modRevision) changed.push(kv);
-      if (meter.isFullAfter(1)) yield;
+      if (!isSame(known, kv)) changed.push(kv);
+      if (meter.isFullAfter(costOf(kv))) yield;
     }
     const changes: Change<V>[] = [];
     for (const item of this.#stored()) {
@@ -169,8 +177,16 @@ type Place = Pick<Stored<unknown>, "key" | "createRevision">;
 
 function storedOf<V>({ key, isSpare }: Slot, kv: KeyValue, load: number): Stored<V> {
   const { value, createRevision, modRevision } = kv;
-  const bytes = value.length;
-  return { key, isSpare, value: decodeJson<V>(value), createRevision, modRevision, bytes, load };
+  const [bytes, hash, decoded] = [value.length, hashOf(kv), decodeJson<V>(value)];
+  return { key, isSpare, value: decoded, createRevision, modRevision, bytes, hash, load };
+}
+
+function isSame(item: Stored<unknown> | undefined, kv: KeyValue): boolean {
+  return item?.modRevision === kv.modRevision && item.hash === hashOf(kv);
+}
+
+function hashOf({ value }: KeyValue): number {
+  return new Hash().bytes(value).value;
 }
 
 function costOf({ key, value }: KeyValue): number {

@@ -423,13 +423,19 @@ export class Store {
    * old content until then. Watches go on if the snapshot has the history that they need. Throws if
    * the chunks are not a whole snapshot; then the store is as before.
    */
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.replace(chunks);
+  }
+
+  /** @internal Like `restore`. With `pause`, it ends the watches of `Watches.contradictedBy`. */
+  async replace(chunks: AsyncIterable<Uint8Array>, pause?: () => Promise<void>): Promise<void> {
     assert(this.#work === undefined, "restore: the last command isn't complete");
     const keys = new KeySpace(this.#options, this.#options.cache);
     const restored = await readSnapshot(chunks, keys, this.#options.packs).catch((error) => {
       keys.close();
       throw error;
     });
+    const contradicted = pause && (await this.#watches.contradictedBy(restored, pause));
     this.#keys.close();
     const before = this.revision;
     this.#timeMs = restored.timeMs;
@@ -444,7 +450,7 @@ export class Store {
     this.#auth = restored.auth;
     this.#alarms = restored.alarms;
     this.#commands = this.#makeCommands();
-    this.#watches.replaced(before + 1);
+    this.#watches.replaced(before + 1, contradicted);
   }
 
   /**

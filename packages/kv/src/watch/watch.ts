@@ -85,6 +85,9 @@ export class Watch {
   /** There is nothing to report before this revision. */
   #changedAt: number;
   #lateBatch: LateBatch | undefined;
+  /** The revision of the last event that it has read; 0 before the first one. */
+  #reportedAt = 0;
+  #isUndone = false;
 
   /** Created by `Store.watch`. */
   constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner) {
@@ -108,13 +111,22 @@ export class Watch {
     return next < this.#floor ? NOTHING : Math.max(next - 1, this.#floor);
   }
 
-  /** @internal The revision of the next change to report; Infinity if there is none. */
+  /**
+   * @internal The revision of the next change to report; Infinity if there is none, and 0 if the
+   * watch has only its end to report.
+   */
   get nextChange(): number {
-    return this.#changedAt;
+    return this.#isUndone ? 0 : this.#changedAt;
+  }
+
+  /** @internal Its reader has seen a history of its keys that the store no longer has. */
+  get isUndone(): boolean {
+    return this.#isUndone;
   }
 
   /** @internal Another watch has read all changes of this one so far, and they were reported. */
-  skipAll(): void {
+  skipAll(events: readonly WatchEvent[] = []): void {
+    this.#noteReported(events);
     this.#cursor.skipTo(this.#store.revision + 1);
     this.#changedAt = NOTHING;
     this.#owner.moved(this);
@@ -122,7 +134,8 @@ export class Watch {
 
   /**
    * Returns the next events. They are refused if the watch starts before the compacted revision, or
-   * a compaction has overtaken it: see `lagBytesMax`. Then the watch is of no more use.
+   * a compaction has overtaken it (see `lagBytesMax`), or changes that it has reported were undone.
+   * Then the watch is of no more use.
    */
   read(): WatchBatch | Refusal {
     return this.#read(undefined);
@@ -152,7 +165,7 @@ export class Watch {
   #read(recent: RecentEvents | undefined): WatchBatch | Refusal {
     const { keys, revision } = this.#store;
     // Its reader may have seen changes that are lost.
-    const isLost = keys.gapAt(this.#request.startRevision ?? 0) !== undefined;
+    const isLost = this.#isUndone || keys.gapAt(this.#request.startRevision ?? 0) !== undefined;
     if (isLost) return { kind: "refused", error: "compacted" };
     if (this.#lateBatch !== undefined) return this.#readLate(this.#lateBatch);
     // First, so that a watch whose keys rarely change needs no old history.
@@ -163,6 +176,7 @@ export class Watch {
     const late = keys.versions.addresses.bytes > 0 ? new LateValues(keys) : undefined;
     const isAtEnd = this.#readBatch(this.#cursor, revision, events, recent, late);
     const next = this.#cursor.revision;
+    this.#noteReported(events);
     this.#changedAt = isAtEnd ? NOTHING : next;
     this.#owner.moved(this);
     const isPartial = !isAtEnd && events.at(-1)?.kv.modRevision === next;
@@ -174,6 +188,10 @@ export class Watch {
     }
     this.#lateBatch = { batch, late, values, after, hasArrived: false, aborted: false };
     return this.#readLate(this.#lateBatch);
+  }
+
+  #noteReported(events: readonly WatchEvent[]): void {
+    this.#reportedAt = events.at(-1)?.kv.modRevision ?? this.#reportedAt;
   }
 
   /** Adds the next batch to `events`. Returns whether it has all changes up to revision `to`. */
@@ -223,8 +241,12 @@ export class Watch {
     if (!this.isMuted) this.#onChange();
   }
 
-  /** A snapshot has replaced the store, and can have changes from revision `from` on. */
-  replaced(from: number): void {
+  /**
+   * A snapshot has replaced the store, and can have changes from revision `from` on. `hasOtherPast`
+   * says that it contradicts what the old store had at the keys of this watch.
+   */
+  replaced(from: number, hasOtherPast = false): void {
+    this.#isUndone ||= hasOtherPast || this.#store.keys.gapAt(this.#reportedAt) !== undefined;
     const isNews = this.#changedAt === NOTHING;
     if (isNews) this.#changedAt = Math.max(this.#cursor.revision, from);
     if (isNews || this.isMuted) this.#onChange();

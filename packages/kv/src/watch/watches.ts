@@ -3,6 +3,7 @@
 import { isSingleKey } from "../key-range.ts";
 import { keyText } from "../key-text.ts";
 import type { WatchRequest } from "../request.ts";
+import { visitDifferingKeys } from "../storage/differing-keys.ts";
 import { intervalOf } from "../store/read-range.ts";
 import { RecentEvents } from "./recent-events.ts";
 import { SharedValues } from "./shared-values.ts";
@@ -77,12 +78,33 @@ export class Watches {
     };
   }
 
-  /** A snapshot has replaced the store, and can have changes from revision `from` on. */
-  replaced(from: number): void {
+  /**
+   * Finds the watches that can't go on if `other` replaces the store, because their keys differ in
+   * it. Both stores must have applied the same commands.
+   */
+  async contradictedBy(
+    other: WatchedStore,
+    pause: () => Promise<void>,
+  ): Promise<ReadonlySet<Watch>> {
+    // Revisions that the watches have passed would be given out again.
+    if (other.revision < this.#store.revision) return this.#all;
+    const found = new Set<Watch>();
+    const steps = visitDifferingKeys(this.#store.keys, other.keys, (key) =>
+      this.#index.visit(keyText(key), (watch) => found.add(watch)),
+    );
+    while (this.size > 0 && steps.next().done !== true) await pause();
+    return found;
+  }
+
+  /**
+   * A snapshot has replaced the store, and can have changes from revision `from` on. The watches in
+   * `contradicted` end.
+   */
+  replaced(from: number, contradicted?: ReadonlySet<Watch>): void {
     this.#slowest = undefined;
     this.#recent.clear();
     this.#values = new SharedValues();
-    for (const watch of this.#all) watch.replaced(from);
+    for (const watch of this.#all) watch.replaced(from, contradicted?.has(watch) === true);
   }
 
   /** A revision is complete, and has this number of changes. */

@@ -161,7 +161,7 @@ export class Copies {
           ? replaced.beforeAdoption(part, end.index)
           : replaced.beforeRepair(part, end));
     if (part === "state") application.take(shadow.application);
-    else await store.restore(shadows.inTurns(shadow.store.snapshot(() => {})));
+    else await store.adopt(shadows.inTurns(shadow.store.snapshot(() => {})));
     if (kept === undefined) return;
     observe({
       kind: "adopted",

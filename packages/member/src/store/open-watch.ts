@@ -16,7 +16,7 @@ import type { Identity } from "../calls/call-context.ts";
 import type { AuthChanges } from "../state/auth-changes.ts";
 import { rejectUnreadable } from "../state/disk-values.ts";
 
-/** The history that the watch needs is compacted, or was lost in a restore. */
+/** The history that the watch needs is compacted, or was lost in a restore or an adoption. */
 export interface Overtaken {
   readonly compactedRevision: number;
 }
@@ -98,7 +98,9 @@ export class OpenWatch {
     this.isWaiting = "events" in batch && !batch.hasMore;
     this.arrival = "events" in batch ? batch.arrival : undefined;
     if ("error" in batch) {
-      return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };
+      // A client of etcd must not take the watch up again within the history that was undone.
+      const from = this.#watch.isUndone ? this.#store.revision : (this.request.startRevision ?? 0);
+      return { compactedRevision: this.#store.watchableFrom(from) };
     }
     this.events += batch.events.length;
     this.#revision = batch.revision;
@@ -124,7 +126,7 @@ export class OpenWatch {
   /** Counts as read what a watch with the same request and `nextChange` has just read, in full. */
   share({ events, revision, hasMore }: WatchBatch): void {
     assert(!hasMore, "watch: shares a read that has left changes unread");
-    this.#watch.skipAll();
+    this.#watch.skipAll(events);
     this.events += events.length;
     this.#revision = revision;
   }

@@ -84,9 +84,9 @@ export const STORE_SNAPSHOT_BUGS: readonly PlantedBug[] = [
       { file: STORE, find: "this.#complete.revision = restored.revision;", put: "" },
       {
         file: STORE,
-        find: "this.#watches.replaced(before + 1);",
+        find: "this.#watches.replaced(before + 1, contradicted);",
         put: `this.#complete.revision = restored.revision;
-        this.#watches.replaced(before + 1);`,
+        this.#watches.replaced(before + 1, contradicted);`,
       },
     ],
     ...BY_STORE,

@@ -79,7 +79,13 @@ export const WATCH_BUGS: readonly PlantedBug[] = [
     name: "watch-misses-snapshot",
     title: "Watches don't notice that a snapshot has replaced the store, and lose its events",
     cites: ["J6"],
-    changes: [{ file: "kv/store/store.js", find: "this.#watches.replaced(before + 1);", put: "" }],
+    changes: [
+      {
+        file: "kv/store/store.js",
+        find: "this.#watches.replaced(before + 1, contradicted);",
+        put: "",
+      },
+    ],
     ...BY_STORE,
     recipe: "snapshot-under-load",
     seedsMax: 500,

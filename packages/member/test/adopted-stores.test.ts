@@ -1,0 +1,81 @@
+/** Maps and watches while an operator replaces the store of all members. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NotDone } from "@holdfast/cluster";
+import { bytesOf } from "@holdfast/cluster/internal";
+import { collect, type Handle, type KeysScene, withKeys } from "./keys-scene.ts";
+
+function watched({ kv }: Handle, prefix: string): readonly (string | Error)[] {
+  return collect(kv.watch({ prefix }), ({ key }) => key);
+}
+
+function shown(seen: readonly (string | Error)[]): readonly string[] {
+  return seen.map((one) => (one instanceof Error ? (one as NotDone).reason : one));
+}
+
+/** Makes the store of a follower differ until it is repaired. Returns what adopts its old store. */
+async function setAside({ stage, leader, followerId, sleep }: KeysScene) {
+  await stage.close(followerId);
+  const { parts, port } = await stage.start(followerId);
+  await leader.kv.put("before", "1");
+  await sleep(5000);
+  parts.store.store.apply({ kind: "put", key: bytesOf("odd"), value: bytesOf("1") }, 0);
+  await leader.kv.put("other", "1");
+  await sleep(30_000);
+  const names = [...(stage.files.get(followerId)?.keys() ?? [])];
+  const file = names.find((name) => /^store-\d+$/.test(name)) ?? assert.fail(`${names}`);
+  return () => port.repairs.adoptFile(file);
+}
+
+test("after the adoption of a file, maps reload, and only the watches of undone changes end", () =>
+  withKeys(async (scene) => {
+    const { leader, client, sleep } = scene;
+    const handles = [leader, client];
+    await leader.kv.put("flags/old", "1");
+    const maps = await Promise.all(handles.map((handle) => handle.map("flags")));
+    const watches = handles.map((handle) =>
+      ["flags/", "brief/", "calm/"].map((prefix) => watched(handle, prefix)),
+    );
+    await leader.kv.put("calm/1", "1");
+    const adopt = await setAside(scene);
+    // The file has one revision more than the others had, and so has the revision of this put.
+    await leader.kv.put("flags/late", "1");
+    await leader.kv.put("brief/1", "1");
+    await leader.kv.delete("brief/1");
+    await sleep(1000);
+
+    await adopt();
+    await leader.kv.put("flags/new", "1");
+    await leader.kv.put("calm/2", "1");
+    await sleep(1000);
+
+    for (const map of maps) assert.deepEqual([...map.keys()], ["old", "new"]);
+    for (const seen of watches) {
+      assert.deepEqual(seen.map(shown), [
+        ["flags/late", "compacted"],
+        ["brief/1", "brief/1", "compacted"],
+        ["calm/1", "calm/2"],
+      ]);
+    }
+  }));
+
+test("after a repair, a map shows another value of the same revision", () =>
+  withKeys(async ({ leader, follower, followerId, stores, sleep }) => {
+    const map = await follower.map("flags");
+    const calm = watched(follower, "calm/");
+    await sleep(5000);
+    for (const [at, store] of stores.entries()) {
+      const value = bytesOf(at + 1 === followerId ? "1" : "2");
+      store.apply({ kind: "put", key: bytesOf("flags/k"), value }, 0);
+    }
+    await sleep(100);
+    assert.equal(map.get("k"), 1);
+
+    await leader.kv.put("other", "1");
+    await sleep(30_000);
+    await leader.kv.put("calm/1", "1");
+    await sleep(100);
+
+    assert.deepEqual([map.get("k"), shown(calm)], [2, ["calm/1"]]);
+  }));
