@@ -245,6 +245,23 @@ test("sessions-11 Proposals: when the session has ended, only a command that may
   scene.proposals.end("closed", "closed");
 });
 
+test("sessions-11 Proposals: commands that start again are sent before a newer one", () => {
+  const scene = setUp();
+  const [first, second] = [scene.add(), scene.add()];
+  const id = scene.forward(first);
+  scene.forward(second);
+  const newer = scene.add();
+
+  scene.outcomes.answered(id, { kind: "expired" });
+
+  const all = [first, second, newer].map(({ proposal }) => proposal);
+  assert.deepEqual(
+    [...scene.proposals.toSend].map((proposal) => all.indexOf(proposal)),
+    [0, 1, 2],
+  );
+  scene.proposals.end("closed", "closed");
+});
+
 test("I4 I5 Proposals: a timeout, close or failure reports only proposals that never left as not committed", async () => {
   const ways: readonly [string, (scene: ReturnType<typeof setUp>) => void, string][] = [
     ["timeout", ({ proposals }) => void proposals.expire(1000), "no-leader"],

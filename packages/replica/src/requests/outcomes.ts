@@ -94,6 +94,8 @@ export class Outcomes<R> implements SessionWatcher<R> {
         break;
       case "expired":
         for (const one of this.#proposals.session.end()) this.#expired(one);
+        // A command that was proposed in this turn must not be sent before those.
+        this.#proposals.sendAgain();
         break;
       case "outside":
         assert(false, "proposals: a pending command is outside the window of its session");
