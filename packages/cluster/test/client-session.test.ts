@@ -64,6 +64,31 @@ test("a command that starts again in a new session keeps its deadline", () =>
     assert.ok(scheduler.now < 1050, `${scheduler.now} ms`);
   }));
 
+const ENDED = ["refused", "expired", "It has ended"] as const;
+
+test("sessions-11 commands keep their order in a new session, however late each is refused", () =>
+  play(
+    [[1, ...ENDED], [300, ...ENDED], ...[1, 2, 3].map((result): Answer => [1, "done", result])],
+    async ({ client, scheduler }) => {
+      const add = () => client.application.run("add", 1, {});
+      const later = new Promise<void>((done) => scheduler.after(100, done)).then(add);
+      assert.deepEqual(await Promise.all([add(), add(), later]), [1, 2, 3]);
+    },
+  ));
+
+test("sessions-11 a command that has no answer holds up a new session only briefly", () =>
+  play(
+    [
+      [9000, ...ENDED],
+      [1, ...ENDED],
+      [1, "done", 2],
+    ],
+    async ({ client }) => {
+      client.application.run("add", 1, { timeoutMs: 20_000 }).catch(() => {});
+      assert.equal(await client.application.run("add", 1, { timeoutMs: 2000 }), 2);
+    },
+  ));
+
 test("sessions-4 a command that a member refuses frees its number", () =>
   play([NO, [1, "done"]], async ({ client, commands }) => {
     await assert.rejects(client.application.run("add", 1, {}), { name: "Refused" });

@@ -21,6 +21,7 @@ import { MemberLink } from "./member-link.ts";
 import { Move } from "./move.ts";
 import { MovePolicy, ROUND_TRIP_MS_MAX } from "./move-policy.ts";
 import {
+  EXPIRED,
   encodeLimited,
   encodePacket,
   LOST,
@@ -96,13 +97,14 @@ export class Calls {
   /**
    * Resolves with the answer. Rejects with `CallEnded`. May reach several members, so the request
    * must be harmless when repeated. `isNeeded`: other calls wait for it, so it is never refused
-   * because too many are pending.
+   * because too many are pending. The callbacks are those of `Waiting`.
    */
   call(
     request: Request,
     options: CallOptions,
     isNeeded = false,
     onPutOff?: () => void,
+    onRestart?: () => void,
   ): Promise<unknown> {
     const { signal, timeoutMs = TIMEOUT_MS, hedgeMs } = options;
     return new Promise((resolve, reject) => {
@@ -114,6 +116,7 @@ export class Calls {
       if (hedgeMs !== undefined) waiting.hedgeAt = this.#policy.queuedSince + hedgeMs;
       waiting.isNeeded = isNeeded;
       waiting.onPutOff = onPutOff;
+      waiting.onRestart = onRestart;
       if (signal) this.#listen(id, waiting, signal);
       this.#single++;
       this.#move?.hold(timeoutMs);
@@ -173,6 +176,18 @@ export class Calls {
   sendNew(): void {
     if (!this.link.isConnected || this.#isClosed) return;
     for (const [id, waiting] of this.#waiting) if (!waiting.isSent) this.#send(id, waiting);
+  }
+
+  /**
+   * Takes back the commands that the member has put off, because their session has ended. The
+   * member keeps their turns, so they would run before earlier commands that start again.
+   */
+  recallPutOff(): void {
+    for (const [id, waiting] of this.#waiting) {
+      if (waiting.onRestart === undefined || waiting.delays === 0 || waiting.tries > 0) continue;
+      this.link.send(encodePacket(id, "cancel"));
+      this.#restart(id, waiting);
+    }
   }
 
   /** Resolves when no call waits for its answer, but after two seconds at the latest. */
@@ -347,6 +362,12 @@ export class Calls {
   #finish(waiting: Waiting, packet: Packet): void {
     const [id, word, first, second] = packet;
     if (waiting.wasRefused) waiting.tries--;
+    // A command that was sent more than once may have been carried out (sessions-11).
+    if (word === "refused" && first === EXPIRED && waiting.tries === 1 && waiting.onRestart) {
+      this.#restart(id, waiting);
+      if (this.link.isConnected) this.#send(id, waiting);
+      return;
+    }
     const late = word === "refused" && first === LOST ? this.#formers.lateAnswer(id) : undefined;
     this.#remove(id, waiting);
     if (waiting.item === undefined) this.#policy.noteAnswer(waiting.sentAt);
@@ -355,6 +376,14 @@ export class Calls {
     else if (late !== undefined)
       waiting.failed(new ResultAwaited(String(second), waiting.tries, late));
     else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
+  }
+
+  /** The command counts as not sent. It keeps its place, so no later call is sent before it. */
+  #restart(id: number, waiting: Waiting): void {
+    this.#policy.endUpload(id);
+    this.#formers.delete(id);
+    Object.assign(waiting, { tries: 0, delays: 0, retryAt: 0, isSent: false, wasRefused: false });
+    waiting.onRestart?.();
   }
 
   /** A member with the old code can't know that a name is new, and refuses the call. */

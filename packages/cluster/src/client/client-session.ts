@@ -8,14 +8,12 @@ import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import type { WindowSlot } from "../waiting/call-window.ts";
 import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.ts";
-import { settles } from "../waiting/signals.ts";
+import { firesWithin, JoinedSignal, settles } from "../waiting/signals.ts";
 import type { Calls } from "./calls.ts";
 import type { Pacing } from "./pacing.ts";
-import { LOST, REFUSED } from "./packets.ts";
+import { EXPIRED, LOST, REFUSED } from "./packets.ts";
 import { type Call, CallEnded, type Request, ResultAwaited } from "./waiting-call.ts";
 
-/** Reasons of members. The session has ended, so the command isn't carried out from now on. */
-export const EXPIRED = "expired";
 /** The command was settled, and never will be carried out (sessions-9). */
 export const SETTLED = "settled";
 
@@ -26,6 +24,8 @@ const CLIENT_END = 2 ** 53;
 const TTL_MS = 3_600_000;
 /** For the calls that the client needs itself. */
 const FOREVER = noTimeout(undefined);
+/** How long a new session waits for the answers in the last one. A validator may take any time. */
+const DRAIN = { timeoutMs: 1000 } as const;
 
 interface Session {
   readonly id: number;
@@ -35,6 +35,8 @@ interface Session {
   readonly open: Set<number>;
   /** None below it is open. */
   floor: number;
+  /** Set while the next session waits for this one. Fires when no number is open. */
+  drained?: JoinedSignal;
 }
 
 /** The place of a command. */
@@ -49,6 +51,8 @@ export class ClientSession {
   /** A secret: who knows it can use the session. */
   readonly #client: number;
   #session: Session | undefined;
+  /** The last session, from its end until the next one is used. */
+  #expired: Session | undefined;
   #isOpening = false;
   /** Counts the sessions (sessions-1). */
   #nth = 0;
@@ -81,22 +85,27 @@ export class ClientSession {
         earlierTries = tries;
         if (tries === 0 && place !== undefined) {
           // No member has used the number. Others needn't wait for it (sessions-4).
-          place.session.open.delete(place.seq);
+          free(place);
           place = undefined;
         }
         place ??= this.#take();
         return place && this.#packetOf(word, place, args);
       };
+      const restart = (): void => {
+        const left = place;
+        place = undefined;
+        this.#leave(left);
+      };
       try {
-        const answer = await this.#calls.call(request, deadline, false, slot?.free);
-        if (place !== undefined) place.session.open.delete(place.seq);
+        const answer = await this.#calls.call(request, deadline, false, slot?.free, restart);
+        if (place !== undefined) free(place);
         return answer;
       } catch (error) {
         if (place === undefined) throw error;
         if (!(error instanceof CallEnded))
           return await this.#refused(place, error, earlierTries, deadline);
-        if (!this.#canStartAgain(place, error, isFirst))
-          return await this.#ended(place, error, deadline, slot);
+        if (!needsNewNumber(error, isFirst)) return await this.#ended(place, error, deadline, slot);
+        free(place);
       }
     }
   }
@@ -109,6 +118,7 @@ export class ClientSession {
     slot: WindowSlot | undefined,
   ): Promise<unknown> {
     const { reason, isRefused, tries } = ended;
+    if (reason === EXPIRED) this.#expire(place.session);
     if (ended instanceof ResultAwaited) return this.#lateResult(place, ended, deadline, slot);
     if (!isRefused || reason === EXPIRED || reason === LOST) throw this.#failureOf(place, ended);
     return this.#refused(place, ended, tries - 1, deadline);
@@ -126,7 +136,7 @@ export class ClientSession {
     deadline: Deadline,
   ): Promise<unknown> {
     if (earlierTries <= 0) {
-      place.session.open.delete(place.seq);
+      free(place);
       throw refusal;
     }
     const reason = refusal instanceof CallEnded ? refusal.reason : REFUSED;
@@ -146,7 +156,7 @@ export class ClientSession {
     slot: WindowSlot | undefined,
   ): Promise<unknown> {
     // The cluster is done with the command, so later ones must not wait for the slow member.
-    place.session.open.delete(place.seq);
+    free(place);
     slot?.free();
     const result = ended.result();
     if (await settles(this.#calls.clock, result, deadline)) return await result;
@@ -177,6 +187,7 @@ export class ClientSession {
     const nth = ++this.#nth;
     try {
       const id = await this.#calls.call(() => ["open", this.#client, nth, TTL_MS], FOREVER, true);
+      if (this.#expired !== undefined) await this.#drain(this.#expired);
       this.#session = { id: Number(id), next: 1, open: new Set(), floor: 1 };
     } catch {
       // The commands that wait for it end by themselves.
@@ -185,28 +196,40 @@ export class ClientSession {
     this.#calls.sendNew();
   }
 
-  /**
-   * If the session has ended and the command was sent only once, it wasn't carried out. If it was
-   * sent before, it may have been (sessions-11).
-   */
-  #canStartAgain({ session, seq }: Place, { reason, tries }: CallEnded, isFirst: boolean): boolean {
-    // A write that `auth enable` has overtaken has used up its number, and needs a new one.
-    if (reason === SETTLED && isFirst) return session.open.delete(seq);
-    if (reason !== EXPIRED) return false;
-    if (this.#session === session) this.#session = undefined;
-    if (tries === 1)
-      sometimes("clients: a session has ended, and a command starts in the next one");
-    return tries === 1;
+  /** The command certainly wasn't carried out at this place, and its session has ended. */
+  #leave(place: Place | undefined): void {
+    if (place === undefined) return;
+    sometimes("clients: a session has ended, and a command starts in the next one");
+    free(place);
+    this.#expire(place.session);
+  }
+
+  /** No command is sent until the next session is open. They are then sent in their order. */
+  #expire(session: Session): void {
+    if (this.#session !== session) return;
+    this.#session = undefined;
+    this.#expired = session;
+    this.#calls.recallPutOff();
+    this.#calls.sendNew();
+  }
+
+  /** Waits for the commands in flight, since each finds out by itself that the session is over. */
+  async #drain(session: Session): Promise<void> {
+    this.#calls.recallPutOff();
+    session.drained = new JoinedSignal();
+    if (session.open.size > 0) await firesWithin(this.#calls.clock, session.drained, DRAIN);
+    this.#calls.recallPutOff();
+    this.#expired = undefined;
   }
 
   #failureOf(place: Place, ended: CallEnded): Error {
     const { reason, message, tries } = ended;
     if (reason === EXPIRED || reason === LOST) {
-      place.session.open.delete(place.seq);
+      free(place);
       return new Unknown(message, { cause: ended });
     }
     if (tries === 0) {
-      place.session.open.delete(place.seq);
+      free(place);
       return ended;
     }
     return this.#unknown(place, ended);
@@ -223,11 +246,22 @@ export class ClientSession {
   #settle(place: Place, given: CallEnded): Promise<unknown> {
     return this.#calls
       .call(() => this.#packetOf("settle", place, []), FOREVER, true)
-      .finally(() => place.session.open.delete(place.seq))
+      .finally(() => free(place))
       .catch((error: CallEnded) =>
         error instanceof ResultAwaited ? error.result() : Promise.reject(outcomeOf(error, given)),
       );
   }
+}
+
+/** A write that `auth enable` has overtaken has used up its number. It gets one more. */
+function needsNewNumber({ reason }: CallEnded, isFirst: boolean): boolean {
+  return reason === SETTLED && isFirst;
+}
+
+/** The command needs no answer any more. */
+function free({ session, seq }: Place): void {
+  session.open.delete(seq);
+  if (session.open.size === 0) session.drained?.fire();
 }
 
 /** `given` is why the caller has stopped waiting. */
@@ -235,3 +269,5 @@ function outcomeOf(settled: CallEnded, given: CallEnded): Error {
   if (settled.reason !== SETTLED) return new Unknown(settled.message, { cause: settled });
   return new NotDone(given.reason, `Not carried out: ${given.message}`, { cause: given });
 }
+
+export { EXPIRED };

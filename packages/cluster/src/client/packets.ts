@@ -27,6 +27,8 @@ export const SIGN_OF_LIFE: Uint8Array = new Uint8Array();
 export const REFUSED = "refused";
 /** The command was carried out, or may have been, and the cluster has no answer to it any more. */
 export const LOST = "lost";
+/** The session has ended, so the command isn't carried out from now on. */
+export const EXPIRED = "expired";
 /** The message with which a member puts off a watch. The client recognizes it, and warns. */
 export const TOO_MANY_WATCHES = "This client has too many maps and watches";
 

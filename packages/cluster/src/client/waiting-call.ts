@@ -54,6 +54,8 @@ export class Waiting {
   item: ((value: unknown) => void) | undefined;
   /** Called when it turns out to wait for an upgrade, which may take days. */
   onPutOff: (() => void) | undefined;
+  /** Set for a command of a session. Called when it must start again in the next session. */
+  onRestart: (() => void) | undefined;
   /** Stops listening to the caller's signal. */
   release: (() => void) | undefined;
   /** See `CallEnded`. */
