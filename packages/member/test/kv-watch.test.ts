@@ -161,3 +161,29 @@ test("a watch that is never read, or is aborted between two reads, keeps no list
     await sleep(600);
     assert.equal(stage.packets, packets);
   }));
+
+test("a watch goes on after a revision that creates and deletes a key", () =>
+  withKeys(async ({ leader, client, execute, sleep }) => {
+    const seen = [leader, client].map(({ kv }) => collect(kv.watch("k"), shownValue));
+    await sleep(100);
+    const key = bytesOf("k");
+    await execute({
+      kind: "txn",
+      success: [
+        { kind: "txn", success: [{ kind: "put", key, value: bytesOf("brief") }] },
+        { kind: "txn", success: [{ kind: "delete-range", key }] },
+      ],
+    });
+    await leader.kv.put("k", "next");
+    await sleep(100);
+    for (const values of seen) assert.deepEqual(values, ["brief", undefined, "next"]);
+  }));
+
+test("a map opens from the local copy while a watch waits for its start", () =>
+  withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
+    await leader.kv.put("flags/k", "1");
+    await sleep(1000);
+    for (const id of [1, 2, 3]) if (id !== followerId) await stage.close(id);
+    collect(follower.kv.watch("other"), shownValue);
+    assert.equal((await follower.map("flags")).get("k"), 1);
+  }));

@@ -166,7 +166,8 @@ class ClientStore implements StorePort {
   ): Promise<RangeAnswer> {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
     const call = ["range", bytes, request.onlyLeased === true, request.isPage === true] as const;
-    return (await this.#pacing.read(call, options)) as RangeAnswer;
+    const send = () => this.#pacing.read(call, options) as Promise<RangeAnswer>;
+    return await this.#starts.read(request, options, send);
   }
 
   watch(request: EventsRequest, signal: Signal): AsyncIterable<StoreEvents> {

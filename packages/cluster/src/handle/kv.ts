@@ -9,6 +9,7 @@ import {
   storeErrorText,
   type WatchEvent,
 } from "@holdfast/kv";
+import { keyText } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Refused, readFrom } from "../errors.ts";
@@ -232,9 +233,10 @@ export class Kv {
   ): AsyncGenerator<KvChange, void> {
     let release: (() => void) | undefined;
     try {
-      for await (const { events } of batches) {
+      for await (const batch of batches) {
+        const events = withDeletedKeys(batch.events);
         // At the compacted revision the deleted key is gone, and it may have been a hidden one.
-        if (events.some(({ type, prevKv }) => type === "delete" && prevKv === undefined)) break;
+        if (events.some(lacksDeletedKey)) break;
         release = this.#hold(events, stop, release);
         for (const event of events) {
           const pause = this.#space.turns.pace();
@@ -329,6 +331,21 @@ function eitherOf(one: Signal | undefined, other: Signal): Signal {
       other.removeEventListener(type, listener);
     },
   };
+}
+
+function lacksDeletedKey({ type, prevKv }: WatchEvent): boolean {
+  return type === "delete" && prevKv === undefined;
+}
+
+/** If one revision creates and deletes a key, the deletion has no `prevKv`. It gets the put's. */
+function withDeletedKeys(events: readonly WatchEvent[]): readonly WatchEvent[] {
+  if (!events.some(lacksDeletedKey)) return events;
+  const puts = new Map<string, KeyValue>();
+  return events.map((event) => {
+    const name = keyText(event.kv.key);
+    if (event.type === "put") puts.set(name, event.kv);
+    return lacksDeletedKey(event) ? { ...event, prevKv: puts.get(name) } : event;
+  });
 }
 
 function isShown({ type, kv, prevKv }: WatchEvent, range: KeyRange): boolean {

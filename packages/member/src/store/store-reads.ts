@@ -7,6 +7,7 @@
 import { NotDone } from "@holdfast/cluster";
 import {
   type CallOptions,
+  type Deadline,
   gaveUp,
   type KeysRequest,
   type RangeAnswer,
@@ -102,25 +103,36 @@ export class StoreReads {
   }
 
   /** See `StorePort.range`. */
-  async range(request: KeysRequest, options: RangeOptions): Promise<RangeAnswer> {
+  range(request: KeysRequest, options: RangeOptions): Promise<RangeAnswer> {
     const limits = this.#calls.deadlineOf(options);
+    return this.#starts.read(request, limits, () => this.#range(request, options.bytesMax, limits));
+  }
+
+  async #range(
+    request: KeysRequest,
+    bytesMax: number | undefined,
+    limits: Deadline,
+  ): Promise<RangeAnswer & { readonly isLocal?: boolean }> {
     const waiter = { aborted: false };
-    const read = () => this.#read(request, options.bytesMax, waiter);
+    const read = () => this.#read(request, bytesMax, waiter);
     const look = (readIndex: number) => {
       const answer = this.#burst.isFull ? this.#turns.run(read) : read();
       // The call may end before it looks at the answer.
       if (answer instanceof Promise) answer.catch(() => {});
-      return { answer, readRevision: this.#machine.store.revisionAt(readIndex) };
+      return { answer, origin: { readRevision: this.#machine.store.revisionAt(readIndex) } };
     };
-    const peek = () => this.peek(() => look(this.#calls.replica.status().applied));
+    const peek = () => {
+      const { answer, origin } = this.peek(() => look(this.#calls.replica.status().applied));
+      return { answer, origin: { ...origin, isLocal: true } };
+    };
     do {
       const reader = request.orLocal === true ? this.#fallback : this.#calls;
-      const { answer, readRevision } = (await reader.read(look, limits)) ?? peek();
+      const { answer, origin } = (await reader.read(look, limits)) ?? peek();
       const mayBeLate = answer instanceof Promise && this.#local.onDiskBytes > 0;
       waiter.aborted = mayBeLate && !(await settles(this.#turns.clock, answer, limits));
       if (waiter.aborted) throw gaveUp(limits, "The disk hasn't delivered its values in time");
       try {
-        return { ...(await answer), readRevision };
+        return { ...(await answer), ...origin };
       } catch (error) {
         // The rest was compacted meanwhile.
         if (!isCompacted(error) || (request.revision ?? 0) > 0) throw error;
