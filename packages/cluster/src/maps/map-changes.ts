@@ -26,6 +26,7 @@ export class MapChanges<V> {
   readonly #backlogs = new Set<WeakRef<Backlog<V>>>();
   readonly #turns: Turns;
   #sweepAt = 16;
+  #isPaused = false;
   readonly #waiting: (() => void)[] = [];
   #end: { readonly failure: unknown } | undefined;
 
@@ -57,6 +58,12 @@ export class MapChanges<V> {
     this.#wake();
   }
 
+  /** During a pause, readers get no changes, because the map doesn't show the newest ones yet. */
+  setPaused(isPaused: boolean): void {
+    if (this.#isPaused && !isPaused) this.#wake();
+    this.#isPaused = isPaused;
+  }
+
   /** Readers get what is left. Then they end, or reject with `failure`. */
   end(failure: unknown): void {
     this.#end ??= { failure };
@@ -68,7 +75,7 @@ export class MapChanges<V> {
       while (!backlog.isEmpty || this.#end === undefined) {
         const pause = backlog.isEmpty ? undefined : this.#turns.pace();
         if (pause !== undefined) await pause;
-        const change = backlog.take();
+        const change = this.#isPaused && this.#end === undefined ? undefined : backlog.take();
         if (change !== undefined) yield { key: change.key, value: change.value };
         else if (this.#end === undefined)
           await new Promise<void>((wake) => this.#waiting.push(wake));

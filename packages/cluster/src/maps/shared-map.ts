@@ -24,6 +24,7 @@ import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { retryMs } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { Meter, type Steps } from "../waiting/steps.ts";
+import { AbsentKeys } from "./absent-keys.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
@@ -72,7 +73,10 @@ export class LiveMap<V> implements SharedMap<V> {
   #copy: MapCopy<V>;
   readonly #changes: MapChanges<V>;
   readonly #stop = new JoinedSignal();
-  /** The copy has all changes up to this one. */
+  readonly #absent = new AbsentKeys();
+  /** The copy has taken all changes up to this one. */
+  #takenRevision = 0;
+  /** The map shows all changes up to this one. */
   #revision = 0;
   /** Fires when the revision has grown, and at the end. */
   #advanced = new JoinedSignal();
@@ -187,7 +191,8 @@ export class LiveMap<V> implements SharedMap<V> {
     const written = this.#write({ txn: this.#layout.delete(key), leases: [] }, limits);
     // If nothing was deleted, the revision may belong to other keys and be reported much later.
     const isShown = (done: Written): boolean =>
-      this.#revision >= done.revision || (deletedBy(done) === 0 && !this.#copy.values.has(key));
+      this.#revision >= done.revision ||
+      (deletedBy(done) === 0 && this.#keepsAbsent(key, done.revision));
     try {
       return await readFrom(this.#seen(written, limits, isShown), (done) => deletedBy(done) > 0);
     } catch (error) {
@@ -205,6 +210,15 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#stop.fire();
     this.#advanced.fire();
     this.#changes.end(failure);
+  }
+
+  /** If the map lacks the key, it won't show the key before `revision`, and this returns true. */
+  #keepsAbsent(key: string, revision: number): boolean {
+    // More absent keys could keep the map from ever showing a newer state.
+    if (this.#absent.isAnyPresent) return false;
+    if (this.#copy.values.has(key) || this.#copy.hasTaken(key)) return false;
+    if (!this.#stop.aborted) this.#absent.add(key, revision);
+    return true;
   }
 
   #write(write: Write, limits: CallOptions): Promise<Written> {
@@ -236,27 +250,29 @@ export class LiveMap<V> implements SharedMap<V> {
     const signal = this.#stop;
     const { clock } = this.#platform;
     for (let failures = 0; !signal.aborted; ) {
-      const revision = this.#revision;
+      const revision = this.#takenRevision;
       try {
         await this.#watch();
         if (!signal.aborted) await this.#load(noTimeout(signal));
       } catch (error) {
         if (!(error instanceof NotDone || error instanceof Refused) || isTooLarge(error))
           throw error;
-        failures = this.#revision > revision ? 1 : failures + 1;
+        failures = this.#takenRevision > revision ? 1 : failures + 1;
         onFailure(error, failures);
         await pause(clock, retryMs(clock, failures), signal);
       }
     }
   }
 
-  /** Ends when the next change can't be had: it is compacted, or too large for a client. */
+  /** Ends when the next change can't be had: it is compacted, undone, or too large for a client. */
   async #watch(): Promise<void> {
-    const request = { ...this.#layout.keys, startRevision: this.#revision + 1, isOfProgram: true };
+    const startRevision = this.#takenRevision + 1;
+    const request = { ...this.#layout.keys, startRevision, isOfProgram: true };
     try {
       for await (const { events, revision } of this.#platform.store.watch(request, this.#stop)) {
         if (this.#stop.aborted) return;
-        await this.#advance((meter) => this.#copy.apply(events, meter), revision);
+        const reached = Math.max(this.#takenRevision, revision);
+        await this.#advance((meter) => this.#copy.apply(events, meter), reached);
       }
     } catch (error) {
       if (!isTooLarge(error) || this.#isDropped) throw error;
@@ -287,12 +303,16 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#isDropped = this.#copy.bytes > Math.max(allowedBytes, memory.bytesMax - memory.heldBytes);
     if (this.#isDropped) throw memory.refusal(true);
     this.#release = memory.hold(this, this.#copy.bytes);
-    const show = yield* this.#copy.prepare(meter);
+    this.#absent.update(changes, revision);
+    const show = this.#absent.isAnyPresent ? undefined : yield* this.#copy.prepare(meter);
     if (changes.length > 0) yield* this.#changes.condense(meter);
     if (this.#stop.aborted) return;
-    show();
-    this.#revision = Math.max(this.#revision, revision);
+    this.#takenRevision = revision;
+    this.#changes.setPaused(show === undefined);
     this.#changes.add(changes);
+    if (show === undefined) return;
+    show();
+    this.#revision = revision;
     this.#advanced.fire();
     this.#advanced = new JoinedSignal();
   }

@@ -1,0 +1,43 @@
+/**
+ * A delete that finds no key causes no event, so a copy that is behind has nothing to wait for. But
+ * the copy may have yet to get that key and its earlier deletion. The map must not show the states
+ * in between, or the key would be back after the program has deleted it.
+ */
+
+export class AbsentKeys {
+  /** By key: a revision at which the store lacked it, and which the copy hasn't reached. */
+  readonly #revisions = new Map<string, number>();
+  /** Those keys that the copy has nevertheless. */
+  readonly #present = new Set<string>();
+
+  /** The copy must not be shown. The deletion that ends this is on its way. */
+  get isAnyPresent(): boolean {
+    return this.#present.size > 0;
+  }
+
+  /** The copy must lack the key now. Revisions are added in about their order. */
+  add(key: string, revision: number): void {
+    const highest = Math.max(revision, this.#revisions.get(key) ?? 0);
+    this.#revisions.delete(key);
+    this.#revisions.set(key, highest);
+  }
+
+  /** The copy has taken these changes, and is at `revision` now. */
+  update(
+    changes: readonly { readonly key: string; readonly value: unknown }[],
+    revision: number,
+  ): void {
+    if (this.#revisions.size === 0) return;
+    for (const { key, value } of changes) {
+      if (value !== undefined && this.#revisions.has(key)) this.#present.add(key);
+      else this.#present.delete(key);
+    }
+    for (const key of this.#present) {
+      if ((this.#revisions.get(key) ?? 0) <= revision) this.#present.delete(key);
+    }
+    for (const [key, absentAt] of this.#revisions) {
+      if (absentAt > revision) break;
+      this.#revisions.delete(key);
+    }
+  }
+}
