@@ -7,6 +7,7 @@ import type {
   KeyValue,
   Operation,
   OperationResponse,
+  PutRequest,
   TxnRequest,
   TxnResponse,
 } from "@holdfast/kv";
@@ -17,13 +18,13 @@ import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { Turns } from "../waiting/turns.ts";
 import { Grants } from "./grants.ts";
-import { isHidden, isOldMark, MARK_LEASE_MIN, markKey } from "./hidden-keys.ts";
+import { isHidden, isOfJob, isOldMark, MARK_LEASE_MIN, markKey } from "./hidden-keys.ts";
 import { readKeys } from "./read-keys.ts";
 import { ReadMemory } from "./read-memory.ts";
 import { answerOf, isRefusal } from "./store-answer.ts";
 import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
 import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
-import { WriteOrder } from "./write-order.ts";
+import { type PendingWrite, WriteOrder } from "./write-order.ts";
 
 /** A transaction of a program. Its conditions are about single keys. */
 export interface Write {
@@ -47,6 +48,7 @@ export type Written = TxnResponse & {
 /** Old marks that are copied in one command. */
 const COPIES_MAX = 200;
 const GRANTS_MAX = 3;
+const QUOTE = 0x22;
 
 const spaces = new WeakMap<StorePort, KeySpace>();
 
@@ -79,7 +81,7 @@ export class KeySpace {
     this.#platform = platform;
     this.turns = new Turns(platform.clock);
     this.memory = new ReadMemory(platform.listBytesMax);
-    this.order = new WriteOrder(platform.clock);
+    this.order = new WriteOrder(this.turns);
     this.grants = new Grants(platform);
     this.keyLeases = new TtlLeases(platform, "keys");
     this.markLeases = new TtlLeases(platform, "marks");
@@ -98,12 +100,13 @@ export class KeySpace {
     const { txn, instead } = write;
     const touched = touchedBy(txn);
     const isSimple = instead === undefined && isOneKey(touched);
-    return this.order.run(touched, { isSimple, limits }, () => {
-      const first = this.#attempt(write, optimistic(txn, touched), limits);
+    for (const keys of touched) if (putsLookalike(keys)) this.order.suspect(keys.key);
+    return this.order.run(touched, { isSimple, limits }, (pending) => {
+      const first = this.#attempt(write, optimistic(txn, touched, pending.isChecked), pending);
       if (instead === undefined) return first;
       return readFrom(first, (done) => {
         const next = instead(done);
-        return next ? this.#attempt({ ...write, txn: next }, optimistic(next), limits) : done;
+        return next ? this.#attempt({ ...write, txn: next }, optimistic(next), pending) : done;
       });
     });
   }
@@ -117,6 +120,7 @@ export class KeySpace {
     txn: TxnRequest,
     write: Pick<Write, "leases" | "ttlsMs">,
     limits: CallOptions,
+    pending?: PendingWrite,
     tries = 1,
   ): Promise<CommandResponse> {
     const { store } = this.#platform;
@@ -137,7 +141,8 @@ export class KeySpace {
       if (tries >= GRANTS_MAX && isConfirmed) return response;
       checkTime(limits, "no-answer", "The cluster hasn't granted the time to live in time");
       for (const lease of leases) lease.isGranted = false;
-      return this.#send(txn, write, limits, tries + 1);
+      const again = () => this.#send(txn, write, limits, pending, tries + 1);
+      return pending === undefined ? again() : this.order.retry(pending, again);
     });
   }
 
@@ -153,37 +158,47 @@ export class KeySpace {
     return undefined;
   }
 
-  /**
-   * `guarded` either does nothing, or has the write as its only operation. `swept` is undefined
-   * before a survey.
-   */
+  /** `guarded` either does nothing, or has the write as its only operation. */
   #attempt(
     write: Write,
     guarded: TxnRequest,
-    limits: CallOptions,
-    swept?: number,
+    pending: PendingWrite,
+    survey?: Survey,
   ): Promise<Written> {
     const read = (response: CommandResponse): Written | Promise<Written> => {
       const { responses, revision } = answerOf("txn", response);
       const [inner] = responses;
-      if (inner === undefined) return this.#attemptAround(write, limits);
+      if (inner === undefined)
+        return survey ? this.#attemptAround(write, pending) : this.#retry(write, pending);
+      if (survey?.hasHidden !== true) this.order.noteFreeOfMarks(pending);
+      const swept = survey?.swept ?? 0;
       const done = inner.kind === "txn" ? inner : { succeeded: true, responses };
-      return { succeeded: done.succeeded, responses: done.responses, revision, swept: swept ?? 0 };
+      return { succeeded: done.succeeded, responses: done.responses, revision, swept };
     };
     // The first guards may compare the old value, which the write itself may not need.
     const otherwise = (error: unknown): Promise<Written> =>
-      swept === undefined && isUnreadable(error)
-        ? this.#attemptAround(write, limits)
+      survey === undefined && isUnreadable(error)
+        ? this.#retry(write, pending)
         : Promise.reject(error);
-    return readFrom(this.#send(guarded, write, limits), read, otherwise);
+    return readFrom(this.#send(guarded, write, pending.limits, pending), read, otherwise);
+  }
+
+  /** The first guard has turned the write back. */
+  #retry(write: Write, pending: PendingWrite): Promise<Written> {
+    return this.order.retry(pending, () =>
+      pending.isChecked
+        ? this.#attempt(write, optimistic(write.txn, pending.touched, true), pending)
+        : this.#attemptAround(write, pending),
+    );
   }
 
   /** Finds the hidden keys that are in the way, and spares them. */
-  async #attemptAround(write: Write, limits: CallOptions): Promise<Written> {
+  async #attemptAround(write: Write, pending: PendingWrite): Promise<Written> {
+    const { limits } = pending;
     checkTime(limits, "busy", "Locks or leases among these keys kept changing: try again");
     const survey = await this.#survey(write, limits);
     const success = [operationOf(survey.spare(write.txn))];
-    return this.#attempt(write, { compare: survey.guards, success }, limits, survey.swept);
+    return this.#attempt(write, { compare: survey.guards, success }, pending, survey);
   }
 
   async #survey(write: Write, limits: CallOptions): Promise<Survey> {
@@ -229,15 +244,33 @@ export class KeySpace {
   }
 }
 
-/** The transaction, unless a hidden key or an old mark may be in its way. */
-function optimistic(txn: TxnRequest, touched: readonly KeyRange[] = touchedBy(txn)): TxnRequest {
+/**
+ * The transaction, unless a hidden key or an old mark may be in its way. With `isChecked`, its one
+ * key has just been found to be neither, so only a job that has ended since can be in its way.
+ */
+function optimistic(
+  txn: TxnRequest,
+  touched: readonly KeyRange[] = touchedBy(txn),
+  isChecked = false,
+): TxnRequest {
   const write = [operationOf(txn)];
   const key = touched[0]?.key;
   if (key === undefined || !isOneKey(touched)) {
     return { compare: touched.map(withoutLeases), success: write };
   }
   // The value of a mark is a JSON string. So most keys with a lease need no second try.
-  return { compare: mayBeMark(key), failure: write };
+  return { compare: isChecked ? [hasLeaseOfJob(key)] : mayBeMark(key), failure: write };
+}
+
+/** True while `isOfJob` is true of the key. */
+function hasLeaseOfJob(key: Uint8Array): Compare {
+  const operand = isOfJob({ key, lease: 1n }) ? 0n : MARK_LEASE_MIN - 1n;
+  return { key, target: "lease", result: "greater", operand };
+}
+
+/** Whether it is a put after which `mayBeMark` is true. */
+function putsLookalike({ lease, value }: KeyRange & Partial<PutRequest>): boolean {
+  return lease !== undefined && lease > 0n && value?.[0] === QUOTE;
 }
 
 /** A lone put needs no transaction of its own, which each member would decode and carry out. */

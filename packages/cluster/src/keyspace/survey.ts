@@ -66,6 +66,10 @@ export class Survey {
     }
   }
 
+  get hasHidden(): boolean {
+    return [...this.#runs.values()].some((runs) => runs.some(({ kind }) => kind === "hidden"));
+  }
+
   /** The same transaction, as if the hidden keys didn't exist. A delete may become several. */
   spare({ compare = [], success = [], failure = [] }: TxnRequest): TxnRequest {
     const isMasked = (one: Compare): boolean => this.#runs.get(one)?.[0]?.kind === "hidden";

@@ -1,54 +1,136 @@
 /**
- * Keeps the writes of a process in the order of their calls. The port does that for single
- * commands. A write that may need several must not be overtaken, so later ones for its keys wait.
+ * Keeps the writes of a process in the order of their calls, if their keys overlap.
+ *
+ * The port keeps commands in order. But a write is first sent with a guard, which turns it back if
+ * a lock or a mark may be among its keys. It then needs a second try, and later writes must not
+ * overtake that. There are three cases:
+ *
+ * - A write of several keys often needs a second try, so later writes wait until it has ended.
+ * - A write of one key rarely does, so later writes follow it at once. If it is turned back, they
+ *   meet the same guard, and all are tried again in order. Only if another process changes the key
+ *   between two of them can a later write pass. The earlier one then fails.
+ * - A key that has looked like a mark is a suspect. Later writes wait for the first write of that
+ *   key. Once it has found no mark, they are sent together, with a guard against real marks.
  */
 
 import type { KeyRange } from "@holdfast/kv";
-import { compareBytes, isSingleKey, isWithoutEnd, keyText } from "@holdfast/kv/internal";
+import { keyText } from "@holdfast/kv/internal";
+import { sometimes } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
+import { NotDone } from "../errors.ts";
 import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
-import { settles } from "../waiting/signals.ts";
+import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
+import type { Turns } from "../waiting/turns.ts";
+import { WriteQueues } from "./write-queues.ts";
 
-interface Barrier {
-  readonly keys: KeyRange;
-  /** Never rejects. */
-  readonly ended: Promise<unknown>;
+/** Beyond this number, the oldest suspect is forgotten. */
+const SUSPECTS_MAX = 1000;
+
+/** One write, from its call to its end. Only `WriteOrder` changes it. */
+export class PendingWrite {
+  readonly nth: number;
+  readonly touched: readonly KeyRange[];
+  /** The key of a write that is one command about one key, unless it is turned back. */
+  readonly onlyKey: KeyRange | undefined;
+  readonly limits: CallOptions;
+  readonly flight: Link<PendingWrite> = new Link(this);
+  state: "waiting" | "sent" | "turned-back" | "done" | "failed" = "waiting";
+  /** Later writes of its keys wait for it. */
+  isQueued = false;
+  /** Since its call, an earlier write has found the key free of marks. Valid from its turn on. */
+  isChecked = false;
+  /** A later write of its keys has taken effect. */
+  isOvertaken = false;
+  /** Fires when it leaves the queues or the flights. Undefined while no write waits for that. */
+  left: JoinedSignal | undefined;
+
+  constructor(nth: number, touched: readonly KeyRange[], isSimple: boolean, limits: CallOptions) {
+    this.nth = nth;
+    this.touched = touched;
+    this.onlyKey = isSimple ? touched[0] : undefined;
+    this.limits = limits;
+  }
 }
 
 export class WriteOrder {
   readonly #clock: Clock;
+  readonly #turns: Turns;
   readonly #pending = new Chain<Promise<unknown>>();
-  /** The last one for each single key, and all for ranges. */
-  readonly #byKey = new Map<string, Barrier>();
-  readonly #ranges = new Set<Barrier>();
+  readonly #queues = new WriteQueues<PendingWrite>();
+  /**
+   * The writes in the order in which they were sent. Answers that arrive together can reach this
+   * class in any order, so a write that is done leaves only after those before it.
+   */
+  readonly #flights = new Chain<PendingWrite>();
+  /** The oldest first. */
+  readonly #suspects = new Set<string>();
+  #count = 0;
   #onSuccess: (() => void) | undefined;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(turns: Turns) {
+    this.#clock = turns.clock;
+    this.#turns = turns;
   }
 
-  /** Calls `write` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
+  /** Calls `send` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
   run<T>(
     touched: readonly KeyRange[],
     { isSimple, limits }: { readonly isSimple: boolean; readonly limits: CallOptions },
-    write: () => Promise<T>,
+    send: (write: PendingWrite) => Promise<T>,
   ): Promise<T> {
-    const hasBarriers = this.#byKey.size + this.#ranges.size > 0;
-    const before = hasBarriers ? touched.flatMap((keys) => this.#barriersFor(keys)) : [];
-    const written = before.length === 0 ? write() : this.#after(before, limits).then(write);
+    const write = new PendingWrite(++this.#count, touched, isSimple, limits);
+    const isNext = this.#queues.isEmpty || this.#queues.lastBefore(write) === undefined;
+    const written = isNext ? this.#send(write, send) : this.#sendInTurn(write, send);
     const end = (outcome: unknown): void => {
+      const isDone = !(outcome instanceof Error);
       this.#pending.delete(link);
-      if (this.#onSuccess !== undefined && !(outcome instanceof Error)) this.#onSuccess();
+      this.#end(write, isDone);
+      if (isDone) this.#onSuccess?.();
     };
-    const ended: Promise<unknown> = written.then(end, end);
-    const link = new Link(ended);
+    const link = new Link<Promise<unknown>>(written.then(end, end));
     this.#pending.add(link);
-    if (isSimple && before.length === 0) return written;
-    // It may give up before they end.
-    const all = Promise.all([ended, ...before]).then(() => {});
-    for (const keys of touched) this.#add({ keys, ended: all });
     return written;
+  }
+
+  /**
+   * A write was turned back, by its guard or for lack of its lease. Calls `send` when no earlier
+   * write is in its way, and no later one can still overtake it. Rejects with `NotDone` if that is
+   * late, or if a later write has overtaken it.
+   */
+  async retry<T>(write: PendingWrite, send: () => Promise<T>): Promise<T> {
+    // The answer has come after the end of the call, to a caller that asks for the outcome.
+    if (write.state === "failed") {
+      write.isChecked = false;
+      return await send();
+    }
+    write.state = "turned-back";
+    this.#enqueue(write);
+    this.#setChecked(write, 0);
+    if (write.onlyKey !== undefined) this.suspect(write.onlyKey.key);
+    // An earlier write that is tried again meanwhile may be turned back once more.
+    do await this.#awaitFlights(write);
+    while ((await this.#awaitTurn(write)) && !this.#isChecked(write));
+    if (write.isOvertaken) {
+      sometimes("kv: a write that was turned back is overtaken");
+      throw new NotDone("busy", "A later write of these keys has overtaken it: await each write");
+    }
+    write.isChecked = this.#isChecked(write);
+    return await (write.isChecked ? this.#send(write, send) : send());
+  }
+
+  /** The key has looked like a mark, or soon will. */
+  suspect(key: Uint8Array): void {
+    const name = keyText(key);
+    this.#suspects.delete(name);
+    this.#suspects.add(name);
+    const [oldest = ""] = this.#suspects;
+    if (this.#suspects.size > SUSPECTS_MAX) this.#suspects.delete(oldest);
+  }
+
+  /** The write has succeeded, and no hidden key was in its way. */
+  noteFreeOfMarks(write: PendingWrite): void {
+    if (write.isQueued) this.#setChecked(write, this.#count);
   }
 
   /**
@@ -60,37 +142,94 @@ export class WriteOrder {
     return this.#pending.size > 0 ? Promise.all(this.#pending) : undefined;
   }
 
-  async #after(before: readonly Promise<unknown>[], limits: CallOptions): Promise<void> {
-    if (await settles(this.#clock, Promise.all(before), limits)) return;
+  #send<T>(write: PendingWrite, send: (write: PendingWrite) => Promise<T>): Promise<T> {
+    const sent = send(write);
+    const { onlyKey } = write;
+    write.state = "sent";
+    this.#flights.add(write.flight);
+    const isPipelined = onlyKey !== undefined && (write.isChecked || !this.#isSuspect(onlyKey));
+    if (!isPipelined) this.#enqueue(write);
+    else if (write.isQueued) this.#dequeue(write);
+    return sent;
+  }
+
+  async #sendInTurn<T>(write: PendingWrite, send: (write: PendingWrite) => Promise<T>): Promise<T> {
+    this.#enqueue(write);
+    await this.#awaitTurn(write);
+    write.isChecked = this.#isChecked(write);
+    return await this.#send(write, send);
+  }
+
+  /** Resolves with whether the write had to wait. */
+  async #awaitTurn(write: PendingWrite): Promise<boolean> {
+    for (let hasWaited = false; ; hasWaited = true) {
+      const earlier = this.#queues.lastBefore(write);
+      if (earlier === undefined) return hasWaited;
+      await this.#awaitLeaving(earlier, write.limits);
+      // Each write wakes the next one, so thousands would be sent in one turn.
+      await this.#turns.pace();
+    }
+  }
+
+  /** Resolves when all writes that have been sent so far have their answers. */
+  async #awaitFlights(write: PendingWrite): Promise<void> {
+    this.#flights.delete(write.flight);
+    this.#flights.add(write.flight);
+    this.#retire();
+    while (write.flight.isLinked) await this.#awaitLeaving(write, write.limits);
+  }
+
+  async #awaitLeaving(write: PendingWrite, limits: CallOptions): Promise<void> {
+    write.left ??= new JoinedSignal();
+    if (await firesWithin(this.#clock, write.left, limits)) return;
     throw gaveUp(limits, "An earlier write of these keys has no answer yet: try again");
   }
 
-  #barriersFor(keys: KeyRange): Promise<unknown>[] {
-    const singles = isSingleKey(keys) ? [this.#byKey.get(keyText(keys.key))] : this.#byKey.values();
-    return [...singles, ...this.#ranges].flatMap((one) =>
-      one !== undefined && overlap(one.keys, keys) ? [one.ended] : [],
-    );
+  #end(write: PendingWrite, isDone: boolean): void {
+    write.state = isDone ? "done" : "failed";
+    if (!isDone) this.#flights.delete(write.flight);
+    if (write.isQueued) this.#dequeue(write);
+    this.#retire();
   }
 
-  #add(barrier: Barrier): void {
-    if (!isSingleKey(barrier.keys)) {
-      this.#ranges.add(barrier);
-      void barrier.ended.then(() => this.#ranges.delete(barrier));
-      return;
+  /** Takes the writes that have their answers from the start of the flights. */
+  #retire(): void {
+    for (let write = this.#flights.first; write !== undefined; write = this.#flights.first) {
+      if (write.state === "sent") return;
+      this.#flights.shift();
+      if (write.state === "turned-back") wake(write);
+      else if (!this.#queues.isEmpty)
+        for (const earlier of this.#queues.allBefore(write)) earlier.isOvertaken = true;
     }
-    const name = keyText(barrier.keys.key);
-    this.#byKey.set(name, barrier);
-    void barrier.ended.then(() => this.#byKey.get(name) === barrier && this.#byKey.delete(name));
+  }
+
+  #enqueue(write: PendingWrite): void {
+    write.isQueued = true;
+    this.#queues.add(write);
+  }
+
+  #dequeue(write: PendingWrite): void {
+    write.isQueued = false;
+    this.#queues.delete(write);
+    wake(write);
+  }
+
+  #isSuspect({ key }: KeyRange): boolean {
+    return this.#suspects.size > 0 && this.#suspects.has(keyText(key));
+  }
+
+  #isChecked({ onlyKey, nth }: PendingWrite): boolean {
+    return onlyKey !== undefined && nth <= (this.#queues.of(onlyKey)?.checkedUpTo ?? 0);
+  }
+
+  #setChecked({ onlyKey }: PendingWrite, upTo: number): void {
+    const queue = onlyKey && this.#queues.of(onlyKey);
+    if (queue !== undefined) queue.checkedUpTo = upTo;
   }
 }
 
-function overlap(one: KeyRange, other: KeyRange): boolean {
-  return reaches(one, other.key) && reaches(other, one.key);
-}
-
-/** Whether the range ends at this key or later. */
-function reaches(keys: KeyRange, key: Uint8Array): boolean {
-  const { rangeEnd } = keys;
-  if (rangeEnd === undefined || isSingleKey(keys)) return compareBytes(keys.key, key) >= 0;
-  return isWithoutEnd(keys) || compareBytes(rangeEnd, key) > 0;
+function wake(write: PendingWrite): void {
+  const { left } = write;
+  write.left = undefined;
+  left?.fire();
 }

@@ -1,0 +1,122 @@
+/** The order of writes that a process doesn't await. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bytesOf } from "@holdfast/cluster/internal";
+import { collect, withKeys } from "./keys-scene.ts";
+
+const LONG = { ttlMs: 600_000 };
+
+function isRising(revisions: readonly number[]): boolean {
+  return revisions.every((revision, at) => revision > (revisions[at - 1] ?? 0));
+}
+
+test("writes of a key that looks like a mark keep their order, and stay pipelined", () =>
+  withKeys(async ({ stage, leader, follower, client }) => {
+    const lease = await leader.kv.lease(LONG);
+    for (const [nth, { kv }] of [leader, follower, client].entries()) {
+      const timeOf = async (key: string, textOf: (step: number) => string): Promise<number> => {
+        const beganAt = stage.clock.now();
+        const steps = Array.from({ length: 200 }, (_, step) => textOf(step));
+        const puts = Promise.all(steps.map((value) => kv.put(key, value, { lease })));
+        assert.equal(await kv.delete(key), 1);
+        assert.ok(isRising(await puts));
+        assert.equal(await kv.get(key), undefined);
+        return stage.clock.now() - beganAt;
+      };
+      const usualMs = await timeOf(`plain ${nth}`, String);
+      await leader.kv.put(`progress ${nth}`, '"queued"', { lease });
+      const tookMs = await timeOf(`progress ${nth}`, (step) => `"step ${step}"`);
+      assert.ok(tookMs < 8 * usualMs, `${tookMs} ms against ${usualMs} ms`);
+    }
+  }));
+
+test("puts that wait for a delete by prefix are then sent together", () =>
+  withKeys(async ({ stage, client: { kv } }) => {
+    const timeOf = async (first: () => Promise<unknown>): Promise<number> => {
+      const beganAt = stage.clock.now();
+      void first();
+      const puts = Array.from({ length: 100 }, (_, step) => kv.put("p/k", `${step}`));
+      assert.ok(isRising(await Promise.all(puts)));
+      return stage.clock.now() - beganAt;
+    };
+    const usualMs = await timeOf(() => kv.delete("p/other"));
+    const tookMs = await timeOf(() => kv.delete({ prefix: "p/" }));
+    assert.ok(tookMs < 3 * usualMs, `${tookMs} ms against ${usualMs} ms`);
+  }));
+
+test("a usual put doesn't wait for an earlier put of its key", () =>
+  withKeys(async ({ client: { kv } }) => {
+    const puts = ["a", "a", "b", "a", "c"].map((key) => kv.put(key, '"text"'));
+    assert.ok(isRising(await Promise.all(puts)));
+  }));
+
+test("a put fails if another process lets a later put pass it, and only the first time", () =>
+  withKeys(async ({ leader, client, execute, sleep }) => {
+    const lease = await leader.kv.lease(LONG);
+    const race = async (key: string, delayMs: number): Promise<unknown> => {
+      await leader.kv.put(key, '"queued"', { lease });
+      const earlier = client.kv.put(key, "earlier").catch((error) => error.reason);
+      await sleep(delayMs);
+      const other = execute({ kind: "put", key: bytesOf(key), value: bytesOf("other") });
+      await Promise.all([other, client.kv.put(key, "later")]);
+      const outcome = await earlier;
+      assert.notEqual((await leader.kv.get(key))?.value, "earlier");
+      return outcome;
+    };
+    let failures = 0;
+    for (let delayMs = 0; delayMs < 6; delayMs += 0.5) {
+      if ((await race(`k${delayMs}`, delayMs)) === "busy") failures++;
+      assert.equal(typeof (await race(`k${delayMs}`, delayMs)), "number");
+    }
+    assert.ok(failures > 0);
+  }));
+
+test("puts keep their order while the lease of their time to live is granted again", () =>
+  withKeys(async ({ client: { kv }, stores: [store], execute }) => {
+    const revokeAll = () =>
+      Promise.all((store?.leaseIds() ?? []).map((id) => execute({ kind: "lease-revoke", id })));
+    await kv.put("k", "first", LONG);
+    await revokeAll();
+    assert.ok(isRising(await Promise.all(["a", "b", "c"].map((one) => kv.put("k", one, LONG)))));
+    await revokeAll();
+    await Promise.allSettled([kv.put("k", "earlier", LONG), kv.put("k", "later")]);
+    assert.equal((await kv.get("k"))?.value, "later");
+  }));
+
+test("deletes that follow each other spare the marks of jobs", () =>
+  withKeys(async ({ leader, client, execute }) => {
+    const map = await client.map("m");
+    await leader.once("m/new", () => {});
+    await execute({ kind: "lease-grant", id: 7n, ttl: 600 });
+    await execute({ kind: "put", key: bytesOf("m/old"), value: bytesOf('"web 12"'), lease: 7n });
+    const items = ["new", "old"].flatMap((item) => [item, item, item]);
+    const deleted = await Promise.all(items.map((item) => map.delete(item)));
+    assert.ok(!deleted.includes(true), `${deleted}`);
+  }));
+
+test("a map doesn't show a key after its own delete, even if that has found none", () =>
+  withKeys(async ({ leader, client, sleep }) => {
+    const [theirs, map] = await Promise.all([leader.map("m"), client.map("m")]);
+    const changes = collect(map.changes(), ({ key, value }) => (key === "k" ? [value] : []));
+    const fill = (count: number) =>
+      Array.from({ length: count }, () => theirs.set("large", "x".repeat(70_000)));
+    for (const before of [20, 40, 60]) {
+      await Promise.all([...fill(before), theirs.set("k", 1), ...fill(40), theirs.delete("k")]);
+      assert.equal(await map.delete("k"), false);
+      for (let ms = 0; ms < 200; ms++, await sleep(1)) assert.ok(!map.has("k"), `after ${ms} ms`);
+      assert.deepEqual(changes.splice(0).flat(), [1, undefined]);
+    }
+    await theirs.set("k", 2);
+    await sleep(100);
+    assert.equal(map.get("k"), 2);
+  }));
+
+test("a delete that finds no key doesn't wait for a report of progress", () =>
+  withKeys(async ({ stage, leader, client }) => {
+    const map = await client.map("m");
+    await leader.kv.put("other", "1");
+    const beganAt = stage.clock.now();
+    await map.delete("k");
+    assert.ok(stage.clock.now() - beganAt < 200);
+  }));
