@@ -35,6 +35,7 @@ test("seeds of the library pass, and the checks look at something", async () => 
 for (const [recipe, check] of [
   ["requests", "requests: the history is the model's"],
   ["waits", "watch: a busy worker wakes"],
+  ["careless", "kv.write: overlapping keys keep their order"],
   ["malformed", "malformed: a message is refused"],
 ] as const) {
   test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {

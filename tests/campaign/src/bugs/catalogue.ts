@@ -23,6 +23,7 @@ import { LIBRARY_DISASTER_BUGS } from "./library-disasters.ts";
 import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
 import { LIBRARY_LINKS_BUGS } from "./library-links.ts";
 import { LIBRARY_MINORITY_BUGS } from "./library-minority.ts";
+import { LIBRARY_ORDER_BUGS } from "./library-order.ts";
 import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
 import { LIBRARY_ROLLOUT_BUGS } from "./library-rollouts.ts";
@@ -81,6 +82,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_LINKS_BUGS,
   ...LIBRARY_MINORITY_BUGS,
   ...LIBRARY_WAIT_BUGS,
+  ...LIBRARY_ORDER_BUGS,
   ...LIBRARY_DISASTER_BUGS,
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,

@@ -268,6 +268,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   history: { ...SCRIPTED, script: "history", members: 3, clients: 4, latencyMs: 5 },
   requests: { ...SCRIPTED, script: "requests", members: 3, clients: 0, snapshotEvery: 20 },
   waits: { ...SCRIPTED, script: "waits", members: 3, clients: 1, snapshotEvery: 40, latencyMs: 5 },
+  careless: { ...SCRIPTED, script: "careless", members: 3, clients: 1 },
   malformed: {
     hasMalformed: true,
     families: ["machine", "keys"],

@@ -4,6 +4,7 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import { playMinority } from "../minority/in-library.ts";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
+import { playCareless } from "./careless/run.ts";
 import type { Setting } from "./checks/checker.ts";
 import { playHistory } from "./history/run.ts";
 import { playLinks } from "./links/run.ts";
@@ -29,6 +30,7 @@ const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,
+  careless: playCareless,
   runs: playRuns,
   workers: playWorkers,
   history: playHistory,
