@@ -19,6 +19,8 @@ export interface Ending {
 export const INTERRUPTIONS_MAX = 10;
 /** A record of more than 1024 bytes couldn't be written to a full store. */
 const MESSAGE_BYTES_MAX = 300;
+/** A repair leaves at most two failed times ahead: those of the last run and of the current one. */
+const AHEAD_MAX = 2;
 
 /** Any run that begins, except for a retry, fulfills the request of an operator. */
 export function begun(record: ScheduleRecord, dueAt: number, holder: Holder): ScheduleRecord {
@@ -69,6 +71,12 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
   const own = { dueAt, beganAt, endedAt, attempts, hasFailed, holder: where, nth, stoppedBy };
   const before = record.last && { nth: record.runs, ...record.last };
   const isOlder = isRetry === true && before !== undefined && before.dueAt !== dueAt;
+  // A process of version 0.8 has ended the run before, and has written no row for it.
+  const missing = record.last?.nth === undefined ? lastRunIn(record) : undefined;
+  const failedAhead = [...(record.failedAhead ?? [])];
+  if (missing?.outcome === "failed") failedAhead.push(missing.dueAt);
+  const isAnswer = !hasFailed && (isRetry === true || failedAhead.includes(dueAt));
+  if (hasFailed) failedAhead.push(dueAt);
   const next: ScheduleRecord = {
     ...record,
     run: undefined,
@@ -76,16 +84,15 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
     error: hasFailed ? errorOf(message, endedAt) : record.error,
     runs: nth,
     failedRuns: record.failedRuns + Number(hasFailed),
-    goodRetries: isRetry && !hasFailed ? (record.goodRetries ?? 0) + 1 : record.goodRetries,
+    goodRetries: isAnswer ? (record.goodRetries ?? 0) + 1 : record.goodRetries,
+    failedAhead: timesAhead(record, failedAhead),
   };
   const error = hasFailed || run.failures > 0 ? next.error?.message : undefined;
   const outcome = hasFailed ? "failed" : "ok";
   const row = { dueAt, outcome, beganAt, endedAt, attempts, holder, error, stoppedBy, isRetry };
-  // A process of version 0.8 has ended the run before, and has written no row for it.
-  const missing = record.last?.nth === undefined ? lastRunIn(record) : undefined;
   const rows = [
     ...(missing === undefined ? [] : [runWrite(record, missing)]),
-    runWrite(next, pastRunOf(row)),
+    runWrite(next, pastRunOf(row), isAnswer),
   ];
   return { record: next, rows };
 }
@@ -113,6 +120,15 @@ export function pauseAfter(
   // The limit comes last, so that jitter only ever lengthens a pause.
   const pauseMs = pauseInRange(jitter, retryMs, Number.POSITIVE_INFINITY, failures + 1);
   return Math.min(pauseMs, RETRY_MS_MAX);
+}
+
+/**
+ * The failed times that the rule may still run. Such a run isn't a retry, but its success must be
+ * kept for as long as the failure. Otherwise the time could be retried after its success.
+ */
+function timesAhead({ after }: ScheduleRecord, failed: readonly number[]): number[] | undefined {
+  const ahead = [...new Set(failed)].filter((dueAt) => dueAt > after);
+  return ahead.length > 0 ? ahead.sort((one, other) => one - other).slice(-AHEAD_MAX) : undefined;
 }
 
 function firstAttempt(dueAt: number, holder: Holder): Run {

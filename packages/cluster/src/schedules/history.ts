@@ -64,12 +64,15 @@ export function isOfFailure(slot: string): boolean {
   return slot.startsWith("f") || slot.startsWith("r");
 }
 
-/** Stores a run that has ended. The counters of `record` include it. */
-export function runWrite(record: ScheduleRecord, run: PastRun): SlotWrite {
+/**
+ * Stores a run that has ended. The counters of `record` include it. `isAnswer` says that the run
+ * has succeeded for a time that had failed.
+ */
+export function runWrite(record: ScheduleRecord, run: PastRun, isAnswer = false): SlotWrite {
   const { runs, failedRuns, goodRetries = 0 } = record;
   const row = { place: 2 * runs, ...run };
   if (run.outcome === "failed") return writeOf("f", failedRuns, row);
-  if (run.isRetry === true) return writeOf("r", goodRetries, row);
+  if (isAnswer) return writeOf("r", goodRetries, row);
   return writeOf("o", runs - failedRuns - goodRetries, row);
 }
 

@@ -8,12 +8,14 @@
  *
  * The plan of a release that was rolled back must go, or a second rollout would take its time for
  * missed. A process drops such a plan when it starts with an earlier rule, or when it sees the
- * planned time pass without a run.
+ * planned time pass without a run. With `missed: "all"`, each rule stores its plan in a pause, and
+ * the plan stays until its times have run, so that a deployment during the pause loses none.
  */
 
 import { notedStretch } from "./history.ts";
 import type { Plan, ScheduleRecord } from "./record.ts";
 import type { Policy } from "./schedule-options.ts";
+import { firstSharedTime, plansAfter } from "./shared-times.ts";
 import { SKEW_MS } from "./status.ts";
 import type { Timetable } from "./timetable.ts";
 
@@ -34,6 +36,8 @@ export class Planner {
   #seenAfter: number | undefined;
   /** The `after` of the last record that had the plan of this process. */
   #plannedAfter: number | undefined;
+  /** The `pausedAt` of the last pause in which the record had the plan of this process. */
+  #plannedPause: number | undefined;
   /** The record's `resumedAt`. `at` is earlier if the operator's clock was ahead of this one. */
   #resumed: { readonly stored: number; readonly at: number } | undefined;
 
@@ -75,12 +79,15 @@ export class Planner {
 
   /**
    * The record in which no time up to `dueAt` begins any more. It drops the plans of other rules,
-   * and the processes that still have those store them again. It notes the times that are left out.
+   * and the processes that still have those store them again. Only the times that a pause has held
+   * back stay planned. It notes the times that are left out.
    */
   past(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord {
     const since = Math.max(dueAt, this.#since(record, now));
     const noted = this.#withSkipped(record, dueAt - 1) ?? { ...record, skipped: undefined };
-    return this.#withPlan({ ...noted, after: dueAt, next: null, plans: undefined }, since);
+    const others = record.plans?.filter((plan) => !this.#continues(plan));
+    const plans = others && plansAfter(others, dueAt, since);
+    return this.#withPlan({ ...noted, after: dueAt, next: null, plans }, since);
   }
 
   /** Asks the rule all that the start of a run would ask, and throws what it throws. */
@@ -93,7 +100,9 @@ export class Planner {
   planAt(record: ScheduleRecord, now: number): number {
     const { after, next, run } = record;
     const upcoming = this.upcoming(record, now);
-    if (upcoming <= now || upcoming === after) return NEVER;
+    if (upcoming === after) return NEVER;
+    if (this.#lacksPlanForPause(record)) return -NEVER;
+    if (upcoming <= now) return NEVER;
     // Only once between two runs, or processes that disagree would overwrite each other forever.
     if (this.#plannedAfter !== after) {
       const isStored =
@@ -104,7 +113,7 @@ export class Planner {
       if (!isStored || !isShown) return -NEVER;
       this.#plannedAfter = after;
     }
-    if (run !== undefined) return NEVER;
+    if (run !== undefined || this.#isHolding(record)) return NEVER;
     // The time that operators see will be skipped, or is from a rule that no process has any more.
     const skippedAt = next !== null && next < upcoming ? next + SLACK_MS : NEVER;
     const earlier = plansOf(record).filter((plan) => plan.next < upcoming);
@@ -126,8 +135,25 @@ export class Planner {
     return this.#withPlan(first, after);
   }
 
-  stored({ after }: ScheduleRecord): void {
+  stored({ after, pausedAt }: ScheduleRecord): void {
     this.#plannedAfter = after;
+    this.#plannedPause = pausedAt;
+  }
+
+  /** Whether a pause holds back times that must all run later. */
+  #isHolding({ pausedAt }: ScheduleRecord): boolean {
+    return pausedAt !== undefined && this.#policy.missed === "all";
+  }
+
+  /** A process stores this plan once in a pause, as there may be more rules than plans. */
+  #lacksPlanForPause(record: ScheduleRecord): boolean {
+    if (!this.#isHolding(record) || this.#plannedPause === record.pausedAt) return false;
+    const plans = plansOf(record);
+    const own = plans.findLastIndex((plan) => plan.stepMs !== undefined && this.#continues(plan));
+    const isRollback = this.#plannedAfter === undefined && own < plans.length - 1;
+    if (own < 0 || isRollback) return true;
+    this.#plannedPause = record.pausedAt;
+    return false;
   }
 
   #plansToKeep(record: ScheduleRecord, now: number): Plan[] {
@@ -136,7 +162,9 @@ export class Planner {
     const isNew = this.#plannedAfter === undefined;
     const own = isNew ? plans.findLastIndex((plan) => this.#continues(plan)) : -1;
     return plans.filter((plan, at) =>
-      plan.next > now ? own < 0 || at <= own : this.#expiresAt(plan, now) > now,
+      plan.next > now || (this.#isHolding(record) && plan.stepMs !== undefined)
+        ? own < 0 || at <= own
+        : this.#expiresAt(plan, now) > now,
     );
   }
 
@@ -149,9 +177,17 @@ export class Planner {
   #withPlan(record: ScheduleRecord, since: number): ScheduleRecord {
     const next = this.#timetable.next(since);
     const plans = plansOf(record).filter((plan) => plan.next !== next || plan.since !== since);
-    if (next !== null) plans.push({ since, next });
-    const isImplied = plans.every((plan) => plan.next === next && plan.since === record.after);
+    if (next !== null) plans.push({ since, next, stepMs: this.#stepAfter(record, next) });
+    const isImplied = plans.every(
+      (plan) => plan.next === next && plan.since === record.after && plan.stepMs === undefined,
+    );
     return { ...record, next, plans: isImplied ? undefined : plans.slice(-PLANS_MAX) };
+  }
+
+  #stepAfter(record: ScheduleRecord, next: number): number | undefined {
+    if (!this.#isHolding(record)) return undefined;
+    const second = answerOr(NEVER, () => this.#timetable.next(next) ?? NEVER);
+    return second === NEVER ? undefined : second - next;
   }
 
   /** Notes that the times up to `end` are left out. Undefined if there are none. */
@@ -169,10 +205,10 @@ export class Planner {
   #firstOwed(record: ScheduleRecord): number {
     const own = this.#timetable.next(this.#owedSince(record)) ?? NEVER;
     // A changed rule may share a time with the rule that has planned it.
-    const isMissed = (at: number): boolean =>
-      at <= this.#from && at < own && this.#timetable.next(at - 1) === at;
-    const planned = plansOf(record).map(({ next }) => next);
-    return Math.min(own, ...planned.filter(isMissed));
+    const plans = plansOf(record);
+    const earlier = plans.filter(({ next }) => next < own);
+    const shared = earlier.map((plan) => firstSharedTime(this.#timetable, plan, plans, this.#from));
+    return Math.min(own, ...shared);
   }
 
   /** The times of this rule after the result are due. */

@@ -34,10 +34,12 @@ export interface ScheduleRecord {
   readonly resumedAt?: number | undefined;
   /** Times after `after` that a process is leaving out. Another one may still run them. */
   readonly skipped?: Stretch | undefined;
-  /** Runs that have ended, those of them that have failed, and those that were good retries. */
+  /** Runs that have ended, those of them that have failed, and those that answered a failure. */
   readonly runs: number;
   readonly failedRuns: number;
   readonly goodRetries?: number | undefined;
+  /** Failed times after `after`, which the rule may still run, as it does after a repair. */
+  readonly failedAhead?: readonly number[] | undefined;
   /** Stretches of times that were left out. */
   readonly skips?: number | undefined;
 }
@@ -52,6 +54,8 @@ export interface Stretch {
 export interface Plan {
   readonly since: number;
   readonly next: number;
+  /** The interval between `next` and the time after it. Only a plan made in a pause has it. */
+  readonly stepMs?: number | undefined;
 }
 
 export interface Run {
@@ -135,10 +139,10 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
     } = record;
     const numbers = [createdAt, after, next ?? 0, runs, failedRuns];
     for (const { since } of rules) numbers.push(since);
-    for (const plan of plans) numbers.push(plan.since, plan.next);
+    for (const plan of plans) numbers.push(plan.since, plan.next, plan.stepMs ?? 1);
     if (run !== undefined) numbers.push(run.dueAt, run.attempts, run.failures, run.retryAt ?? 0);
     const { retries = [], skipped, pausedAt, resumedAt, goodRetries, skips } = record;
-    for (const dueAt of retries) numbers.push(dueAt);
+    for (const dueAt of [...retries, ...(record.failedAhead ?? [])]) numbers.push(dueAt);
     numbers.push(pausedAt ?? 0, resumedAt ?? 0, goodRetries ?? 0, skips ?? 0);
     if (skipped !== undefined) numbers.push(skipped.from, skipped.to);
     const hasParts = [last, error].every((part) => part === undefined || isRecord(part));

@@ -121,7 +121,8 @@ export async function repairRecord(
   for (let before = first; ; ) {
     const record = before.record && repaired(before.record, date());
     if (record === undefined) return false;
-    const also = await deletesOfFailures(store, before, record.after, limits);
+    const repeats = record.after !== before.record?.after;
+    const also = repeats ? await deletesOfFailures(store, before, record.after, limits) : [];
     const now = await swapRecord(store, { name, before, record, also }, limits);
     if (now.isWritten) return true;
     before = now;

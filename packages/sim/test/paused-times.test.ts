@@ -1,0 +1,92 @@
+/** With `missed: "all"`, deployments during a pause lose none of its times. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type TestClient, testCluster } from "@holdfast/sim";
+
+const MINUTE = 60_000;
+
+/** An hourly job is paused in minute 10, and resumed in minute 255. All figures are minutes. */
+const CASES: [deployments: [at: number, every: number][], ran: number[]][] = [
+  [
+    [
+      [70, 30],
+      [250, 30],
+    ],
+    [60, 90, 120, 150, 180, 210, 240],
+  ],
+  [
+    [
+      [20, 30],
+      [250, 30],
+    ],
+    [30, 60, 90, 120, 150, 180, 210, 240],
+  ],
+  [[[190, 30]], [60, 120, 180, 210, 240]],
+  [
+    [
+      [130, 30],
+      [200, 30],
+      [250, 30],
+    ],
+    [60, 120, 150, 180, 210, 240],
+  ],
+  // The new rule has only some of the old times, and not the first.
+  [
+    [
+      [190, 45],
+      [250, 45],
+    ],
+    [180, 225],
+  ],
+  [
+    [
+      [70, 30],
+      [160, 15],
+    ],
+    [60, 90, 120, 150, 165, 180, 195, 210, 225, 240, 255],
+  ],
+  // A rollback withdraws the new times, so a second rollout doesn't run them.
+  [
+    [
+      [70, 45],
+      [100, 60],
+    ],
+    [60, 120, 180, 240],
+  ],
+  [
+    [
+      [70, 30],
+      [80, 60],
+      [200, 30],
+    ],
+    [60, 120, 180, 210, 240],
+  ],
+];
+
+for (const [deployments, wanted] of CASES) {
+  test(`schedules-3 the times of a pause run after the deployments ${deployments.join(" ")}`, async () => {
+    await using cluster = await testCluster({ date: 0 });
+    const until = (minute: number) => cluster.advance(minute * MINUTE - cluster.now());
+    const ran: number[] = [];
+    let worker: TestClient | undefined;
+    const deploy = async (every: number) => {
+      await worker?.close();
+      worker = cluster.connect();
+      const times = { everyMs: every * MINUTE };
+      worker.schedule("bill", times, ({ dueAt }) => ran.push(+dueAt / MINUTE), { missed: "all" });
+    };
+    await deploy(60);
+    await until(10);
+    await cluster.schedules.pause("bill");
+    for (const [at, every] of deployments) {
+      await until(at);
+      await deploy(every);
+    }
+    await until(255);
+    await cluster.schedules.resume("bill");
+    await until(260);
+
+    assert.deepEqual([ran, cluster.warnings], [wanted, []]);
+  });
+}
