@@ -220,7 +220,12 @@ test("a full store keeps a schedule and its longest error, and an operator start
       // After a failure, the process first waits for another one to step in.
       await stage.clock.sleep(2000);
       const [{ run, last, nextAt, error } = assert.fail()] = await cluster.schedules.list();
-      states.push([run?.attempts, last?.hasFailed, nextAt, error?.message.slice(-1)]);
+      states.push([
+        run?.attempts,
+        last?.hasFailed,
+        nextAt,
+        error?.message.match(/(?<=.)…(?=.)/)?.[0],
+      ]);
     }
     assert.deepEqual(attempts, [1, 2, 1]);
     assert.deepEqual(states, [

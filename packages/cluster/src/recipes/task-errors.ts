@@ -4,11 +4,16 @@ import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Refused, Unknown } from "../errors.ts";
 import { isRecord } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
+import { excerpts, fits, type TextLimit } from "./excerpt.ts";
 import { LeaseEnded } from "./lease.ts";
 
 /** Causes can form a cycle. */
 const CAUSES_MAX = 16;
-const TEXT_MAX = 2000;
+/** The errors of an `AggregateError` are often alike, so only the first ones count as causes. */
+const AGGREGATED_MAX = 3;
+/** A smaller excerpt of a message would explain nothing. */
+const SHARE_MIN = 50;
+const LOG_LIMIT: TextLimit = { max: 2000, sizeOf: (text) => text.length };
 
 /** In an outage, the calls of a task time out before its signal fires. */
 export function isOutage(thrown: unknown): boolean {
@@ -29,24 +34,41 @@ export function isAbort(thrown: unknown, signal: LeaseSignal): boolean {
 /**
  * The message with those of its causes, which are all that explains "fetch failed". An error that
  * wraps another often repeats its message, so a message that is part of another one is left out.
+ * If the text exceeds the limit, each message gets a share of it.
  */
-export function errorText(thrown: unknown): string {
+export function errorText(thrown: unknown, limit: TextLimit = LOG_LIMIT): string {
+  const messages = [...new Set(messagesOf(thrown, { left: CAUSES_MAX }))];
+  const whole = joined(messages);
+  if (fits(whole, limit)) return whole;
+  // The outermost message says what has failed, and the innermost ones say why.
+  const count = Math.min(messages.length, Math.floor(limit.max / SHARE_MIN));
+  const kept = messages.toSpliced(1, messages.length - count);
+  const max = limit.max - (count - 1) * " ()".length;
+  return joined(excerpts(kept, { max, sizeOf: limit.sizeOf }));
+}
+
+function joined(messages: readonly string[]): string {
   let texts: readonly string[] = [];
-  for (const text of messagesOf(thrown, CAUSES_MAX)) {
+  for (const text of messages) {
     if (texts.some((said) => said.includes(text))) continue;
     texts = [...texts.filter((said) => !text.includes(said)), text];
   }
-  return (texts.join(" (") + ")".repeat(texts.length - 1)).slice(0, TEXT_MAX);
+  return texts.join(" (") + ")".repeat(texts.length - 1);
 }
 
-function messagesOf(thrown: unknown, causesMax: number): readonly string[] {
+function messagesOf(thrown: unknown, causes: { left: number }): readonly string[] {
   try {
-    const { message, cause, errors } = Object(thrown);
-    if (message === undefined && isRecord(thrown)) return [textOf(JSON.stringify(thrown))];
+    const { name, message, cause, errors } = Object(thrown);
+    if (message === undefined && isRecord(thrown)) return [String(JSON.stringify(thrown))];
+    const isAggregate = name === "AggregateError" || thrown instanceof AggregateError;
     // A connection that fails at several addresses has an `AggregateError` without a message.
-    const text = message === "" ? textOf(errors?.[0] ?? String(thrown)) : textOf(thrown);
-    if (cause === undefined || causesMax === 0) return [text];
-    return [text, ...messagesOf(cause, causesMax - 1)];
+    const isSilent = message === "" && errors?.[0] !== undefined;
+    const inner: unknown[] = isSilent || isAggregate ? Array.from(errors ?? []) : [];
+    const reasons = [...inner.slice(0, isSilent ? 1 : AGGREGATED_MAX), cause].flatMap((one) =>
+      one !== undefined && causes.left-- > 0 ? messagesOf(one, causes) : [],
+    );
+    if (isSilent && reasons.length > 0) return reasons;
+    return [String(message === "" ? thrown : (message ?? thrown)), ...reasons];
   } catch {
     return [textOf(thrown)];
   }

@@ -1,14 +1,15 @@
 /** How the record of a schedule changes when an attempt begins or ends. */
 
 import { pauseInRange } from "@holdfast/replica/internal";
+import type { TextLimit } from "../recipes/excerpt.ts";
 import { lastRunIn, pastRunOf, runWrite, stretchWrite } from "./history.ts";
 import type { Run, RunStop, ScheduleRecord } from "./record.ts";
-import { shortened, type Update } from "./record-swap.ts";
+import { jsonLimit, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
 export type Holder = Pick<Run, "holder" | "token" | "lease" | "beganAt" | "timeoutMs">;
 
-/** How an attempt has ended. With a message, it has failed. */
+/** How an attempt has ended. With a message, which fits `MESSAGE_LIMIT`, it has failed. */
 export interface Ending {
   readonly now: number;
   readonly message?: string | undefined;
@@ -18,7 +19,7 @@ export interface Ending {
 /** A task that ends its process must not do so to one process after the other, forever. */
 export const INTERRUPTIONS_MAX = 10;
 /** A record of more than 1024 bytes couldn't be written to a full store. */
-const MESSAGE_BYTES_MAX = 300;
+export const MESSAGE_LIMIT: TextLimit = jsonLimit(300);
 /** A repair leaves at most two failed times ahead: those of the last run and of the current one. */
 const AHEAD_MAX = 2;
 
@@ -81,7 +82,7 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
     ...record,
     run: undefined,
     last: isOlder ? before : own,
-    error: hasFailed ? errorOf(message, endedAt) : record.error,
+    error: hasFailed ? { at: endedAt, message } : record.error,
     runs: nth,
     failedRuns: record.failedRuns + Number(hasFailed),
     goodRetries: isAnswer ? (record.goodRetries ?? 0) + 1 : record.goodRetries,
@@ -107,18 +108,23 @@ export function threw(
   if (pauseMs === undefined) return ended(record, run, failure);
   const { now, message } = failure;
   const paused = { ...run, failures: run.failures + 1, retryAt: now + pauseMs };
-  return { record: { ...record, run: paused, error: errorOf(message, now) } };
+  return { record: { ...record, run: paused, error: { at: now, message } } };
+}
+
+/** Whether the run has failed if its running attempt throws. */
+export function isLastAttempt({ failures }: Run, { attempts }: Policy): boolean {
+  return failures + 1 >= attempts;
 }
 
 /** The pause if the running attempt throws, in ms; undefined if it is the last. */
 export function pauseAfter(
-  { failures }: Run,
-  { attempts, retryMs }: Policy,
+  run: Run,
+  policy: Policy,
   jitter: number,
 ): number | undefined {
-  if (failures + 1 >= attempts) return undefined;
+  if (isLastAttempt(run, policy)) return undefined;
   // The limit comes last, so that jitter only ever lengthens a pause.
-  const pauseMs = pauseInRange(jitter, retryMs, Number.POSITIVE_INFINITY, failures + 1);
+  const pauseMs = pauseInRange(jitter, policy.retryMs, Number.POSITIVE_INFINITY, run.failures + 1);
   return Math.min(pauseMs, RETRY_MS_MAX);
 }
 
@@ -133,8 +139,4 @@ function timesAhead({ after }: ScheduleRecord, failed: readonly number[]): numbe
 
 function firstAttempt(dueAt: number, holder: Holder): Run {
   return { id: holder.token, dueAt, attempts: 1, failures: 0, ...holder };
-}
-
-function errorOf(whole: string, at: number): ScheduleRecord["error"] {
-  return { at, message: shortened(whole, MESSAGE_BYTES_MAX) };
 }

@@ -8,6 +8,7 @@ import { NotDone } from "../errors.ts";
 import { MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
 import { bytesOf } from "../keyspace/keys.ts";
 import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
+import { excerpt, type TextLimit } from "../recipes/excerpt.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { decodeRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
@@ -17,7 +18,7 @@ import { historyKeys, RECORD_KEYS, recordKey, slotKey } from "./record-keys.ts";
 const GRANT = { kind: "lease-grant", id: MARK_LEASE_MIN, ttl: TTL_MAX_S } as const;
 /** A larger value counts as data, which a full store refuses. */
 const RECORD_BYTES_MAX = 1024;
-/** Leaves the first words of an error. */
+/** Leaves a few words of an error. */
 const MESSAGE_BYTES_MIN = 30;
 
 /** A row of the history, and its slot. */
@@ -71,15 +72,9 @@ export async function swapRecord(
   return { ...storedIn(found.kvs[0], revision), isWritten: false };
 }
 
-/** A text that takes at most this many bytes as JSON. */
-export function shortened(whole: string, bytesMax: number): string {
-  const characters = Array.from(whole.slice(0, bytesMax));
-  let text = whole.slice(0, bytesMax + 1);
-  while (jsonOf(text).length > bytesMax) {
-    characters.pop();
-    text = `${characters.join("")}…`;
-  }
-  return text;
+/** For a text that takes at most this many bytes as JSON, with its quotes. */
+export function jsonLimit(bytesMax: number): TextLimit {
+  return { max: bytesMax - 2, sizeOf: (text) => jsonOf(text).length - 2 };
 }
 
 /**
@@ -113,7 +108,8 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   const excess = value.length - RECORD_BYTES_MAX;
   if (excess <= 0 || typeof error?.message !== "string") return { record, value };
   const bytesMax = Math.max(MESSAGE_BYTES_MIN, jsonOf(error.message).length - excess);
-  const shorter = { ...record, error: { ...error, message: shortened(error.message, bytesMax) } };
+  const message = excerpt(error.message, jsonLimit(bytesMax));
+  const shorter = { ...record, error: { ...error, message } };
   return { record: shorter, value: jsonOf(shorter) };
 }
 

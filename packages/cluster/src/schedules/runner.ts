@@ -19,6 +19,8 @@ import {
   type Holder,
   INTERRUPTIONS_MAX,
   interruptionsOf,
+  isLastAttempt,
+  MESSAGE_LIMIT,
   pauseAfter,
   resumed,
   retryBegun,
@@ -219,7 +221,7 @@ export class Runner {
     const { platform, leases, log } = this.#host;
     const { name, task, policy } = this.#parts;
     const { timeoutMs } = policy;
-    const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts });
+    const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts, isLastAttempt: isLastAttempt(run, policy) });
     let timeout: Error | undefined;
     const noteClose = (): void => void this.#noteClose(lease, run);
     this.#parts.unwanted.addEventListener("abort", noteClose);
@@ -304,7 +306,8 @@ export class Runner {
     const pauseMs = pauseAfter(run, policy, jitter);
     log.failed(name, run, pauseMs, error);
     this.rotation.attempted(run, true);
-    const failure = { now: platform.date(), message: errorText(error), stoppedBy: stop };
+    const message = errorText(error, MESSAGE_LIMIT);
+    const failure = { now: platform.date(), message, stoppedBy: stop };
     await this.#end(lease, (before) => {
       const { record, rows } = threw(before, run, failure, pauseMs);
       return { record: this.rotation.failed(record, failure.now), rows };

@@ -27,6 +27,8 @@ export interface ScheduledRun extends Lease {
   readonly dueAt: CalendarDate;
   /** From 1. Interrupted attempts count too, so it may exceed the option `attempts`. */
   readonly attempt: number;
+  /** Whether the run has failed if this attempt throws. Holdfast always sets it. */
+  readonly isLastAttempt?: boolean;
 }
 
 export type Policy = {
