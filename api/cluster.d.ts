@@ -55,6 +55,10 @@ export class CommandFailed extends Error {
     constructor(command: string, message: string);
 }
 
+export interface DismissOptions extends KvCallOptions {
+    readonly dueAt?: number | CalendarDate | undefined;
+}
+
 export type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;
 
 export type Keys = Text | {
@@ -233,6 +237,8 @@ export interface PastRun {
     readonly stoppedBy?: "time-limit" | "cancel" | "signal";
     readonly isRetry?: boolean;
     readonly succeededAt?: number;
+    readonly dismissedAt?: number;
+    readonly droppedFailures?: number;
 }
 
 export class Refused extends Error {
@@ -278,6 +284,7 @@ export interface ScheduleStatus {
     } | null;
     readonly runs: number;
     readonly failedRuns: number;
+    readonly openFailures?: number;
     readonly pausedAt?: number;
     readonly retries?: readonly number[];
 }
@@ -292,6 +299,7 @@ export type ScheduleTimes = {
 export interface ScheduledRun extends Lease {
     readonly dueAt: CalendarDate;
     readonly attempt: number;
+    readonly isLastAttempt?: boolean;
 }
 
 export class Schedules {
@@ -300,6 +308,7 @@ export class Schedules {
     list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
     history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]>;
     retry(...args: [name: string, options?: RetryOptions]): Promise<number>;
+    dismiss(...args: [name: string, options?: DismissOptions]): Promise<number[]>;
     pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
     run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;

@@ -395,8 +395,9 @@ class Inspector {
     machine(): MachineState;
     state(request: OperatorRequest): AsyncIterable<StateChunk>;
     names(request: OperatorRequest): Promise<MachineNames>;
-    schedules(): readonly ShownSchedule[];
-    problems(): readonly WorkNote[];
+    schedules(): SchedulesPage | undefined;
+    scheduleList(query: OperatorRequest | ScheduleQuery): Promise<ScheduleList>;
+    problems(): Promise<readonly WorkNote[]>;
     lockAges(prefix: string): LockAges;
     keys(key: Uint8Array, rangeEnd: Uint8Array, hidesLocks?: boolean): Promise<KeysPage>;
     history(key: Uint8Array): Promise<HistoryPage>;
@@ -574,10 +575,34 @@ interface RosterEntry {
     readonly profile?: Profile;
 }
 
+interface ScheduleList extends SchedulesPage {
+    readonly offset: number;
+    readonly matches: number;
+    readonly attentionCount: number;
+    readonly openFailures: number;
+}
+
+interface ScheduleQuery {
+    readonly search?: string;
+    readonly needsAttention?: boolean;
+    readonly offset?: number;
+}
+
+interface ScheduleTotals {
+    readonly openFailures: number;
+    readonly schedules: number;
+    readonly most: readonly {
+        readonly name: string;
+        readonly openFailures: number;
+    }[];
+    readonly states: Readonly<Record<JobState, number>>;
+}
+
 interface SchedulesPage {
     readonly first: readonly ShownSchedule[];
     readonly count: number;
     readonly at: number;
+    readonly totals?: ScheduleTotals;
 }
 
 interface ShownSchedule extends ScheduleStatus {
@@ -678,7 +703,7 @@ interface WatcherPage {
 }
 
 interface WorkNote extends Omit<WorkProblem, "state"> {
-    readonly state: WorkProblem["state"] | "paused";
+    readonly state: WorkProblem["state"] | "paused" | "open";
 }
 
 interface WorkProblem {
@@ -691,6 +716,8 @@ interface WorkProblem {
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
 type InputUse = "none" | "optional" | "required";
+
+type JobState = "stuck" | "overdue" | "failing";
 
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 

@@ -123,6 +123,30 @@ groups:
             for its own due time with `holdfast jobs retry NAME`. A later run that succeeds ends this
             alert, but doesn't make up for the failed one.
 
+      # One alert stands for all schedules. A member that isn't ready may have an old count.
+      - alert: HoldfastOpenFailures
+        expr: min by (cluster, namespace, job) (holdfast_schedules_open_failures and holdfast_healthy == 1) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Failed runs of {{ $labels.job }} that were neither repeated nor dismissed: {{ $value }}."
+          description: >-
+            Run `holdfast jobs` for their schedules and errors. Once the cause is corrected, count them
+            with `holdfast jobs retry --all`, and repeat them with `holdfast jobs retry --all --yes`.
+            Close those that you don't want to repeat with `holdfast jobs dismiss NAME`.
+
+      # The threshold is three hours. Set it above your longest run, and well below a day.
+      - alert: HoldfastScheduleRunsLong
+        expr: min by (cluster, namespace, job, schedule) (holdfast_schedule_running_seconds) > 3 * 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.schedule }} has been running for {{ $value | humanizeDuration }}."
+          description: >-
+            Run `holdfast jobs` for its process. If the task hangs, end the run with
+            `holdfast jobs cancel NAME`, repeat it with `holdfast jobs retry NAME`, and give the schedule
+            a `timeoutMs`.
+
       # `min` leaves out a member that is cut off. A paused schedule is never overdue.
       - alert: HoldfastScheduleOverdue
         expr: min by (cluster, namespace, job, schedule) (holdfast_schedule_overdue_seconds) > 0

@@ -23,7 +23,7 @@ export type {
   Text,
 } from "./handle/kv-types.ts";
 export type { NameHolder } from "./handle/recipes.ts";
-export type { RetryOptions, Schedules } from "./handle/schedules.ts";
+export type { DismissOptions, RetryOptions, Schedules } from "./handle/schedules.ts";
 export {
   type At,
   type Calls,

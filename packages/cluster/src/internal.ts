@@ -87,11 +87,20 @@ export { HeldLease } from "./recipes/lease.ts";
 export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
 export { WorkLog } from "./recipes/work-log.ts";
-export { readHistory } from "./schedules/history.ts";
-export { decodeRecord, holderKey, type ScheduleRecord } from "./schedules/record.ts";
-export { isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
+export {
+  type Backlog,
+  type BacklogSummary,
+  dismissAll,
+  type FailureSelection,
+  findBacklog,
+  matchesSearch,
+} from "./schedules/backlog.ts";
+export { needsRetry, openFailuresIn, readHistory, runsOf, shownRuns } from "./schedules/history.ts";
+export { decodeRecord, holderKey, readRecord, type ScheduleRecord } from "./schedules/record.ts";
+export { historyKeys, isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
 export { isDeclaration } from "./schedules/record-swap.ts";
 export { requestRetry } from "./schedules/retries.ts";
+export { type RetryProgress, retryAll } from "./schedules/retry-all.ts";
 export { cancelRun, noSuchSchedule, requestRun, setPaused } from "./schedules/run-control.ts";
 export { scheduleStatus } from "./schedules/status.ts";
 export type {

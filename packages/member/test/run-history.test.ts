@@ -65,6 +65,36 @@ test("schedules-10 many histories share one budget, and their failures stay long
     await cluster.close();
   }));
 
+test("schedules-10 the budget drops successes and dismissed failures before any open failure", () =>
+  withMembers(async (stage) => {
+    const [{ cluster, port }] = await stage.startAll();
+    const names = Array.from({ length: 150 }, (_, nth) => `tenant ${nth}`);
+    const task = ({ dueAt }: ScheduledRun) => assert.ok(+dueAt > 170_000);
+    for (const name of names) cluster.schedule(name, EVERY, task, { attempts: 1 });
+    await stage.clock.sleep(175_000);
+    for (const dueAt of [160_000, 170_000])
+      await Promise.all(names.map((name) => cluster.schedules.dismiss(name, { dueAt })));
+    await stage.clock.sleep(50_000);
+
+    const counts = (await cluster.schedules.list()).map(({ openFailures }) => openFailures);
+    assert.deepEqual(new Set(counts), new Set([15]));
+    assert.ok((await rowCount(port)) <= 3000);
+    await cluster.close();
+  }));
+
+test("a last failure that has no row is counted, and stays dismissed", () =>
+  withMembers(async (stage) => {
+    const [{ cluster, port }] = await stage.startAll();
+    cluster.schedule("bill", EVERY, () => assert.fail(), { attempts: 1 });
+    await stage.clock.sleep(15_000);
+    const open = async () => (await cluster.schedules.list())[0]?.openFailures;
+    await port.store.execute({ kind: "delete-range", ...HISTORIES });
+    assert.equal(await open(), 1);
+    assert.deepEqual(await cluster.schedules.dismiss("bill"), [10_000]);
+    assert.equal(await open(), undefined);
+    await cluster.close();
+  }));
+
 test("a history takes none of the quota, grows in a full store, and is deleted with its record", () =>
   withMembers(async (stage) => {
     stage.quotas.set(1, 1000);
@@ -149,6 +179,27 @@ test("a time that has failed under a wrong clock can't be retried after its repe
     assert.deepEqual(await cluster.schedules.repair(), ["bill"]);
     await stage.clock.sleep(450_000);
     await assert.rejects(cluster.schedules.retry("bill"), /no failed run/);
+    await cluster.close();
+  }));
+
+test("nor can a time whose run has failed after the repair, and has then succeeded on time", () =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const [wrong, { cluster }] = [processOn(stage, port, 100_000), processOn(stage, port)];
+    const fail = () => stage.clock.sleep(4000).then(() => assert.fail());
+    wrong.cluster.schedule("bill", EVERY, fail, { attempts: 1 });
+    await stage.clock.sleep(12_000);
+    assert.deepEqual(await cluster.schedules.repair(), ["bill"]);
+    await cluster.schedules.pause("bill");
+    await stage.clock.sleep(4000);
+    await wrong.cluster.close();
+    const [{ dueAt, outcome } = assert.fail()] = await cluster.schedules.history("bill");
+    assert.deepEqual([dueAt, outcome], [110_000, "failed"]);
+
+    cluster.schedule("bill", EVERY, () => {});
+    await cluster.schedules.resume("bill");
+    await stage.clock.sleep(450_000);
+    await assert.rejects(cluster.schedules.retry("bill", { dueAt }), /has succeeded/);
     await cluster.close();
   }));
 

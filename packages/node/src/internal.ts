@@ -1,10 +1,19 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
 export {
+  type Backlog,
+  type BacklogSummary,
+  dismissAll,
+  findBacklog,
   type HeldName,
   mayBeDone,
   type NameClaim,
+  needsRetry,
+  openFailuresIn,
+  type RetryProgress,
   readHeldNames,
+  readRecord,
+  retryAll,
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
 export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/internal";
@@ -53,7 +62,9 @@ export type { MachineState } from "./inspect/machine-state.ts";
 export { NodeHistory } from "./inspect/node-history.ts";
 export type { Outline } from "./inspect/outline.ts";
 export { pauseNote, scheduleProblem, type WorkNote, type WorkProblem } from "./inspect/problems.ts";
+export type { ScheduleList, ScheduleQuery } from "./inspect/schedule-list.ts";
 export type { SchedulesPage } from "./inspect/schedule-page.ts";
+export { openFailuresNote, type ScheduleTotals } from "./inspect/schedule-totals.ts";
 export type {
   CommitSecond,
   LogPage,

@@ -41,6 +41,10 @@ const ROWS: Row[] = [
   [{ lock_longest_wait_seconds: "0+60x40" }, "LockBlocked"],
   [{ lock_longest_wait_seconds: "0+60x40", healthy: "0x40" }, "MemberUnhealthy"],
   [{ lock_longest_wait_seconds: "50x40", lock_waiters: "1000x40" }],
+  [{ schedules_open_failures: "0x30 450x10" }, "OpenFailures"],
+  [{ schedules_open_failures: "450x30 0x10" }],
+  [{ 'schedule_running_seconds schedule="bill"': "9000+60x40" }, "ScheduleRunsLong"],
+  [{ 'schedule_running_seconds schedule="bill"': "0+60x40" }],
   [{ leases_lost_total: "0x35 1x5" }, "LeaseLost"],
   [{ leases_lost_total: "0x5 1x35" }],
   [{ 'calls_failed_total reason="no-space"': "0+1x40" }, "CallsFail"],
@@ -48,7 +52,7 @@ const ROWS: Row[] = [
   [{ 'calls_failed_total reason="busy"': "0+9x40" }],
 ];
 
-test("each condition and each fault of locks and calls raises one alert", {
+test("each condition and each fault of locks, jobs and calls raises one alert", {
   skip: missing("promtool"),
 }, (t) => {
   const tests = ROWS.map(([series, alert]) => ({

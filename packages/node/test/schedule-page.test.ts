@@ -9,9 +9,12 @@ import {
   RECORD_KEYS,
   type ScheduleRecord,
   scheduleStatus,
+  Turns,
 } from "@holdfast/cluster/internal";
 import { MemberMachine } from "@holdfast/member/internal";
-import { SchedulePicker } from "../src/inspect/schedule-page.ts";
+import { listSchedules } from "../src/inspect/schedule-list.ts";
+import { SchedulePicker, type SchedulesPage } from "../src/inspect/schedule-page.ts";
+import { ScheduleReader } from "../src/inspect/schedule-reader.ts";
 import { scheduleMetrics } from "../src/metrics/schedule-metrics.ts";
 import { systemClock } from "../src/system/clock.ts";
 
@@ -41,6 +44,20 @@ function pageOf(changes: Partial<ScheduleRecord>, isRunning = false, name = "job
   return scheduleStatus({ name, record: { ...IDLE, ...changes }, isRunning }, NOW);
 }
 
+function metricsOf(first: SchedulesPage["first"]): string {
+  return scheduleMetrics({ first, count: first.length, at: NOW });
+}
+
+function storeOfRecords() {
+  const options = { declared: undefined, clock: systemClock(), date: Date.now, hashSeed: 1 };
+  const { store } = new MemberMachine(options).store;
+  const put = (name: string, value: unknown): void => {
+    const key = Uint8Array.of(...RECORD_KEYS.key, ...bytesOf(name));
+    store.apply({ kind: "put", key, value: bytesOf(JSON.stringify(value)) }, 0);
+  };
+  return { store, put };
+}
+
 test("a schedule is overdue once a run or an attempt should have begun", () => {
   const cases: [Partial<ScheduleRecord>, boolean, string, number][] = [
     [{}, false, "new", 0],
@@ -67,14 +84,14 @@ test("a schedule is overdue once a run or an attempt should have begun", () => {
 
 test("the metrics of a schedule are those in the document, without the text of its error", () => {
   const error = { at: 2400, message: "secret" };
-  const text = scheduleMetrics([
+  const text = metricsOf([
     { ...pageOf({ last: FAILED, error, next: NOW - 8000 }), lastRunMs: 1250, skips: 2 },
   ]);
   const rows = [...text.matchAll(/^# HELP (\w+) (.*)$/gm)].map(
     ([, name, help]) => `| \`${name}\` | ${help} |`,
   );
   assert.deepEqual(
-    readFileSync(DOCUMENT, "utf8").match(/^\| `holdfast_schedule_\w+` \|.*/gm),
+    readFileSync(DOCUMENT, "utf8").match(/^\| `holdfast_schedules?_\w+` \|.*/gm),
     rows,
   );
   const samples = text.matchAll(/^holdfast_schedule_(\w+)\{schedule="job"\} (.*)$/gm);
@@ -83,6 +100,7 @@ test("the metrics of a schedule are those in the document, without the text of i
     overdue_seconds: "8",
     stuck: "0",
     running: "0",
+    running_seconds: "0",
     paused: "0",
     attempts: "5",
     last_run_duration_seconds: "1.25",
@@ -99,8 +117,8 @@ test("the metrics of a schedule are those in the document, without the text of i
 test("labels are escaped and short, and differ if the names do", () => {
   const long = "x".repeat(5000);
   const names = ['a"} 1\\', "a\n", "a\\n", "\x1b[2J\r", `${long}1`, `${long}2`];
-  const text = scheduleMetrics(names.map((name) => pageOf({}, false, name)));
-  const lines = text.split("\n").filter((line) => line.startsWith("holdfast_schedule_running"));
+  const text = metricsOf(names.map((name) => pageOf({}, false, name)));
+  const lines = text.split("\n").filter((line) => line.startsWith("holdfast_schedule_running{"));
   assert.equal(new Set(lines).size, names.length);
   assert.equal(lines[0], 'holdfast_schedule_running{schedule="a\\"} 1\\\\"} 0');
   for (const line of lines)
@@ -108,16 +126,7 @@ test("labels are escaped and short, and differ if the names do", () => {
 });
 
 test("of too many schedules those in trouble are kept, and junk in a record does no harm", () => {
-  const { store } = new MemberMachine({
-    declared: undefined,
-    clock: systemClock(),
-    date: Date.now,
-    hashSeed: 1,
-  }).store;
-  const put = (name: string, value: unknown): void => {
-    const key = Uint8Array.of(...RECORD_KEYS.key, ...bytesOf(name));
-    store.apply({ kind: "put", key, value: bytesOf(JSON.stringify(value)) }, 0);
-  };
+  const { store, put } = storeOfRecords();
   for (let at = 0; at < 1500; at++) put(`job ${at}`, IDLE);
   put("failed", { ...IDLE, last: { hasFailed: true, endedAt: "\n" }, error: { message: {} } });
   put("no record", "text");
@@ -140,4 +149,46 @@ test("of too many schedules those in trouble are kept, and junk in a record does
   const picks = Array.from({ length: 9 }, () => hurried.pick(store, NOW, 0).first);
   assert.notDeepEqual(picks[0], first);
   assert.deepEqual(picks.slice(6), [first, first, first]);
+});
+
+test("a run that lasts is among the metrics of many schedules, with its time", () => {
+  const { store, put } = storeOfRecords();
+  for (let at = 0; at < 200; at++) put(`job ${at}`, { ...IDLE, pausedAt: 1 });
+  put("nightly", { ...IDLE, run: RUN });
+  store.apply({ kind: "put", key: bytesOf("nightly/f") }, 0);
+
+  const text = scheduleMetrics(new SchedulePicker().pick(store, NOW, Number.POSITIVE_INFINITY));
+
+  assert.match(text, /^holdfast_schedule_running_seconds\{schedule="nightly"\} 1000$/m);
+});
+
+test("the totals count all schedules, and don't drop while a search is on its way", async () => {
+  const { store, put } = storeOfRecords();
+  const failing = { ...IDLE, next: null, last: FAILED, error: { at: 2500, message: "down" } };
+  for (let at = 0; at < 900; at++) put(`job ${at}`, failing);
+  const picker = new SchedulePicker();
+
+  const { totals } = await picker.pickInTurns(store, new Turns(systemClock()));
+  assert.deepEqual([totals?.openFailures, totals?.states.failing], [900, 900]);
+
+  put("job 899", { ...failing, last: { ...FAILED, dismissedAt: 3000 } });
+  const sums = Array.from({ length: 5 }, () => picker.pick(store, NOW, 0).totals?.openFailures);
+  assert.deepEqual(sums, [900, 900, 900, 899, 899]);
+});
+
+test("the list reaches every schedule, by pages, by a part of its name, and by its trouble", async () => {
+  const { store, put } = storeOfRecords();
+  const idle = { ...IDLE, next: null };
+  for (let at = 0; at < 640; at++) put(`Job ${at}`, at % 5 ? idle : { ...idle, last: FAILED });
+  const parts = { store, reader: new ScheduleReader(), turns: new Turns(systemClock()) };
+  const names = new Set<string>();
+  for (let offset = 0; offset < 640; offset += 100)
+    for (const { name } of (await listSchedules(parts, { offset })).first) names.add(name);
+  assert.equal(names.size, 640);
+
+  const found = await listSchedules(parts, { search: "jOB 63" });
+  assert.deepEqual([found.count, found.matches, found.openFailures], [640, 11, 2]);
+  const last = await listSchedules(parts, { needsAttention: true, offset: 5000 });
+  assert.deepEqual([last.matches, last.offset, last.first.length], [128, 100, 28]);
+  assert.equal((await listSchedules(parts, { search: 5, offset: -1.5 })).matches, 640);
 });

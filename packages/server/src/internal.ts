@@ -1,6 +1,7 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
 export type { PastRun } from "@holdfast/cluster";
+export type { BacklogSummary, RetryProgress } from "@holdfast/cluster/internal";
 export type { KeyRange, KeyValue, Operation, RangeRequest } from "@holdfast/kv";
 export type { ResponseHeader, WatchResponse, WithHeader } from "@holdfast/kv/internal";
 export type {
@@ -15,7 +16,10 @@ export type {
   MachinePage,
   MachineState,
   Outline,
+  ScheduleList,
+  ScheduleQuery,
   SchedulesPage,
+  ScheduleTotals,
   StatusPage,
   StorePage,
   TermRun,

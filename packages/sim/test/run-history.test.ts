@@ -48,7 +48,7 @@ test("schedules-9 a row has the times, attempts, process, outcome and error of i
   ]);
 });
 
-test("the history has 30 rows and the 10 failures before them, and ends with its record", async () => {
+test("the history has 30 rows and 10 closed failures before them, and ends with its record", async () => {
   await using cluster = await testCluster({ date: 0 });
   const { broken } = billing(cluster);
   for (const minute of minutes(1, 45)) broken.add(minute);
@@ -57,6 +57,7 @@ test("the history has 30 rows and the 10 failures before them, and ends with its
   await cluster.advance(45 * MINUTE);
   assert.deepEqual(await outcomes(cluster), rows(6, 45, "failed").reverse());
   await cluster.advance(55 * MINUTE);
+  await cluster.schedules.dismiss("bill");
   const kept = [...rows(36, 45, "failed"), ...rows(71, 100, "ok")];
   assert.deepEqual(await outcomes(cluster), kept.reverse());
   assert.deepEqual(await cluster.kv.list(""), []);

@@ -7,8 +7,10 @@ import { readKeys } from "../keyspace/read-keys.ts";
 import { knownArguments } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import { checkName } from "../recipes/lease-options.ts";
+import { readRunsIfFailed } from "../schedules/backlog.ts";
 import type { CalendarDate } from "../schedules/dates.ts";
-import { type PastRun, readHistory } from "../schedules/history.ts";
+import { requestDismissal } from "../schedules/dismiss.ts";
+import { openFailuresIn, type PastRun, readHistory, shownRuns } from "../schedules/history.ts";
 import { holderKey, readRecord, type Stored, storedIn } from "../schedules/record.ts";
 import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "../schedules/record-keys.ts";
 import { dueAtOf, requestRetry } from "../schedules/retries.ts";
@@ -31,6 +33,12 @@ import type { Publisher } from "./publisher.ts";
 /** Options of `schedules.retry`. */
 export interface RetryOptions extends KvCallOptions {
   /** A failed time from the history, as a date or in ms since 1970. Default: the last failure. */
+  readonly dueAt?: number | CalendarDate | undefined;
+}
+
+/** Options of `schedules.dismiss`. */
+export interface DismissOptions extends KvCallOptions {
+  /** A failed time from the history, as a date or in ms since 1970. Default: all open failures. */
   readonly dueAt?: number | CalendarDate | undefined;
 }
 
@@ -84,8 +92,8 @@ export class Schedules {
   }
 
   /**
-   * The runs that have ended and the times that were left out, newest first: up to 30 rows, and 10
-   * failures before those. Rejects with `Refused` if there is no such schedule.
+   * The runs that have ended and the times that were left out, newest first: up to 30 rows, and
+   * older failures, with every open one. Rejects with `Refused` if there is no such schedule.
    *
    * @example
    * ```ts
@@ -96,9 +104,9 @@ export class Schedules {
    */
   history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]> {
     return this.#callOn("schedules.history", args, async (name, limits) => {
-      const { record, rows } = await readHistory(this.#platform.store, name, limits);
-      if (record === undefined) throw noSuchSchedule(name);
-      return rows;
+      const history = await readHistory(this.#platform.store, name, limits);
+      if (history.record === undefined) throw noSuchSchedule(name);
+      return shownRuns(history);
     });
   }
 
@@ -116,6 +124,22 @@ export class Schedules {
     const retry = (name: string, limits: Deadline): Promise<number> =>
       requestRetry(this.#platform, name, dueAtOf(args[1]?.dueAt), limits);
     return this.#callOn("schedules.retry", args, retry, "dueAt");
+  }
+
+  /**
+   * Closes the open failures of a schedule without a retry, and resolves with their due times.
+   * Their rows get `dismissedAt`, and `retry` with such a `dueAt` still works. Rejects with
+   * `Refused` if there is no such schedule, or no open failure.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.dismiss("backup").catch((error) => console.log(String(error)));
+   * ```
+   */
+  dismiss(...args: [name: string, options?: DismissOptions]): Promise<number[]> {
+    const dismiss = (name: string, limits: Deadline): Promise<number[]> =>
+      requestDismissal(this.#platform, name, dueAtOf(args[1]?.dueAt), limits);
+    return this.#callOn("schedules.dismiss", args, dismiss, "dueAt");
   }
 
   /**
@@ -275,19 +299,21 @@ export class Schedules {
 
   async #status(
     name: string,
-    { record, version }: Stored,
+    stored: Stored,
     limits: CallOptions,
   ): Promise<ScheduleStatus | undefined> {
+    const { record, version } = stored;
     if (record === undefined) return undefined;
     const { store, date } = this.#platform;
+    const openFailures = openFailuresIn(await readRunsIfFailed(store, stored, limits)).length;
     const { run } = record;
     if (run === undefined || run.retryAt !== undefined) {
-      return scheduleStatus({ name, record, isRunning: false }, date());
+      return scheduleStatus({ name, record, isRunning: false, openFailures }, date());
     }
     const { count } = await store.range({ key: holderKey(name, run), countOnly: true }, limits);
     // Without its key the run was interrupted, unless it has ended since the record was read.
     const isRunning = count > 0 || (await readRecord(store, name, limits)).version !== version;
-    return scheduleStatus({ name, record, isRunning }, date());
+    return scheduleStatus({ name, record, isRunning, openFailures }, date());
   }
 
   /** The copy of a removed record can outlast its run, if an operator has taken the name away. */

@@ -25,7 +25,9 @@ export function excerpt(text: string, limit: TextLimit): string {
 /** Excerpts that fit together. Each text gets an equal share, and leaves what it doesn't need. */
 export function excerpts(texts: readonly string[], { max, sizeOf }: TextLimit): string[] {
   const results = [...texts];
-  const shortestFirst = [...texts.entries()].sort(([, one], [, other]) => one.length - other.length);
+  const shortestFirst = [...texts.entries()].sort(
+    ([, one], [, other]) => one.length - other.length,
+  );
   let space = max;
   for (const [nth, [at, text]] of shortestFirst.entries()) {
     const result = excerpt(text, { max: Math.floor(space / (texts.length - nth)), sizeOf });

@@ -2,7 +2,7 @@
 
 import { pauseInRange } from "@holdfast/replica/internal";
 import type { TextLimit } from "../recipes/excerpt.ts";
-import { lastRunIn, pastRunOf, runWrite, stretchWrite } from "./history.ts";
+import { lastRunIn, type PastRun, pastRunOf, runWrite, stretchWrite } from "./history.ts";
 import type { Run, RunStop, ScheduleRecord } from "./record.ts";
 import { jsonLimit, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
@@ -74,10 +74,8 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
   const isOlder = isRetry === true && before !== undefined && before.dueAt !== dueAt;
   // A process of version 0.8 has ended the run before, and has written no row for it.
   const missing = record.last?.nth === undefined ? lastRunIn(record) : undefined;
-  const failedAhead = [...(record.failedAhead ?? [])];
-  if (missing?.outcome === "failed") failedAhead.push(missing.dueAt);
-  const isAnswer = !hasFailed && (isRetry === true || failedAhead.includes(dueAt));
-  if (hasFailed) failedAhead.push(dueAt);
+  const failed = failedTimesIn(record, missing);
+  const isAnswer = !hasFailed && (isRetry === true || failed.includes(dueAt));
   const next: ScheduleRecord = {
     ...record,
     run: undefined,
@@ -86,7 +84,7 @@ export function ended(record: ScheduleRecord, run: Run, ending: Ending): Update 
     runs: nth,
     failedRuns: record.failedRuns + Number(hasFailed),
     goodRetries: isAnswer ? (record.goodRetries ?? 0) + 1 : record.goodRetries,
-    failedAhead: timesAhead(record, failedAhead),
+    failedAhead: timesAhead(record, hasFailed ? [...failed, dueAt] : failed),
   };
   const error = hasFailed || run.failures > 0 ? next.error?.message : undefined;
   const outcome = hasFailed ? "failed" : "ok";
@@ -117,15 +115,16 @@ export function isLastAttempt({ failures }: Run, { attempts }: Policy): boolean 
 }
 
 /** The pause if the running attempt throws, in ms; undefined if it is the last. */
-export function pauseAfter(
-  run: Run,
-  policy: Policy,
-  jitter: number,
-): number | undefined {
+export function pauseAfter(run: Run, policy: Policy, jitter: number): number | undefined {
   if (isLastAttempt(run, policy)) return undefined;
   // The limit comes last, so that jitter only ever lengthens a pause.
   const pauseMs = pauseInRange(jitter, policy.retryMs, Number.POSITIVE_INFINITY, run.failures + 1);
   return Math.min(pauseMs, RETRY_MS_MAX);
+}
+
+/** The times that have failed ahead of the rule, and that of a failure which has no row yet. */
+function failedTimesIn({ failedAhead = [] }: ScheduleRecord, missing?: PastRun): readonly number[] {
+  return missing?.outcome === "failed" ? [...failedAhead, missing.dueAt] : failedAhead;
 }
 
 /**
@@ -133,6 +132,7 @@ export function pauseAfter(
  * kept for as long as the failure. Otherwise the time could be retried after its success.
  */
 function timesAhead({ after }: ScheduleRecord, failed: readonly number[]): number[] | undefined {
+  if (failed.length === 0) return undefined;
   const ahead = [...new Set(failed)].filter((dueAt) => dueAt > after);
   return ahead.length > 0 ? ahead.sort((one, other) => one - other).slice(-AHEAD_MAX) : undefined;
 }

@@ -38,6 +38,10 @@ export interface PastRun {
   readonly isRetry?: boolean;
   /** Set on a failure whose due time has succeeded since: the end of that run. */
   readonly succeededAt?: number;
+  /** Set on a failure whose due time an operator has dismissed: when that was. */
+  readonly dismissedAt?: number;
+  /** Set on the oldest row if failures of the schedule are no longer stored: how many. */
+  readonly droppedFailures?: number;
 }
 
 /** A row as it is stored. The n-th run has the place 2n, and a stretch after it 2n + 1. */
@@ -84,7 +88,7 @@ export function stretchWrite(record: ScheduleRecord, stretch: Stretch): SlotWrit
 /** The last run, as far as the record itself tells. */
 export function lastRunIn({ last, error }: ScheduleRecord): PastRun | undefined {
   if (last === undefined) return undefined;
-  const { dueAt, beganAt, endedAt, attempts, holder, hasFailed, stoppedBy } = last;
+  const { dueAt, beganAt, endedAt, attempts, holder, hasFailed, stoppedBy, dismissedAt } = last;
   const message = hasFailed && error?.at === endedAt ? error.message : undefined;
   const outcome = hasFailed ? "failed" : "ok";
   return pastRunOf({
@@ -96,6 +100,7 @@ export function lastRunIn({ last, error }: ScheduleRecord): PastRun | undefined 
     holder,
     error: message,
     stoppedBy,
+    dismissedAt,
   });
 }
 
@@ -105,15 +110,24 @@ export function notedStretch({ skipped, after }: ScheduleRecord): Stretch | unde
   return skipped !== undefined && skipped.from > after ? skipped : undefined;
 }
 
-/** Has no rows if there is no such schedule. Rejects like `StorePort.range`. */
+/** A record, and all that is stored of its runs. */
+export interface History extends Stored {
+  /** The keys of its rows. */
+  readonly kvs: readonly KeyValue[];
+  /** Newest first. Empty if there is no such schedule. */
+  readonly runs: readonly PastRun[];
+}
+
+/** Rejects like `StorePort.range`. */
 export async function readHistory(
   store: StorePort,
   name: string,
   limits: CallOptions,
-): Promise<Stored & { readonly rows: PastRun[] }> {
+): Promise<History> {
   const stored = await readRecord(store, name, limits);
-  if (stored.record === undefined) return { ...stored, rows: [] };
-  return { ...stored, rows: historyOf(stored.record, await readRows(store, stored, limits)) };
+  if (stored.record === undefined) return { ...stored, kvs: [], runs: [] };
+  const kvs = await readRows(store, stored, limits);
+  return { ...stored, kvs, runs: runsOf(stored.record, kvs) };
 }
 
 /**
@@ -132,7 +146,8 @@ export async function deletesOfFailures(
   return found.slice(0, RINGS.f).map(({ key }) => ({ kind: "delete-range", key }));
 }
 
-async function readRows(
+/** Rejects like `StorePort.range`. */
+export async function readRows(
   store: StorePort,
   { id }: Stored,
   limits: CallOptions,
@@ -141,25 +156,55 @@ async function readRows(
   return (await store.range({ ...historyKeys(id), limit }, limits)).kvs;
 }
 
-/** What `Schedules.history` returns, from a record and the keys in its `historyKeys`. */
-export function historyOf(
-  record: ScheduleRecord,
-  kvs: readonly Pick<KeyValue, "value">[],
-): PastRun[] {
+/** The runs in the keys of a record's `historyKeys` and in the record itself, newest first. */
+export function runsOf(record: ScheduleRecord, kvs: readonly Pick<KeyValue, "value">[]): PastRun[] {
   const rows = withRowsOfRecord(record, kvs.flatMap(decodeRow));
   rows.sort((one, other) => other.place - one.place);
-  const runs = markSuccesses(moveStretchesBack(rows));
-  const older = runs.slice(NEWEST_ROWS).filter(({ outcome }) => outcome === "failed");
-  // Otherwise the rows of an operator's retries would displace the times that still need one.
-  const isWanted = (run: PastRun): boolean =>
-    isOpenFailure(run) && runs.find(({ dueAt }) => dueAt === run.dueAt) === run;
-  const ranked = [...older.filter(isWanted), ...older.filter((run) => !isWanted(run))];
-  const kept = ranked.slice(0, OLDER_FAILURES);
-  return [...runs.slice(0, NEWEST_ROWS), ...older.filter((run) => kept.includes(run))];
+  return markClosed(moveStretchesBack(rows));
 }
 
-export function isOpenFailure({ outcome, succeededAt }: PastRun): boolean {
-  return outcome === "failed" && succeededAt === undefined;
+/** What `Schedules.history` returns. */
+export function shownRuns({ record, runs }: History): PastRun[] {
+  const older = runs.slice(NEWEST_ROWS).filter(({ outcome }) => outcome === "failed");
+  // Otherwise the rows of an operator's retries would displace the times that still need one.
+  const wanted = new Set(newestOfEachTime(runs).filter(needsRetry));
+  const ranked = older.toSorted(
+    (one, other) => Number(wanted.has(other)) - Number(wanted.has(one)),
+  );
+  const kept = new Set([...ranked.slice(0, OLDER_FAILURES), ...openFailuresIn(runs)]);
+  const shown = [...runs.slice(0, NEWEST_ROWS), ...older.filter((run) => kept.has(run))];
+  const stored = runs.filter(({ outcome }) => outcome === "failed").length;
+  const [oldest, droppedFailures] = [shown.at(-1), (record?.failedRuns ?? 0) - stored];
+  return oldest && droppedFailures > 0 ? shown.with(-1, { ...oldest, droppedFailures }) : shown;
+}
+
+/**
+ * An open failure is a due time whose newest outcome is a failure that was neither canceled nor
+ * dismissed. Takes and returns runs with the newest first.
+ */
+export function openFailuresIn<T extends PastRun>(runs: readonly T[]): T[] {
+  return newestOfEachTime(runs).filter((run) => needsRetry(run) && run.stoppedBy !== "cancel");
+}
+
+/** Whether a run has failed, and its time has neither succeeded since nor been dismissed. */
+export function needsRetry({ outcome, succeededAt, dismissedAt }: PastRun): boolean {
+  return outcome === "failed" && succeededAt === undefined && dismissedAt === undefined;
+}
+
+/** The keys among the rows of one schedule that have an open failure, with their rows. */
+export function openRowsIn(kvs: readonly KeyValue[]): Map<KeyValue, PastRun> {
+  const keys = new Map(
+    kvs.flatMap((kv) => [decodeRow(kv)].flat().map((row) => [row, kv] as const)),
+  );
+  const open = new Set(openFailuresIn([...keys.keys()].sort((a, b) => b.place - a.place)));
+  return new Map([...keys].flatMap(([row, kv]) => (open.has(row) ? [[kv, row] as const] : [])));
+}
+
+function newestOfEachTime<T extends PastRun>(newestFirst: readonly T[]): T[] {
+  const seen = new Set<number>();
+  return newestFirst.filter(
+    ({ outcome, dueAt }) => outcome !== "skipped" && !seen.has(dueAt) && seen.add(dueAt),
+  );
 }
 
 /** The row of the last run may have given way, or a process of version 0.8 has written none. */
@@ -184,14 +229,16 @@ function moveStretchesBack(newestFirst: readonly Row[]): Row[] {
   return rows;
 }
 
-function markSuccesses(newestFirst: readonly Row[]): PastRun[] {
+/** Each failure shows how its time was closed, as the row that says so may not be shown. */
+function markClosed(newestFirst: readonly Row[]): PastRun[] {
   const newest = new Map<number, PastRun>();
   return newestFirst.map(({ place, ...run }) => {
     if (run.outcome === "skipped") return run;
-    const { outcome, endedAt } = newest.get(run.dueAt) ?? run;
+    const { outcome, endedAt, dismissedAt } = newest.get(run.dueAt) ?? run;
     if (!newest.has(run.dueAt)) newest.set(run.dueAt, run);
-    const isAnswered = run.outcome === "failed" && outcome === "ok";
-    return isAnswered ? { ...run, succeededAt: endedAt ?? 0 } : run;
+    if (run.outcome === "ok") return run;
+    if (outcome === "ok") return { ...run, succeededAt: endedAt ?? 0 };
+    return dismissedAt === undefined ? run : { dismissedAt, ...run };
   });
 }
 
@@ -218,7 +265,7 @@ function decodeRow({ value }: Pick<KeyValue, "value">): Row | [] {
 export function pastRunOf(given: { readonly [K in keyof PastRun]?: unknown }): PastRun {
   const number = (value: unknown): number | null => (typeof value === "number" ? value : null);
   const text = (value: unknown): string | null => (typeof value === "string" ? value : null);
-  const { outcome, lastDueAt } = given;
+  const { outcome, lastDueAt, dismissedAt } = given;
   const stoppedBy = RUN_STOPS.find((one) => one === given.stoppedBy);
   return {
     dueAt: number(given.dueAt) ?? 0,
@@ -231,5 +278,6 @@ export function pastRunOf(given: { readonly [K in keyof PastRun]?: unknown }): P
     ...(typeof lastDueAt === "number" && { lastDueAt }),
     ...(stoppedBy && { stoppedBy }),
     ...(given.isRetry === true && { isRetry: true }),
+    ...(typeof dismissedAt === "number" && { dismissedAt }),
   };
 }

@@ -110,7 +110,15 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   const bytesMax = Math.max(MESSAGE_BYTES_MIN, jsonOf(error.message).length - excess);
   const message = excerpt(error.message, jsonLimit(bytesMax));
   const shorter = { ...record, error: { ...error, message } };
-  return { record: shorter, value: jsonOf(shorter) };
+  const fitted = jsonOf(shorter).length > RECORD_BYTES_MAX ? withoutImpliedPlan(shorter) : shorter;
+  return { record: fitted, value: jsonOf(fitted) };
+}
+
+/** Such a plan adds only its `stepMs`, and it matters more that a full store takes the record. */
+function withoutImpliedPlan(record: ScheduleRecord): ScheduleRecord {
+  const { plans = [], after, next } = record;
+  const isImplied = plans.every((plan) => plan.since === after && plan.next === next);
+  return isImplied ? { ...record, plans: undefined } : record;
 }
 
 async function withLease(

@@ -98,6 +98,8 @@ export interface EndedRun {
   readonly beganAt?: number | undefined;
   /** The value of `runs` when it had ended. Absent before version 0.9. */
   readonly nth?: number | undefined;
+  /** As in its row. The history shows the last run even if that row has been dropped. */
+  readonly dismissedAt?: number | undefined;
 }
 
 /** What can stop a run before its task is done. See `ScheduleStatus.last`. */
@@ -139,16 +141,16 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
     } = record;
     const numbers = [createdAt, after, next ?? 0, runs, failedRuns];
     for (const { since } of rules) numbers.push(since);
-    for (const plan of plans) numbers.push(plan.since, plan.next, plan.stepMs ?? 1);
+    for (const { since, next: at, stepMs = 1 } of plans) numbers.push(since, at, stepMs);
     if (run !== undefined) numbers.push(run.dueAt, run.attempts, run.failures, run.retryAt ?? 0);
     const { retries = [], skipped, pausedAt, resumedAt, goodRetries, skips } = record;
-    for (const dueAt of [...retries, ...(record.failedAhead ?? [])]) numbers.push(dueAt);
+    const { failedAhead = [] } = record;
+    for (const dueAt of [...retries, ...failedAhead]) numbers.push(dueAt);
     numbers.push(pausedAt ?? 0, resumedAt ?? 0, goodRetries ?? 0, skips ?? 0);
     if (skipped !== undefined) numbers.push(skipped.from, skipped.to);
     const hasParts = [last, error].every((part) => part === undefined || isRecord(part));
     return hasParts &&
-      Array.isArray(plans) &&
-      Array.isArray(retries) &&
+      [plans, retries, failedAhead].every(Array.isArray) &&
       numbers.every(Number.isFinite)
       ? record
       : undefined;

@@ -10,13 +10,13 @@ import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { dateOf, utc } from "./dates.ts";
-import { isOpenFailure, type PastRun, readHistory } from "./history.ts";
+import { needsRetry, type PastRun, readHistory } from "./history.ts";
 import type { ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
 /** With more, a record could grow so large that a full store refuses to begin its runs. */
-const RETRIES_MAX = 20;
+export const RETRIES_MAX = 20;
 
 /** Throws `ConfigError`. */
 export function dueAtOf(dueAt: unknown): number | undefined {
@@ -35,15 +35,15 @@ export async function requestRetry(
   limits: CallOptions,
 ): Promise<number> {
   for (let dueAt = wanted; ; ) {
-    const { rows, ...before } = await readHistory(store, name, limits);
+    const before = await readHistory(store, name, limits);
     if (before.record === undefined) throw noSuchSchedule(name);
     // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
-    dueAt ??= lastFailure(before.record, rows);
+    dueAt ??= lastFailure(before.record, before.runs);
     if (dueAt === undefined) {
       const remedy = "holdfast jobs history shows its runs";
       throw new Refused(`The schedule ${shown(name)} has no failed run to retry: ${remedy}`);
     }
-    checkFailed(name, dueAt, before.record, rows);
+    checkFailed(name, dueAt, before.record, before.runs);
     const record = withRetry(before.record, dueAt, date());
     if (record === undefined) return dueAt;
     if ((record.retries?.length ?? 0) > RETRIES_MAX) {
@@ -55,7 +55,11 @@ export async function requestRetry(
 }
 
 /** Undefined if that time is about to run anyway. */
-function withRetry(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord | undefined {
+export function withRetry(
+  record: ScheduleRecord,
+  dueAt: number,
+  now: number,
+): ScheduleRecord | undefined {
   const { run, retries = [] } = record;
   if (run?.dueAt !== dueAt)
     return retries.includes(dueAt) ? undefined : { ...record, retries: [...retries, dueAt] };
@@ -66,7 +70,7 @@ function withRetry(record: ScheduleRecord, dueAt: number, now: number): Schedule
 /** If the last run has succeeded and the current one is failing, the operator means that one. */
 function lastFailure({ run, last }: ScheduleRecord, rows: readonly PastRun[]): number | undefined {
   const failing = run !== undefined && run.failures > 0 ? run.dueAt : undefined;
-  const failed = rows.find(isOpenFailure)?.dueAt;
+  const failed = rows.find(needsRetry)?.dueAt;
   return last?.hasFailed === true ? (failed ?? failing) : (failing ?? failed);
 }
 
@@ -85,7 +89,7 @@ function checkFailed(
     throw refusal(`is in progress, ${onlyFailed}`);
   }
   const run = rows.find((row) => row.dueAt === dueAt && row.outcome !== "skipped");
-  if (retries.includes(dueAt) || (run !== undefined && isOpenFailure(run))) return;
+  if (retries.includes(dueAt) || run?.outcome === "failed") return;
   if (run !== undefined) throw refusal(`has succeeded, ${onlyFailed}`);
   if (rows.some((row) => row.dueAt <= dueAt && dueAt <= (row.lastDueAt ?? row.dueAt)))
     throw refusal(`was left out, ${onlyFailed}`);

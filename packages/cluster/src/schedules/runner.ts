@@ -221,7 +221,11 @@ export class Runner {
     const { platform, leases, log } = this.#host;
     const { name, task, policy } = this.#parts;
     const { timeoutMs } = policy;
-    const given = Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts, isLastAttempt: isLastAttempt(run, policy) });
+    const given = Object.assign(lease, {
+      dueAt: dateOf(run.dueAt),
+      attempt: run.attempts,
+      isLastAttempt: isLastAttempt(run, policy),
+    });
     let timeout: Error | undefined;
     const noteClose = (): void => void this.#noteClose(lease, run);
     this.#parts.unwanted.addEventListener("abort", noteClose);

@@ -57,9 +57,10 @@ export class Scheduler implements ScheduleHost {
     this.platform = platform;
     this.leases = leases;
     this.log = new ScheduleLog(platform, leases.log);
-    this.budget = new HistoryBudget(platform.store, leases.closing, () => this.#byName.size);
     this.progress = new RunnerProgress(platform.clock);
     this.turns = new Turns(platform.clock);
+    const count = (): number => this.#byName.size;
+    this.budget = new HistoryBudget(platform.store, this.turns, leases.closing, count);
     this.starts = new StartQueue(platform.clock, this.draw);
     this.blocked = platform.coworker && new BlockedRunners(platform, platform.coworker, this.log);
   }

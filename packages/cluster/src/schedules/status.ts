@@ -54,6 +54,11 @@ export interface ScheduleStatus {
   /** Runs that have ended, and those of them that have failed. */
   readonly runs: number;
   readonly failedRuns: number;
+  /**
+   * How many due times in its history have failed, and were neither canceled, dismissed nor
+   * repeated with success. Absent if there are none.
+   */
+  readonly openFailures?: number;
   /** Present while it is paused. Then it is never overdue, and `nextAt` may have passed. */
   readonly pausedAt?: number;
   /** The due times whose retry hasn't begun, if there are any. */
@@ -65,6 +70,8 @@ export interface NamedRecord {
   readonly record: ScheduleRecord;
   /** Its newest attempt still holds the name. A run that neither does nor waits was interrupted. */
   readonly isRunning: boolean;
+  /** Counted in its history. Default 0. */
+  readonly openFailures?: number;
 }
 
 /** Clocks that differ by more are wrong. */
@@ -73,7 +80,7 @@ export const SKEW_MS = 60_000;
 const GRACE_MS = 5000;
 
 export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus {
-  const { name, record, isRunning } = named;
+  const { name, record, isRunning, openFailures = 0 } = named;
   const { next, run, last, error, runs, failedRuns, pausedAt, retries = [] } = record;
   const lateMs = (at: number | null): number => lateMsOf(record, at, now);
   const awaitedAt = run === undefined ? next : (run.retryAt ?? (isRunning ? next : run.dueAt));
@@ -106,6 +113,7 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
     error: error ? { at: asNumber(error.at), message: asText(error.message) } : null,
     runs,
     failedRuns,
+    ...(openFailures > 0 && { openFailures }),
     ...(pausedAt !== undefined && { pausedAt }),
     ...(retries.length > 0 && { retries }),
   };

@@ -22,6 +22,7 @@ export interface HostAnswers {
         look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
         store(): Promise<unknown>;
         problems(): unknown;
+        scheduleList(query: OperatorRequest): unknown;
         lockAges(prefix: string): unknown;
         machine(): unknown;
         state(request: OperatorRequest): unknown;
@@ -118,10 +119,14 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
     access: "root",
     answer: (request, { inspector }) => inspector?.names(request) ?? unknown(request),
   },
-  // These two don't need the stricter `data`, as any client may list locks and schedules.
+  // These three don't need the stricter `data`, as any client may list locks and schedules.
   problems: {
     access: "root",
     answer: (request, { inspector }) => inspector?.problems() ?? unknown(request),
+  },
+  schedules: {
+    access: "root",
+    answer: (request, { inspector }) => inspector?.scheduleList(request) ?? unknown(request),
   },
   "lock-ages": {
     access: "root",

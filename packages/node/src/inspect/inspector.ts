@@ -18,7 +18,10 @@ import { type MachineNames, readNames, readState, type StateChunk } from "./mach
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
 import { pauseNote, scheduleProblem, type WorkNote, type WorkProblem } from "./problems.ts";
-import { SchedulePicker } from "./schedule-page.ts";
+import { listSchedules, type ScheduleList, type ScheduleQuery } from "./schedule-list.ts";
+import { SchedulePicker, type SchedulesPage } from "./schedule-page.ts";
+import { ScheduleReader } from "./schedule-reader.ts";
+import { openFailuresNote } from "./schedule-totals.ts";
 import type {
   MachineStatus,
   PeerPage,
@@ -69,7 +72,8 @@ export class Inspector {
   readonly watchers: Map<OpenWatch, string> = new Map();
   readonly locks: LockMonitor;
   readonly #parts: InspectorParts;
-  readonly #schedules = new SchedulePicker();
+  readonly #reader = new ScheduleReader();
+  readonly #schedules = new SchedulePicker(this.#reader);
 
   constructor(parts: InspectorParts) {
     this.#parts = parts;
@@ -148,20 +152,27 @@ export class Inspector {
     return readNames(this.#parts, request);
   }
 
-  /** At most 100. None while this member knows that its store is wrong. */
-  schedules(): readonly ShownSchedule[] {
+  /** Undefined while this member knows that its store is wrong. */
+  schedules(): SchedulesPage | undefined {
     const { local, quarantine } = this.#parts.store;
-    return quarantine.store.why === undefined ? this.#schedules.pick(local, Date.now()).first : [];
+    return quarantine.store.why === undefined ? this.#schedules.pick(local, Date.now()) : undefined;
+  }
+
+  async scheduleList(query: OperatorRequest | ScheduleQuery): Promise<ScheduleList> {
+    const { local, turns, quarantine } = this.#parts.store;
+    quarantine.store.check();
+    return await listSchedules({ store: local, reader: this.#reader, turns }, query);
   }
 
   /**
    * What is wrong with jobs and locks, and which jobs are paused, according to the local store. It
    * needs no leader. Every version of `holdfast status` prints notes of any state.
    */
-  problems(): readonly WorkNote[] {
-    const schedules = this.schedules();
-    const pauses = schedules.flatMap((one) => pauseNote(one, Date.now()));
-    return [...this.#problemsOf(schedules), ...pauses];
+  async problems(): Promise<readonly WorkNote[]> {
+    const { local, turns } = this.#parts.store;
+    const { first, at, totals } = await this.#schedules.pickInTurns(local, turns);
+    const pauses = first.flatMap((one) => pauseNote(one, at));
+    return [...this.#problemsOf(first), ...pauses, ...openFailuresNote(totals)];
   }
 
   lockAges(prefix: string): LockAges {

@@ -15,10 +15,15 @@ export interface WorkProblem {
   readonly text: string;
 }
 
-/** A line of `holdfast status`. A pause is not a problem, so the page's headline never has it. */
+/**
+ * A line of `holdfast status`. A pause and the sum of the open failures are not problems, so the
+ * page's headline never has them.
+ */
 export interface WorkNote extends Omit<WorkProblem, "state"> {
-  readonly state: WorkProblem["state"] | "paused";
+  readonly state: WorkProblem["state"] | "paused" | "open";
 }
+
+export type JobState = "stuck" | "overdue" | "failing";
 
 /** A run that has just begun isn't what has made its schedule late. */
 const HUNG_MS = 5000;
@@ -37,10 +42,12 @@ export function pauseNote({ name, pausedAt }: ScheduleStatus, now: number): Work
   return { kind: "job", name, state: "paused", text };
 }
 
-function diagnose(
-  schedule: ShownSchedule,
-  now: number,
-): readonly [WorkProblem["state"], string] | undefined {
+/** The state of its problem, if it has one. */
+export function jobStateOf(schedule: ShownSchedule, now: number): JobState | undefined {
+  return diagnose(schedule, now)?.[0];
+}
+
+function diagnose(schedule: ShownSchedule, now: number): readonly [JobState, string] | undefined {
   const { state, run, overdueMs, aheadMs, error, failedOn } = schedule;
   if (aheadMs > 0) {
     const remedy = "Correct the clocks, and run `holdfast jobs repair`";

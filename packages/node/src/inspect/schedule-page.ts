@@ -1,22 +1,17 @@
-/** The schedules that a member shows on the live page and in its metrics. */
+/** The schedules that a member shows in its metrics and to `holdfast status`, and their totals. */
 
-import type { ScheduleStatus } from "@holdfast/cluster";
-import {
-  decodeRecord,
-  holderKey,
-  OWNER,
-  RECORD_KEYS,
-  type ScheduleRecord,
-  scheduleName,
-  scheduleStatus,
-  type Turns,
-} from "@holdfast/cluster/internal";
-import type { MemberStore } from "@holdfast/member/internal";
-import type { ShownSchedule } from "../observing/shown-schedule.ts";
+import { RECORD_KEYS, type Turns } from "@holdfast/cluster/internal";
+import { runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
 import { performance } from "../system/performance.ts";
 import { isFailing } from "./problems.ts";
-
-type Store = MemberStore["local"];
+import {
+  type RecordKey,
+  rangeOf,
+  recordsFrom,
+  ScheduleReader,
+  type Store,
+} from "./schedule-reader.ts";
+import { ScheduleTally, type ScheduleTotals } from "./schedule-totals.ts";
 
 export interface SchedulesPage {
   /** At most 100, in the order of their names. */
@@ -24,96 +19,98 @@ export interface SchedulesPage {
   readonly count: number;
   /** The member's time, in ms since 1970. */
   readonly at: number;
-}
-
-interface KeyValue {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
+  /** Of all schedules. From 0.10 on. */
+  readonly totals?: ScheduleTotals;
 }
 
 interface Found {
   readonly key: Uint8Array;
   readonly status: ShownSchedule;
+  readonly rank: number;
 }
 
-const SHOWN_MAX = 100;
-const PAGE_KEYS = 250;
+export const SHOWN_MAX = 100;
+/** A caller that can wait spends its time in slices of this length. */
+export const SLICE_MS = 10;
 /** `metrics()` can't wait for a later turn, so a longer search goes on at the next call. */
 const SEARCH_MS = 50;
-/** The live page can wait, so it spends its `SEARCH_MS` in slices of this length. */
-const SLICE_MS = 10;
+/** A caller gives up on a member after 2 s, so a slow member answers with what it has by then. */
+const ANSWER_MS = 1000;
+/** An alert about a run that hangs needs the metrics of that schedule. */
+const LONG_RUN_MS = 60_000;
 
-/** Picks the schedules to show: those in trouble first, then paused ones, then by their names. */
+/** Picks the schedules to show: those in trouble first, then long runs, pauses, and the rest. */
 export class SchedulePicker {
+  readonly #reader: ScheduleReader;
+  readonly #tally = new ScheduleTally();
   /** Those that were shown last. */
   #shown: readonly Uint8Array[] = [];
   /** Where the search goes on. */
   #from = RECORD_KEYS.key;
+  /** How many records all searches together have read. */
+  #searched = 0;
 
-  /** Like `pick`, and lets other work run in between. */
+  constructor(reader: ScheduleReader = new ScheduleReader()) {
+    this.#reader = reader;
+  }
+
+  /** Like `pick`, but goes through all schedules, and lets other work run in between. */
   async pickInTurns(store: Store, turns: Turns): Promise<SchedulesPage> {
-    for (let leftMs = SEARCH_MS - SLICE_MS; ; leftMs -= SLICE_MS) {
-      const page = await turns.run(() => this.pick(store, Date.now(), SLICE_MS));
-      if (leftMs <= 0 || this.#from === RECORD_KEYS.key) return page;
+    const [endsAt, before] = [performance.now() + ANSWER_MS, this.#searched];
+    for (;;) {
+      const best = await turns.run(() => this.#search(store, Date.now(), SLICE_MS));
+      const isWhole = this.#searched - before >= countOf(store);
+      if (isWhole || performance.now() >= endsAt) return this.#pageOf(store, best, Date.now());
     }
   }
 
   /** From the local store, which may be old. */
   pick(store: Store, now: number, searchMs: number = SEARCH_MS): SchedulesPage {
+    return this.#pageOf(store, this.#search(store, now, searchMs), now);
+  }
+
+  #pageOf(store: Store, best: Found[], now: number): SchedulesPage {
+    const first = best.sort((a, b) => Buffer.compare(a.key, b.key)).map(({ status }) => status);
+    return { at: now, first, count: countOf(store), totals: this.#tally.totals() };
+  }
+
+  #search(store: Store, now: number, searchMs: number): Found[] {
     const endsAt = performance.now() + searchMs;
-    const read = (kv: KeyValue): Found | [] => foundIn(store, kv, now) ?? [];
+    const read = (kv: RecordKey): Found | [] => {
+      const status = this.#reader.read(store, kv, now);
+      return status === undefined ? [] : { key: kv.key, status, rank: rankOf(status, now) };
+    };
     let best = this.#shown.flatMap((key) => rangeOf(store, { key }).kvs.flatMap(read));
     do {
-      const { kvs } = rangeOf(store, { ...RECORD_KEYS, key: this.#from, limit: PAGE_KEYS });
-      best = bestOf(best, kvs.flatMap(read));
-      const last = kvs[PAGE_KEYS - 1];
-      this.#from = last === undefined ? RECORD_KEYS.key : Buffer.concat([last.key, Buffer.of(0)]);
+      const { kvs, next } = recordsFrom(store, this.#from);
+      const found = kvs.flatMap(read);
+      best = bestOf(best, found);
+      this.#tally.note(this.#from, next, found, now);
+      this.#searched += kvs.length;
+      this.#from = next ?? RECORD_KEYS.key;
     } while (this.#from !== RECORD_KEYS.key && performance.now() < endsAt);
-    best.sort((one, other) => Buffer.compare(one.key, other.key));
     this.#shown = best.map(({ key }) => key);
-    const { count } = rangeOf(store, { ...RECORD_KEYS, countOnly: true });
-    return { at: now, first: best.map(({ status }) => status), count };
+    return best;
   }
 }
 
-function rangeOf(
-  store: Store,
-  request: Parameters<Store["range"]>[0],
-): { readonly kvs: readonly KeyValue[]; readonly count: number } {
-  // Records are always in memory, so an answer that has to wait has other keys.
-  const found = store.reads.range(request, OWNER);
-  return "kvs" in found ? found : { kvs: [], count: 0 };
-}
-
-function foundIn(store: Store, { key, value }: KeyValue, now: number): Found | undefined {
-  const [name, record] = [scheduleName(key), decodeRecord(value)];
-  if (record === undefined) return undefined;
-  const held = record.run && rangeOf(store, { key: holderKey(name, record.run), countOnly: true });
-  const status = scheduleStatus({ name, record, isRunning: Boolean(held?.count) }, now);
-  return { key, status: Object.assign(status, factsOf(record)) };
-}
-
-/** Clients of etcd can write anything to the key, and `decodeRecord` doesn't check `last`. */
-function factsOf({ last, skips }: ScheduleRecord): Omit<ShownSchedule, keyof ScheduleStatus> {
-  const { holder, beganAt, endedAt } = last ?? {};
-  const isTimed = typeof beganAt === "number" && typeof endedAt === "number";
-  return {
-    ...(typeof holder === "string" && { failedOn: holder }),
-    ...(isTimed && { lastRunMs: Math.max(0, endedAt - beganAt) }),
-    ...(skips !== undefined && { skips }),
-  };
+function countOf(store: Store): number {
+  return rangeOf(store, { ...RECORD_KEYS, countOnly: true }).count;
 }
 
 function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
   const names = new Set(best.map(({ status }) => status.name));
   return [...best, ...more.filter(({ status }) => !names.has(status.name))]
-    .sort((a, b) => troubleOf(b.status) - troubleOf(a.status) || Buffer.compare(a.key, b.key))
+    .sort((a, b) => b.rank - a.rank || Buffer.compare(a.key, b.key))
     .slice(0, SHOWN_MAX);
 }
 
-function troubleOf(status: ScheduleStatus): number {
+function rankOf(status: ShownSchedule, now: number): number {
   const { aheadMs, overdueMs, last, pausedAt } = status;
-  if (aheadMs > 0) return 3;
-  if (overdueMs > 0 || last?.hasFailed === true || isFailing(status)) return 2;
-  return Number(pausedAt !== undefined);
+  const ms = runningMs(status, now);
+  // This is below 1, and grows with the time, so the longest run comes first among its equals.
+  const age = ms < LONG_RUN_MS ? 0 : ms / (ms + LONG_RUN_MS);
+  if (aheadMs > 0) return 4;
+  if (overdueMs > 0 || last?.hasFailed === true || isFailing(status)) return 3 + age;
+  return age > 0 ? 2 + age : Number(pausedAt !== undefined);
 }

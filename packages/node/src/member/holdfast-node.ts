@@ -352,7 +352,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       (this.inspector ? lockMetrics(this.inspector.locks.counts()) : "") +
       (this.host.cluster ? callMetrics(this.host.cluster.failedCalls) : "") +
       backupMetrics(this.#backups?.status) +
-      scheduleMetrics(this.inspector?.schedules() ?? [])
+      scheduleMetrics(this.inspector?.schedules())
     );
   }
 

@@ -2,10 +2,14 @@
 
 import { Hash } from "@holdfast/cluster/internal";
 import { shortText } from "../inspect/outline.ts";
+import type { SchedulesPage } from "../inspect/schedule-page.ts";
 import { familyText, type Sample } from "../observing/exposition.ts";
-import type { ShownSchedule } from "../observing/shown-schedule.ts";
+import { runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
 
-type Metric = readonly [help: string, read: (one: ShownSchedule) => number | undefined];
+type Metric = readonly [
+  help: string,
+  read: (one: ShownSchedule, now: number) => number | undefined,
+];
 
 const METRICS: Readonly<Record<string, Metric>> = {
   failed: ["1 if its last run has failed", ({ last }) => Number(last?.hasFailed === true)],
@@ -15,6 +19,10 @@ const METRICS: Readonly<Record<string, Metric>> = {
   ],
   stuck: ["1 if a wrong clock has moved it into the future", ({ aheadMs }) => Number(aheadMs > 0)],
   running: ["1 while a process runs it", ({ state }) => Number(state === "running")],
+  running_seconds: [
+    "Time since its current attempt began; 0 unless a process runs it",
+    (one, now) => seconds(runningMs(one, now)),
+  ],
   paused: ["1 while it is paused", ({ pausedAt }) => Number(pausedAt !== undefined)],
   attempts: [
     "Attempts of the current run, or else of the last one",
@@ -42,18 +50,20 @@ const METRICS: Readonly<Record<string, Metric>> = {
 };
 
 /** In the text format of Prometheus. Anyone may read metrics, so they have no texts of errors. */
-export function scheduleMetrics(schedules: readonly ShownSchedule[]): string {
-  if (schedules.length === 0) return "";
-  const labeled = schedules.map((one) => [one, labelOf(one.name)] as const);
+export function scheduleMetrics(page: SchedulesPage | undefined): string {
+  if (page === undefined || page.first.length === 0) return "";
+  const labeled = page.first.map((one) => [one, labelOf(one.name)] as const);
   const families = Object.entries(METRICS).map(([suffix, [help, read]]) => {
     const samples = labeled.flatMap(([one, label]): Sample[] => {
-      const value = read(one);
+      const value = read(one, page.at);
       return value === undefined ? [] : [[value, `schedule="${label}"`]];
     });
     const type = suffix.endsWith("_total") ? "counter" : "gauge";
     return familyText(`holdfast_schedule_${suffix}`, type, help, samples);
   });
-  return families.join("");
+  const help = "Open failures of all schedules together; has no label";
+  const sum: Sample = [page.totals?.openFailures ?? 0];
+  return families.join("") + familyText("holdfast_schedules_open_failures", "gauge", help, [sum]);
 }
 
 /** A name that is cut or escaped gets its hash, as Prometheus refuses a series that comes twice. */

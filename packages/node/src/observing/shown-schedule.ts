@@ -11,3 +11,8 @@ export interface ShownSchedule extends ScheduleStatus {
   /** How many stretches of times were left out. */
   readonly skips?: number;
 }
+
+/** How long its current attempt has been running; 0 if none is. */
+export function runningMs({ state, run }: ScheduleStatus, now: number): number {
+  return state === "running" && run !== null ? Math.max(0, now - run.beganAt) : 0;
+}

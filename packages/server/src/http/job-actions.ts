@@ -1,6 +1,6 @@
 /**
  * What the live page does with a schedule, as requests with the body `{ "name": ... }`. A retry may
- * also have `dueAt`.
+ * also have `dueAt`. The requests about the open failures of many schedules are in `retry-all.ts`.
  */
 
 import { Refused } from "@holdfast/cluster";
@@ -9,11 +9,13 @@ import {
   cancelRun,
   noSuchSchedule,
   readHistory,
+  readRecord,
   requestRetry,
   requestRun,
   type StorePort,
   setPaused,
   shown,
+  shownRuns,
 } from "@holdfast/cluster/internal";
 import { RpcError } from "../service/rpc-error.ts";
 
@@ -69,15 +71,20 @@ async function act(
       if (await cancelRun(platform, name, limits)) return {};
       throw new RpcError("not-found", `there is no run of the schedule ${shown(name)}`);
     case "/jobs/history": {
-      const { record, rows } = await readHistory(store, name, { timeoutMs: HISTORY_MS, ...limits });
-      if (record === undefined) throw noSuchSchedule(name);
-      return { runs: rows };
+      const history = await readHistory(store, name, { timeoutMs: HISTORY_MS, ...limits });
+      if (history.record === undefined) throw noSuchSchedule(name);
+      return { runs: shownRuns(history) };
     }
     case "/jobs/retry":
       return { dueAt: await requestRetry(platform, name, dueAtIn(dueAt), limits) };
-    case "/jobs/pause":
+    case "/jobs/pause": {
+      await setPaused(platform, name, true, limits);
+      // The pause has been stored, so a failed read must not turn the answer into a refusal.
+      const stored = await readRecord(store, name, limits).catch(() => undefined);
+      return stored?.record?.run === undefined ? {} : { hasRun: true };
+    }
     case "/jobs/resume":
-      await setPaused(platform, name, path === "/jobs/pause", limits);
+      await setPaused(platform, name, false, limits);
       return {};
   }
 }

@@ -8,11 +8,14 @@ import { eventStream } from "./event-stream.ts";
 import { healthRoutes } from "./health-routes.ts";
 import { actOnJob, JOB_PATHS } from "./job-actions.ts";
 import { readKeysRequest } from "./keys-request.ts";
+import { readScheduleQuery } from "./page-request.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse } from "./response-writer.ts";
+import { backlogFor, FAILURES_PATH, RETRY_ALL_PATH, retryLines } from "./retry-all.ts";
 import { getRoute, type Route } from "./routes.ts";
 
 const PROMETHEUS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
+const JSON_LINES = { "content-type": "application/x-ndjson" };
 
 export function memberRoutes(service: KvService, metrics: () => string): [string, Route][] {
   const { inspector, node } = service;
@@ -36,18 +39,7 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
         },
       },
     ],
-    ...JOB_PATHS.map((path): [string, Route] => [
-      path,
-      {
-        method: "POST",
-        handle: async (body, { signal }) => ({
-          status: 200,
-          body: await actOnJob(service.store, path, body, { signal }).catch((cause: unknown) =>
-            Promise.reject(rpcError(cause)),
-          ),
-        }),
-      },
-    ]),
+    ...jobRoutes(service),
     getRoute("/events", ({ headers }, { signal }) =>
       eventStream(node.eventLog, headers["last-event-id"]?.toString(), signal),
     ),
@@ -59,6 +51,36 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
         handle: (body, { caller }) => historyOf(service, body, caller),
       },
     ],
+  ];
+}
+
+function jobRoutes(service: KvService): [string, Route][] {
+  const post = (path: string, handle: Route["handle"]): [string, Route] => [
+    path,
+    { method: "POST", handle },
+  ];
+  return [
+    ...JOB_PATHS.map((path) =>
+      post(path, async (body, { signal }) => ({
+        status: 200,
+        body: await actOnJob(service.store, path, body, { signal }).catch((cause: unknown) =>
+          Promise.reject(rpcError(cause)),
+        ),
+      })),
+    ),
+    post("/schedules", async (body) => ({
+      status: 200,
+      body: await service.inspector.scheduleList(readScheduleQuery(body)),
+    })),
+    post(FAILURES_PATH, async (body, { signal }) => ({
+      status: 200,
+      body: (await backlogFor(service.store, body, { signal })).summary,
+    })),
+    post(RETRY_ALL_PATH, async (body, { signal }) => {
+      const backlog = await backlogFor(service.store, body, { signal });
+      const chunks = retryLines(service.store, backlog, { signal });
+      return { status: 200, headers: JSON_LINES, chunks, isEndless: true };
+    }),
   ];
 }
 

@@ -1,16 +1,23 @@
 /** Sends requests of the key-value API to whichever server answers. */
 
 import type { JobPath } from "../http/job-actions.ts";
+import type { FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { codeOf } from "./fetch-status.ts";
 import type { WatchedServer } from "./watched-server.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
 /** Reads can be sent to another server if one doesn't answer. */
-const READ_PATHS = ["/v3/kv/range", "/history", "/keys", "/jobs/history"] as const;
+const READ_PATHS = ["/v3/kv/range", "/history", "/keys", "/schedules", "/jobs/history"] as const;
 export type ReadPath = (typeof READ_PATHS)[number];
 
-export type KvPath = ReadPath | JobPath | "/v3/kv/put" | "/v3/kv/deleterange";
+export type KvPath =
+  | ReadPath
+  | JobPath
+  | typeof FAILURES_PATH
+  | typeof RETRY_ALL_PATH
+  | "/v3/kv/put"
+  | "/v3/kv/deleterange";
 
 export interface SendOptions {
   /** Time limit for each server to begin its answer. */

@@ -4,6 +4,7 @@ import { DELETE_RANGE_REQUEST } from "@holdfast/kv/internal";
 import { EVENT_STREAM } from "../http/event-stream.ts";
 import { JOB_PATHS } from "../http/job-actions.ts";
 import { readJson } from "../http/request-json.ts";
+import { FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
 import { getRoute, type Route, type Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { type ClusterClient, isRead, type KvPath } from "./cluster-client.ts";
@@ -25,6 +26,9 @@ export function pageRoutes(page: LivePage, controls: ClusterControls | undefined
     storeRoute("/store", () => page),
     ["/history", forward(client, "/history")],
     ["/keys", forward(client, "/keys")],
+    ["/schedules", forward(client, "/schedules")],
+    [FAILURES_PATH, forward(client, FAILURES_PATH)],
+    [RETRY_ALL_PATH, forward(client, RETRY_ALL_PATH)],
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
     ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],
     ["/v3/kv/deleterange", forward(client, "/v3/kv/deleterange", test !== undefined)],
@@ -87,6 +91,7 @@ function forward(client: ClusterClient, path: KvPath, protectsTest = false): Rou
         status: response.status,
         headers: { "content-type": "application/json" },
         chunks: response.body ?? [],
+        isEndless: path === RETRY_ALL_PATH && response.ok,
       };
     },
   };

@@ -8,8 +8,10 @@ import { type Credentials, callAt, type Look, storeOf } from "holdfast/internal"
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { actOnJob, isJobPath } from "../http/job-actions.ts";
 import { readKeysRequest } from "../http/keys-request.ts";
+import { readScheduleQuery } from "../http/page-request.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
+import { backlogFor, FAILURES_PATH, RETRY_ALL_PATH, retryLines } from "../http/retry-all.ts";
 import { oversized, RpcError, rpcError, storeError } from "../service/rpc-error.ts";
 
 const ANSWER_MS = 2000;
@@ -48,6 +50,7 @@ export class PeerPorts {
     signal: AbortSignal,
   ): Promise<Response> {
     try {
+      if (path === RETRY_ALL_PATH) return await this.#retryAll(address, body, signal);
       return new Response([...partsOf(await this.#answer(address, path, body, signal))].join(""));
     } catch (error) {
       if (error instanceof CallError && error.code === "NOT_REACHED") throw error;
@@ -78,9 +81,10 @@ export class PeerPorts {
     if (call === "history" || call === "keys") {
       return await this.#call(address, { call, ...readKeysRequest(body) });
     }
-    // With auth, this is refused. The calls of the client would pass by its certificate.
-    if (this.#tls !== undefined) await this.#call(address, { call: "status" });
+    if (call === "schedules")
+      return await this.#call(address, { call, ...readScheduleQuery(body) });
     const store = await this.#store(address);
+    if (path === FAILURES_PATH) return (await backlogFor(store, body, { signal })).summary;
     if (isJobPath(path)) return actOnJob(store, path, body, { signal });
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
@@ -94,8 +98,16 @@ export class PeerPorts {
     return response.kind === "put" || response.kind === "delete-range" ? replyBody(response) : {};
   }
 
+  async #retryAll(address: string, body: string, signal: AbortSignal): Promise<Response> {
+    const store = await this.#store(address);
+    const lines = retryLines(store, await backlogFor(store, body, { signal }), { signal });
+    return new Response(ReadableStream.from(lines).pipeThrough(new TextEncoderStream()));
+  }
+
   async #store(address: string): Promise<StorePort> {
     const tls = this.#tls;
+    // With auth, this is refused. The calls of the client would pass by its certificate.
+    if (tls !== undefined) await this.#call(address, { call: "status" });
     const before = this.#client;
     const client = await before;
     if (this.#isClosed) throw new RpcError("unavailable", "the page is closed");

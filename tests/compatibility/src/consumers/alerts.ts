@@ -120,7 +120,9 @@ async function checkWork(scene: Scene, prometheus: Prometheus, shop: Shop): Prom
     await prometheus.fires(
       "HoldfastLockBlocked shop",
       "HoldfastScheduleOverdue shop report",
+      "HoldfastScheduleRunsLong shop report",
       "HoldfastScheduleFailed shop mail",
+      "HoldfastOpenFailures shop",
     );
     for (const name of ["order:42", "report", "mail"]) await names(name);
     await client.close({ graceMs: 0 });
@@ -152,12 +154,12 @@ async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): P
     const stop = new AbortController();
     const fail = () => Promise.reject(new Error("No broom"));
     member.schedule("sweep", { everyMs: 1000 }, fail, { attempts: 1, signal: stop.signal });
-    await prometheus.fires("HoldfastScheduleFailed shop sweep");
+    await prometheus.fires("HoldfastScheduleFailed shop sweep", "HoldfastOpenFailures shop");
     stop.abort();
-    await prometheus.fires(
-      "HoldfastScheduleFailed shop sweep",
-      "HoldfastScheduleOverdue shop sweep",
-    );
+    const lasting = ["HoldfastScheduleFailed shop sweep", "HoldfastScheduleOverdue shop sweep"];
+    await prometheus.fires(...lasting, "HoldfastOpenFailures shop");
+    await member.schedules.dismiss("sweep");
+    await prometheus.fires(...lasting);
   });
   await scene.check("a wrong clock has made a schedule stuck", async () => {
     const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();

@@ -30,7 +30,7 @@ export class Prometheus {
   static async start(scene: Scene, jobs: Record<string, readonly string[]>): Promise<Prometheus> {
     const rules = readFileSync(RULES, "utf8");
     const quick = rules.replaceAll(/\bfor: \d+m/g, "for: 4s").replaceAll(/\[1?5m\]/g, "[20s]");
-    writeFileSync(join(scene.dir, "alerts.yml"), quick);
+    writeFileSync(join(scene.dir, "alerts.yml"), quick.replace("> 3 * 3600", "> 20"));
     const config = {
       global: { scrape_interval: "1s", evaluation_interval: "1s" },
       rule_files: ["alerts.yml"],

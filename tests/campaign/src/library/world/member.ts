@@ -47,6 +47,7 @@ const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
     look: async () => ({}),
     store: async () => ({}),
     problems: () => [],
+    scheduleList: () => ({}),
     lockAges: () => [],
     machine: () => ({}),
     state: () => ({}),

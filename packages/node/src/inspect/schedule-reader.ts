@@ -1,0 +1,97 @@
+/** Reads schedules from a member's local store, and counts their open failures. */
+
+import type { ScheduleStatus } from "@holdfast/cluster";
+import {
+  decodeRecord,
+  historyKeys,
+  holderKey,
+  OWNER,
+  openFailuresIn,
+  RECORD_KEYS,
+  runsOf,
+  type ScheduleRecord,
+  scheduleName,
+  scheduleStatus,
+} from "@holdfast/cluster/internal";
+import type { MemberStore } from "@holdfast/member/internal";
+import type { ShownSchedule } from "../observing/shown-schedule.ts";
+
+export type Store = MemberStore["local"];
+
+export interface RecordKey {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly createRevision: number;
+  readonly modRevision: number;
+}
+
+/** The open failures of a history. It holds while the record and the number of rows are the same. */
+interface Count {
+  readonly modRevision: number;
+  readonly rows: number;
+  readonly open: number;
+}
+
+const PAGE_KEYS = 250;
+/** Fewer schedules have rows at any one time, so beyond this most counts are of dropped rows. */
+const COUNTS_MAX = 10_000;
+
+export class ScheduleReader {
+  /** By the revision that has created the record. */
+  readonly #counts = new Map<number, Count>();
+
+  /** Undefined if the key has no record. */
+  read(store: Store, kv: RecordKey, now: number): ShownSchedule | undefined {
+    const [name, record] = [scheduleName(kv.key), decodeRecord(kv.value)];
+    if (record === undefined) return undefined;
+    const held =
+      record.run && rangeOf(store, { key: holderKey(name, record.run), countOnly: true });
+    const openFailures = record.failedRuns > 0 ? this.#countOpen(store, kv, record) : 0;
+    const isRunning = Boolean(held?.count);
+    const status = scheduleStatus({ name, record, isRunning, openFailures }, now);
+    return Object.assign(status, factsOf(record));
+  }
+
+  /** A row is written only together with its record, but can be deleted without it. */
+  #countOpen(store: Store, kv: RecordKey, record: ScheduleRecord): number {
+    const { createRevision: id, modRevision } = kv;
+    const { count: rows } = rangeOf(store, { ...historyKeys(id), countOnly: true });
+    if (rows === 0) return openFailuresIn(runsOf(record, [])).length;
+    const known = this.#counts.get(id);
+    if (known?.modRevision === modRevision && known.rows === rows) return known.open;
+    const open = openFailuresIn(runsOf(record, rangeOf(store, historyKeys(id)).kvs)).length;
+    if (this.#counts.size >= COUNTS_MAX) this.#counts.clear();
+    this.#counts.set(id, { modRevision, rows, open });
+    return open;
+  }
+}
+
+/** A page of records from a key on, and the key of the next page if there is one. */
+export function recordsFrom(
+  store: Store,
+  key: Uint8Array,
+): { readonly kvs: readonly RecordKey[]; readonly next: Uint8Array | undefined } {
+  const { kvs } = rangeOf(store, { ...RECORD_KEYS, key, limit: PAGE_KEYS });
+  const last = kvs[PAGE_KEYS - 1];
+  return { kvs, next: last && Buffer.concat([last.key, Buffer.of(0)]) };
+}
+
+export function rangeOf(
+  store: Store,
+  request: Parameters<Store["range"]>[0],
+): { readonly kvs: readonly RecordKey[]; readonly count: number } {
+  // Records and rows are always in memory, so an answer that has to wait has other keys.
+  const found = store.reads.range(request, OWNER);
+  return "kvs" in found ? found : { kvs: [], count: 0 };
+}
+
+/** Clients of etcd can write anything to the key, and `decodeRecord` doesn't check `last`. */
+function factsOf({ last, skips }: ScheduleRecord): Omit<ShownSchedule, keyof ScheduleStatus> {
+  const { holder, beganAt, endedAt } = last ?? {};
+  const isTimed = typeof beganAt === "number" && typeof endedAt === "number";
+  return {
+    ...(typeof holder === "string" && { failedOn: holder }),
+    ...(isTimed && { lastRunMs: Math.max(0, endedAt - beganAt) }),
+    ...(skips !== undefined && { skips }),
+  };
+}

@@ -1,0 +1,56 @@
+/**
+ * The two requests of the live page's "Retry all". The first counts the open failures, so that the
+ * page can ask. The second retries them for as long as its caller stays, and reports its progress.
+ */
+
+import { Refused } from "@holdfast/cluster";
+import {
+  type Backlog,
+  type CallOptions,
+  type FailureSelection,
+  findBacklog,
+  retryAll,
+  type StorePort,
+} from "@holdfast/cluster/internal";
+import { systemClock } from "holdfast/internal";
+import { RpcError, rpcError } from "../service/rpc-error.ts";
+import { fieldsOf } from "./page-request.ts";
+
+export const FAILURES_PATH = "/jobs/failures";
+export const RETRY_ALL_PATH = "/jobs/retry-all";
+
+/** The caller must be allowed to act as root. Rejects with `RpcError`. */
+export async function backlogFor(
+  store: StorePort,
+  body: string,
+  limits: CallOptions,
+): Promise<Backlog> {
+  const selection: FailureSelection = fieldsOf(body, {
+    name: "string",
+    search: "string",
+    endedUntil: "number",
+  });
+  try {
+    return await findBacklog(store, selection, limits);
+  } catch (cause) {
+    // The schedule doesn't exist, or there is no open failure.
+    throw cause instanceof Refused
+      ? new RpcError("not-found", cause.message, { cause })
+      : rpcError(cause);
+  }
+}
+
+/** A line of JSON for each `RetryProgress`. After an error, the last line has its `message`. */
+export async function* retryLines(
+  store: StorePort,
+  backlog: Backlog,
+  limits: CallOptions,
+): AsyncGenerator<string> {
+  const platform = { store, date: Date.now, clock: systemClock() };
+  try {
+    for await (const progress of retryAll(platform, backlog, limits))
+      yield `${JSON.stringify(progress)}\n`;
+  } catch (error) {
+    yield `${JSON.stringify({ message: rpcError(error).message })}\n`;
+  }
+}
