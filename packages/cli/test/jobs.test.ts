@@ -54,7 +54,10 @@ test("an operator starts runs, and sees them run, retry, fail and succeed", asyn
     `${await row()}`,
     /\|retrying in \d+ min\|-\|1\|.*\|\d+ s ago: .*no\\x1b\[31m\\x0adisk$/,
   );
+  assert.match((await jobs("pause", name)).stdout, /its attempts go on: holdfast jobs cancel/);
   await run("failed");
+  assert.doesNotMatch((await jobs("pause", name)).stdout, /attempts/);
+  await jobs("resume", name);
   assert.match(`${await row()}`, /\|failed\|\d+ s ago, failed\|2\|/);
   assert.equal((await jobs()).stdout.match(/^.*failed.*$/gm)?.length, 1, "a script counts these");
   assert.match(member.metrics(), /^holdfast_schedule_failed\{schedule="re\\\\u\{1b\}.*"\} 1$/m);

@@ -8,7 +8,8 @@ import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
 import { init } from "./init.ts";
-import { jobsHistory, jobsRetry } from "./job-history.ts";
+import { jobsDismiss, jobsRetry } from "./job-failures.ts";
+import { jobsHistory } from "./job-history.ts";
 import {
   jobs,
   jobsCancel,
@@ -52,6 +53,7 @@ export const COMMANDS: readonly Command[] = [
   jobsHistory,
   jobsRun,
   jobsRetry,
+  jobsDismiss,
   jobsCancel,
   jobsPause,
   jobsResume,

@@ -1,7 +1,7 @@
 /** `holdfast jobs`: how the schedules are doing, and what an operator can do about one. */
 
 import type { ScheduleStatus } from "holdfast";
-import { duration, shown } from "holdfast/internal";
+import { duration, readRecord, shown, storeOf } from "holdfast/internal";
 import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
@@ -22,6 +22,7 @@ const PAUSED = "A paused schedule runs only on request, until holdfast jobs resu
 const FAILED =
   "holdfast jobs history NAME shows which runs have failed, and holdfast jobs retry NAME\n" +
   "repeats the last of them for its own due time.";
+const RUN_GOES_ON = "A run has begun, and its attempts go on: holdfast jobs cancel NAME ends it.";
 export const STOPS = {
   "time-limit": "cut short by its time limit",
   cancel: "canceled",
@@ -75,9 +76,15 @@ export const jobsPause: Command = {
   flags: CLIENT_FLAGS,
   examples: ["holdfast jobs pause report"],
   async run(settings, [name = ""]) {
-    const text = (await call(settings, name, "pause"))
-      ? `Paused ${shown(name)} until holdfast jobs resume. A run that has begun goes on.`
-      : `The schedule ${shown(name)} is paused already.`;
+    checkJobName(name);
+    const text = await withClient(settings, async (client, limits) => {
+      const paused = (await client.schedules.pause(name, limits))
+        ? `Paused ${shown(name)} until holdfast jobs resume.`
+        : `The schedule ${shown(name)} is paused already.`;
+      // The pause has been stored, so a failed read must not fail the command.
+      const stored = await readRecord(storeOf(client), name, limits).catch(() => undefined);
+      return stored?.record?.run === undefined ? paused : `${paused} ${RUN_GOES_ON}`;
+    });
     printLine(settings.has("json") ? jsonOf({ paused: name }) : text);
     return 0;
   },
@@ -133,6 +140,11 @@ export function checkJobName(name: string): void {
   if (name === "") throw new UsageError("NAME is empty");
 }
 
+/** "1 failure", "2 failures". */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
 /** To the second. */
 export function utc(at: number): string {
   return String(new Date(at).toJSON()).replace(/\.\d+Z$/, "Z");
@@ -141,7 +153,7 @@ export function utc(at: number): string {
 function call(
   settings: Settings,
   name: string,
-  verb: "run" | "cancel" | "remove" | "pause" | "resume",
+  verb: "run" | "cancel" | "remove" | "resume",
 ): Promise<boolean> {
   checkJobName(name);
   return withClient(settings, (client, limits) => client.schedules[verb](name, limits));
@@ -159,7 +171,13 @@ async function change(
 
 function textOf(all: readonly ScheduleStatus[], now: number): string {
   if (all.length === 0) return NONE;
-  const rows = all.map((one) => rowOf(one, now));
+  const open = all.reduce((sum, { openFailures = 0 }) => sum + openFailures, 0);
+  // Scripts read the columns by their position, so this one comes last.
+  const header = open > 0 ? [...HEADER, "open failures"] : HEADER;
+  const rows = all.map((one) => [...rowOf(one, now), String(one.openFailures ?? "-")]);
+  const backlog =
+    `${counted(open, "open failure")} in all. Repeat them with holdfast jobs retry --all,\n` +
+    "or close them with holdfast jobs dismiss.";
   const isUnattended = all.some(({ state }) => state === "overdue" || state === "interrupted");
   const isStuck = all.some(({ state }) => state === "stuck");
   const notes = [
@@ -167,9 +185,11 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
     isStuck && STUCK,
     // Scripts search this output for the word "failed".
     process.stdout.isTTY && all.some(({ state }) => state === "failed") && FAILED,
+    open > 0 && backlog,
     all.some(({ pausedAt }) => pausedAt !== undefined) && PAUSED,
   ];
-  return [table(HEADER, rows), ...notes.filter(Boolean)].join("\n\n");
+  const shownRows = rows.map((row) => row.slice(0, header.length));
+  return [table(header, shownRows), ...notes.filter(Boolean)].join("\n\n");
 }
 
 function rowOf(schedule: ScheduleStatus, now: number): readonly string[] {

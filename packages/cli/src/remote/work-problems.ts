@@ -1,6 +1,12 @@
 /** Asks the members about problems of jobs and locks, and about pauses. It needs no leader. */
 
-import { callAt, pauseNote, type StorePage, type WorkNote } from "holdfast/internal";
+import {
+  callAt,
+  openFailuresNote,
+  pauseNote,
+  type StorePage,
+  type WorkNote,
+} from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
 import type { EndpointStatus } from "./endpoint-status.ts";
 
@@ -45,5 +51,6 @@ async function ask(
   const signal = AbortSignal.timeout(ANSWER_MS);
   const response = await fetch(`http://${endpoint}/store`, { signal });
   const { problems = [], schedules }: Partial<StorePage> = Object(await response.json());
-  return [...problems, ...(schedules?.first.flatMap((one) => pauseNote(one, schedules.at)) ?? [])];
+  const pauses = schedules?.first.flatMap((one) => pauseNote(one, schedules.at)) ?? [];
+  return [...problems, ...pauses, ...openFailuresNote(schedules?.totals)];
 }
