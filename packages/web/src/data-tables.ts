@@ -9,8 +9,6 @@ import type {
   WatcherPage,
 } from "@holdfast/server/internal";
 import { fromBase64, keyLabel, prefixEnd, toBase64, toBytes } from "./bytes.ts";
-import type { JobHistory } from "./job-histories.ts";
-import { jobTable } from "./job-table.ts";
 import { TEST_PREFIX } from "./kv-client.ts";
 import { previewOf } from "./state-lines.ts";
 import type { Cell, Table } from "./table.ts";
@@ -19,20 +17,17 @@ import { counted, formatCount, formatDuration, members, sentence } from "./words
 export type TableName = "locks" | "jobs" | "maps" | "leases" | "watchers" | "machine";
 
 export const NOTHING: Table = { heads: [], rows: [], count: "", note: "" };
-const TOO_OLD: Table = { ...NOTHING, note: "The members run a version that doesn't show this." };
+export const TOO_OLD: Table = {
+  ...NOTHING,
+  note: "The members run a version that doesn't show this.",
+};
 const NO_MACHINE = "The members have no state machine besides the store.";
 const VERBS = { lock: "holds", semaphore: "holds", leader: "leads" } as const;
 
-export function tableOf(
-  name: TableName,
-  data: StorePage,
-  histories?: ReadonlyMap<string, JobHistory>,
-): Table {
+export function tableOf(name: Exclude<TableName, "jobs">, data: StorePage): Table {
   switch (name) {
     case "locks":
       return data.locks ? lockTable(data.locks) : TOO_OLD;
-    case "jobs":
-      return data.schedules ? jobTable(data.schedules, histories) : TOO_OLD;
     case "maps":
       return data.maps ? mapTable(data.maps) : TOO_OLD;
     case "leases":

@@ -75,6 +75,6 @@ export class JobHistories {
 }
 
 /** A stretch of skipped times grows when the next time moves on. */
-function versionOf({ runs, last, skips, nextAt }: Schedule): string {
-  return [runs, last?.endedAt, skips, nextAt].join();
+function versionOf({ runs, last, skips, nextAt, openFailures }: Schedule): string {
+  return [runs, last?.endedAt, skips, nextAt, openFailures].join();
 }

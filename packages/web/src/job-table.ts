@@ -1,9 +1,9 @@
 /** What the table of schedules says. */
 
-import type { SchedulesPage } from "@holdfast/server/internal";
+import type { ScheduleList, SchedulesPage } from "@holdfast/server/internal";
 import { keyLabel, toBytes } from "./bytes.ts";
 import type { JobHistory } from "./job-histories.ts";
-import { isOpenFailure, retryButton, type Schedule } from "./run-bars.ts";
+import { needsRetry, retryButton, type Schedule } from "./run-bars.ts";
 import type { Cell, JobButton, Table, TextCell } from "./table.ts";
 import { counted, formatCount, formatDate, formatDuration } from "./words.ts";
 
@@ -17,14 +17,13 @@ const STUCK =
 
 /** A row for each schedule, and one for its last error. */
 export function jobTable(
-  { first, count, at }: SchedulesPage,
+  page: SchedulesPage | ScheduleList,
   histories: ReadonlyMap<string, JobHistory> = new Map(),
 ): Table {
+  const { first, count, at } = page;
   const isUnattended = first.some(({ state }) => state === "overdue" || state === "interrupted");
   const usual = isUnattended ? UNATTENDED : "";
   const advice = first.some(({ state }) => state === "stuck") ? STUCK : usual;
-  const more =
-    count > first.length ? `${formatCount(count - first.length)} more are not shown. ` : "";
   return {
     heads: [
       ["Schedule", "key"],
@@ -36,16 +35,26 @@ export function jobTable(
     ],
     rows: first.flatMap((schedule) => rowsOf(schedule, histories.get(schedule.name), at)),
     count: counted(count, "schedule", "schedules"),
-    note: count === 0 ? NONE : (more + advice).trim(),
+    note: count === 0 ? NONE : `${missingIn(page)} ${advice}`.trim(),
   };
 }
 
+/** A member before version 0.10 can't search, and shows only 100 schedules. */
+function missingIn(page: SchedulesPage | ScheduleList): string {
+  if ("matches" in page) return page.matches === 0 ? "No schedule matches." : "";
+  const more = page.count - page.first.length;
+  return more > 0 ? `${formatCount(more)} more are not shown.` : "";
+}
+
 function rowsOf(schedule: Schedule, history: JobHistory | undefined, now: number): Table["rows"] {
-  const { name, last, error } = schedule;
+  const { name, last, error, openFailures = 0 } = schedule;
   const stop = last?.stoppedBy === "cancel" ? "canceled, " : "cut short, ";
   const failure = last?.hasFailed ? "failed, " : "";
   const row: readonly Cell[] = [
-    { label: keyLabel(toBytes(name)) },
+    {
+      label: keyLabel(toBytes(name)),
+      ...(openFailures > 0 && { alarm: counted(openFailures, "open failure", "open failures") }),
+    },
     { job: name, bars: history?.bars ?? [] },
     stateOf(schedule, now),
     last === null
@@ -65,7 +74,7 @@ function rowsOf(schedule: Schedule, history: JobHistory | undefined, now: number
 function buttonsOf(schedule: Schedule, history: JobHistory | undefined): readonly JobButton[] {
   const { run, last, pausedAt } = schedule;
   const lastFailure = last?.hasFailed ? last : undefined;
-  const failure = history === undefined ? lastFailure : history.runs.find(isOpenFailure);
+  const failure = history === undefined ? lastFailure : history.runs.find(needsRetry);
   return [
     { action: "run", label: "Run now" },
     retryButton(schedule, failure?.dueAt),
@@ -108,9 +117,12 @@ function stateOf(schedule: Schedule, now: number): TextCell {
   }
 }
 
-function nextOf({ nextAt, overdueMs, pausedAt }: Schedule, now: number): Cell {
-  if (pausedAt !== undefined)
-    return { text: "paused", detail: `for ${formatDuration(now - pausedAt)}`, isMarked: true };
+function nextOf({ nextAt, overdueMs, pausedAt, run }: Schedule, now: number): Cell {
+  if (pausedAt !== undefined) {
+    const goesOn = run === null ? "" : "; the attempts of its run go on, unless you cancel it";
+    const detail = `for ${formatDuration(now - pausedAt)}${goesOn}`;
+    return { text: "paused", detail, isMarked: true };
+  }
   if (nextAt === null) return "none";
   const detail = formatDate(nextAt);
   if (nextAt > now) return { text: `in ${formatDuration(nextAt - now)}`, detail };

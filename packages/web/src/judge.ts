@@ -3,9 +3,10 @@
  * claims only what the servers and the test report.
  */
 
-import type { ClusterEvent, WorkProblem } from "@holdfast/server/internal";
+import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server/internal";
 import type { Cluster, KnownServer } from "./cluster.ts";
 import { judgeStopped } from "./judge-stopped.ts";
+import { judgeWork, withOpenFailures } from "./judge-work.ts";
 import type { Step, Verdict } from "./verdict.ts";
 import {
   capitalized,
@@ -25,6 +26,7 @@ export interface Evidence {
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
   readonly problems?: readonly WorkProblem[];
+  readonly totals?: ScheduleTotals | undefined;
   /** Time without a view, while the page has lost its connection. */
   readonly silentMs?: number;
 }
@@ -35,11 +37,8 @@ const TAKEOVER_MS = 10_000;
 const START_MS = 10_000;
 const ANNOUNCEMENT_MS = 600;
 const LOST_KEYS_SHOWN = 3;
-/** A longer name would wrap the headline. */
-const NAME_MAX = 24;
-const OTHERS_MAX = 2;
 
-export function judge({ cluster, events, problems = [], silentMs }: Evidence): Verdict {
+export function judge({ cluster, events, problems = [], totals, silentMs }: Evidence): Verdict {
   if (silentMs !== undefined) return judgeSilence(cluster, silentMs);
   if (cluster === undefined) return { headline: "Asking the members", reason: "" };
   if (cluster.test !== null && cluster.test.lost > 0) return judgeLoss(cluster.test);
@@ -55,8 +54,10 @@ export function judge({ cluster, events, problems = [], silentMs }: Evidence): V
   const late = cluster.servers.find((one) => one.fault === undefined && isCatchingUp(one));
   if (gone.length > 0) return judgeGone(cluster, gone, late, takeoverOf(cluster, gone, events));
   if (late !== undefined) return judgeLate(cluster, late);
-  const warning = judgeWarnings(cluster) ?? judgeWork(problems);
-  return warning ?? judgeConditions(cluster) ?? judgeHealthy(cluster, leader);
+  const warning = judgeWarnings(cluster) ?? judgeWork(problems, totals);
+  return (
+    warning ?? judgeConditions(cluster) ?? withOpenFailures(judgeHealthy(cluster, leader), totals)
+  );
 }
 
 function judgeSilence(cluster: Cluster | undefined, silentMs: number): Verdict {
@@ -219,23 +220,6 @@ function judgeConditions({ servers }: Cluster): Verdict | undefined {
     }
   }
   return undefined;
-}
-
-/** The members are well, but a job or a lock has a problem. */
-function judgeWork([first, ...others]: readonly WorkProblem[]): Verdict | undefined {
-  if (first === undefined) return undefined;
-  const summary = ({ kind, name, state }: WorkProblem): string =>
-    `The ${kind} ${name.length > NAME_MAX ? `${name.slice(0, NAME_MAX)}…` : name} is ${state}.`;
-  // Many failing jobs must not hide a blocked lock, so each state is named before any comes twice.
-  const seen = new Set([first.state]);
-  const unlike = others.filter(({ state }) => !seen.has(state) && seen.add(state));
-  const named = [...new Set([...unlike, ...others])].slice(0, OTHERS_MAX);
-  const rest = others.length - named.length;
-  const more = rest > 0 ? ` At least ${counted(rest, "more has", "more have")} a problem.` : "";
-  return {
-    headline: [first, ...named].map(summary).join(" "),
-    reason: first.text.replaceAll("`", "") + more,
-  };
 }
 
 function judgeHealthy(cluster: Cluster, leader: KnownServer): Verdict {

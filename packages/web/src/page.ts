@@ -4,7 +4,7 @@ import { readStyles } from "./canvas.ts";
 import { chartElements, drawCharts, secondAt } from "./charts.ts";
 import { observe } from "./cluster.ts";
 import { showData } from "./data-section.ts";
-import { byId, setText } from "./dom.ts";
+import { byId, setText, setVariable } from "./dom.ts";
 import { showEvents } from "./events-view.ts";
 import { Glides } from "./glide.ts";
 import { judge } from "./judge.ts";
@@ -41,9 +41,9 @@ let span: number | undefined;
 let verdict: Verdict = judge(state);
 
 function show(): void {
-  const { cluster, events, problems, isSilent, heardAt } = state;
+  const { cluster, events, problems, totals, isSilent, heardAt } = state;
   const silentMs = performance.now() - heardAt;
-  verdict = judge({ cluster, events, problems, ...(isSilent && { silentMs }) });
+  verdict = judge({ cluster, events, problems, totals, ...(isSilent && { silentMs }) });
   const { classList } = document.body;
   classList.toggle("loading", cluster === undefined);
   classList.toggle("production", cluster?.hasControls === false);
@@ -164,6 +164,8 @@ followWork(
   (store) => {
     // A lost lease is in the past, and the headline says how the cluster is now.
     state.problems = store?.problems?.filter((one) => one.state !== "lost") ?? [];
+    state.totals = store?.schedules?.totals;
+    if (store?.schedules) setVariable(document.body, "--jobs", String(store.schedules.count));
     showLosses(store?.problems ?? []);
     if (store !== undefined) begin(firstTab(store));
     document.body.classList.remove("asking");

@@ -21,7 +21,7 @@ export function barsOf(runs: readonly PastRun[]): readonly Bar[] {
     const ms = msOf(run);
     const facts = [run.outcome, remarkOn(run), ms === undefined ? "" : tookText(ms)];
     return {
-      kind: run.succeededAt === undefined ? run.outcome : "made-up",
+      kind: run.outcome !== "failed" || needsRetry(run) ? run.outcome : "made-up",
       // A failed run includes the waits between its attempts, and would flatten all other bars.
       height: Math.sqrt((ms ?? 0) / longestMs),
       isOld: nth >= NEWEST_ROWS,
@@ -35,13 +35,16 @@ export function barsOf(runs: readonly PastRun[]): readonly Bar[] {
 export function runTable(schedule: Schedule, runs: readonly PastRun[]): Table {
   const rows = runs.flatMap((run): Table["rows"] => {
     const isNewest = runs.find(({ dueAt }) => dueAt === run.dueAt) === run;
-    const canRetry = isNewest && isOpenFailure(run);
+    const canRetry = isNewest && run.outcome === "failed" && run.succeededAt === undefined;
     const buttons = canRetry ? [retryButton(schedule, run.dueAt)] : [];
     const row = [...factsOf(run), { job: schedule.name, buttons }];
     if (run.error === null) return [row];
     const detail = run.outcome === "ok" ? `An earlier attempt failed: ${run.error}` : run.error;
     return [row, [{ text: "", detail }]];
   });
+  const dropped = runs.at(-1)?.droppedFailures ?? 0;
+  const gap = `Older rows were dropped, with ${counted(dropped, "failure", "failures")} among them.`;
+  const usual = dropped > 0 ? gap : "";
   return {
     heads: [
       ["Due", "fact"],
@@ -52,12 +55,13 @@ export function runTable(schedule: Schedule, runs: readonly PastRun[]): Table {
     ],
     rows,
     count: "",
-    note: runs.length === 0 ? "No run has ended yet." : "",
+    note: runs.length === 0 ? "No run has ended yet." : usual,
   };
 }
 
-export function isOpenFailure({ outcome, succeededAt }: PastRun): boolean {
-  return outcome === "failed" && succeededAt === undefined;
+/** Whether a run has failed, and has neither succeeded later nor been dismissed. */
+export function needsRetry({ outcome, succeededAt, dismissedAt }: PastRun): boolean {
+  return outcome === "failed" && succeededAt === undefined && dismissedAt === undefined;
 }
 
 /** It names its time, so a second click can't repeat an older failure than the user has meant. */
@@ -74,18 +78,20 @@ function factsOf(run: PastRun): readonly Cell[] {
   const began = beganAt === null ? "" : `from ${formatDate(beganAt)}`;
   return [
     formatDate(dueAt),
-    { text: outcome, detail: remarkOn(run), isTrouble: isOpenFailure(run) },
+    { text: outcome, detail: remarkOn(run), isTrouble: needsRetry(run) },
     { text: ms === undefined ? "" : tookText(ms), detail: began },
     { text: holder ?? "", detail: attempts > 0 ? counted(attempts, "attempt", "attempts") : "" },
   ];
 }
 
-function remarkOn({ dueAt, lastDueAt = dueAt, isRetry, stoppedBy, succeededAt }: PastRun): string {
+function remarkOn(run: PastRun): string {
+  const { dueAt, lastDueAt = dueAt, isRetry, stoppedBy, succeededAt, dismissedAt } = run;
   const remarks = [
     lastDueAt !== dueAt && `through ${formatDate(lastDueAt)}`,
     isRetry && "retry",
     stoppedBy && STOPS[stoppedBy],
     succeededAt !== undefined && "succeeded later",
+    dismissedAt !== undefined && "dismissed",
   ];
   return remarks.filter(Boolean).join(", ");
 }

@@ -1,6 +1,6 @@
 /** Everything that the page knows about the cluster, in one place. Only `page.ts` changes it. */
 
-import type { ClusterEvent, WorkProblem } from "@holdfast/server/internal";
+import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server/internal";
 import type { Cluster } from "./cluster.ts";
 
 export interface PageState {
@@ -9,6 +9,8 @@ export interface PageState {
   /** Newest first. */
   events: readonly ClusterEvent[];
   problems: readonly WorkProblem[];
+  /** Undefined until a member has counted its schedules. */
+  totals: ScheduleTotals | undefined;
   /** When the latest view arrived, by `performance.now()`. */
   heardAt: number;
   /** No view has arrived for a while. */
@@ -26,6 +28,7 @@ export function initialState(): PageState {
     cluster: undefined,
     events: [],
     problems: [],
+    totals: undefined,
     heardAt: performance.now(),
     isSilent: false,
     pointedEntry: undefined,

@@ -71,11 +71,12 @@ function cellOf(cell: Cell): HTMLElement {
     const text = make("div", { class: cell.isTrouble ? "alarm" : usual }, cell.text);
     return make("td", {}, text, make("div", { class: "small soft" }, cell.detail));
   }
-  const { label, note: more = "", key = "", prefix = "" } = cell;
+  const { label, note: more = "", alarm, key = "", prefix = "" } = cell;
   const target = { "data-key": key, "data-prefix": prefix };
   const name =
     key === "" && prefix === ""
       ? make("span", { title: label }, label)
       : make("button", { type: "button", title: label, ...target }, label);
-  return make("td", { class: "key" }, name, make("span", { class: "soft" }, more));
+  const below = alarm === undefined ? [] : [make("div", { class: "small alarm" }, alarm)];
+  return make("td", { class: "key" }, name, make("span", { class: "soft" }, more), ...below);
 }

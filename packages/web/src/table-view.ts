@@ -1,11 +1,18 @@
 /** Shows one of the tables of `data-tables.ts`, and with that of the machine also its state. */
 
-import type { MachineState, StorePage } from "@holdfast/server/internal";
-import { hasMachine, NOTHING, type TableName, tableOf } from "./data-tables.ts";
+import type {
+  MachineState,
+  ScheduleList,
+  SchedulesPage,
+  StorePage,
+} from "@holdfast/server/internal";
+import { hasMachine, NOTHING, type TableName, TOO_OLD, tableOf } from "./data-tables.ts";
 import { byId, setAttribute, setText } from "./dom.ts";
 import { HistoryDialog } from "./history-dialog.ts";
 import { actOnJob } from "./job-actions.ts";
 import { JobHistories } from "./job-histories.ts";
+import { jobTable } from "./job-table.ts";
+import { JobTools } from "./job-tools.ts";
 import { MachineView } from "./machine-view.ts";
 import { fetchJson } from "./requests.ts";
 import type { JobButton, Table } from "./table.ts";
@@ -22,9 +29,10 @@ export class TableView {
   readonly #machine = new MachineView();
   readonly #histories = new JobHistories();
   readonly #dialog = new HistoryDialog((event, said) => void this.#act(event, said));
+  readonly #tools = new JobTools(() => void this.refresh().then(() => panel.scrollTo(0, 0)));
   #name: TableName | undefined;
-  /** What the open table was made from. */
-  #data: StorePage | undefined;
+  /** What the table of schedules was made from, while it is open. */
+  #schedules: SchedulesPage | undefined;
   /** Number of the latest request. Answers to earlier ones are dropped. */
   #asked = 0;
 
@@ -44,7 +52,8 @@ export class TableView {
   async open(name: TableName | undefined): Promise<void> {
     if (name === this.#name) return;
     this.#name = name;
-    this.#data = undefined;
+    this.#schedules = undefined;
+    this.#tools.setOpen(name === "jobs");
     panel.hidden = name === undefined;
     panel.classList.toggle("jobs", name === "jobs");
     show(NOTHING);
@@ -59,26 +68,40 @@ export class TableView {
     const asked = ++this.#asked;
     const name = this.#name;
     if (name === undefined) return;
+    if (name === "jobs") return await this.#refreshJobs(asked);
     const data = await fetchJson<StorePage>("/live/store");
     const showsState = name === "machine" && typeof data === "object" && hasMachine(data);
     const machine = showsState ? await fetchJson<MachineState>("/live/machine") : undefined;
     if (asked !== this.#asked) return;
     this.#machine.show(machine);
     if (typeof data === "string") return setText(note, data);
-    this.#data = data;
-    this.#show();
-    if (name === "jobs") void this.#loadHistories();
+    show(tableOf(name, data));
   }
 
-  #show(): void {
-    if (this.#name === undefined || this.#data === undefined) return;
-    show(tableOf(this.#name, this.#data, this.#histories.all));
-    this.#dialog.show(this.#data.schedules?.first ?? [], this.#histories);
+  async #refreshJobs(asked: number): Promise<void> {
+    const init = { method: "POST", body: JSON.stringify(this.#tools.query) };
+    const list = await fetchJson<ScheduleList>("/schedules", init);
+    // A member before version 0.10 has no such request, but its store has up to 100 schedules.
+    const data =
+      typeof list === "string" ? await fetchJson<StorePage>("/live/store") : { schedules: list };
+    if (asked !== this.#asked) return;
+    if (typeof data === "string") return setText(note, data);
+    this.#tools.show(typeof list === "string" ? undefined : list);
+    this.#schedules = data.schedules;
+    if (data.schedules === undefined) return show(TOO_OLD);
+    this.#showJobs();
+    void this.#loadHistories();
+  }
+
+  #showJobs(): void {
+    if (this.#schedules === undefined) return;
+    show(jobTable(this.#schedules, this.#histories.all));
+    this.#dialog.show(this.#schedules.first, this.#histories);
   }
 
   async #loadHistories(): Promise<void> {
-    const schedules = this.#data?.schedules?.first ?? [];
-    if (await this.#histories.update(schedules, jobsInSight(), this.#dialog.name)) this.#show();
+    const schedules = this.#schedules?.first ?? [];
+    if (await this.#histories.update(schedules, jobsInSight(), this.#dialog.name)) this.#showJobs();
   }
 
   /** Handles a click that may be on a button of a schedule. `said` gets the outcome. */
@@ -88,7 +111,7 @@ export class TableView {
     if (name === undefined || event.detail > 1) return;
     if (action === "history") {
       this.#dialog.open(name);
-      this.#show();
+      this.#showJobs();
     } else {
       const request = { name, dueAt: dueAt === undefined ? undefined : Number(dueAt) };
       setText(said, await actOnJob(action as JobButton["action"], request));

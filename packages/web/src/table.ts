@@ -25,6 +25,8 @@ export interface KeyCell {
   readonly label: string;
   /** Follows the label. */
   readonly note?: string;
+  /** In small type and the alarm color, below the label. */
+  readonly alarm?: string;
   /** A click opens this key, which is in base64. */
   readonly key?: string;
   /** A click lists the keys that begin with this text. */
@@ -53,7 +55,7 @@ export interface StripCell {
 }
 
 export interface Bar {
-  /** `made-up` is a failure whose time has succeeded in a later run. */
+  /** `made-up` is a failure whose time has succeeded in a later run, or that was dismissed. */
   readonly kind: "ok" | "failed" | "made-up" | "skipped";
   /** From 0 to 1. */
   readonly height: number;

@@ -136,8 +136,14 @@ export class FakePageServer {
       return;
     }
     if (area === "jobs") return this.#job(name, JSON.parse(body), response);
-    // As a member of version 0.3 does.
-    if (area === "keys") {
+    const { schedules } = this.store.application;
+    if (area === "schedules" && schedules !== undefined && this.store.runs !== undefined) {
+      const sums = { offset: 0, matches: schedules.count, attentionCount: 1, openFailures: 0 };
+      response.end(JSON.stringify({ ...schedules, ...sums }));
+      return;
+    }
+    // As an older member does.
+    if (area === "keys" || area === "schedules") {
       response.writeHead(404).end(JSON.stringify({ message: "no such path" }));
       return;
     }
