@@ -80,7 +80,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-pause-stays",
     "The pause between attempts doesn't grow",
-    ["schedules/attempts", "INFINITY, failures + 1", "INFINITY, 1"],
+    ["schedules/attempts", "INFINITY, run.failures + 1", "INFINITY, 1"],
     RETRIES,
   ),
   bug(
@@ -281,6 +281,26 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "The retry of an older time becomes the last run",
     ["schedules/attempts", "last: isOlder ?", "last: false ?"],
     "retry: an older time",
+  ),
+  historyBug(
+    "dismiss-forgets-rows",
+    "A dismissal marks only the last run in the record, and none of the rows",
+    ["schedules/dismiss", "putsOf(before, dueTimes, dismissedAt)", "[]"],
+    "dismiss: ",
+  ),
+  historyBug(
+    "dismiss-closes-other-times",
+    "The dismissal of one time marks all open failures of the schedule",
+    ["schedules/dismiss", "dueTimes.includes(dueAt)", "true"],
+    "dismiss: ",
+  ),
+  historyBug(
+    "canceled-run-stays-open",
+    "A run that an operator has canceled counts as an open failure",
+    ["schedules/history", ' && run.stoppedBy !== "cancel"', ""],
+    "open failures: ",
+    "dismiss: ",
+    "retry: ",
   ),
   historyBug(
     "pause-is-ignored-in-a-turn",

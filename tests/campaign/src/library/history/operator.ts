@@ -1,12 +1,15 @@
 /** The operator of the recipe `history`, who checks what each of its calls does to the job. */
 
 import { Refused, type Schedules } from "@holdfast/cluster";
+import { findBacklog, retryAll } from "@holdfast/cluster/internal";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Call, Job } from "./job.ts";
+import { OpenFailures } from "./open-failures.ts";
 import { mayBeExtra, type SeenHistory } from "./seen-history.ts";
 
 const ONLY_FAILED = "retry: takes only a failed time";
+const EACH_ONCE = "retry: all open failures run, each once";
 const NO_RUN = "pause: no due time runs";
 const AT_RESUME = "pause: missed decides at resume";
 
@@ -20,6 +23,7 @@ export class Operator {
   readonly #schedule: Schedule;
   readonly #job: Job;
   readonly #seen: SeenHistory;
+  readonly #open: OpenFailures;
   readonly #pauses: Pause[] = [];
   /** How often each time may be retried. */
   readonly #granted = new Map<number, number>();
@@ -28,6 +32,7 @@ export class Operator {
     this.#schedule = schedule;
     this.#job = job;
     this.#seen = seen;
+    this.#open = new OpenFailures(schedule, job, seen);
     job.onCall = (call) => this.#checkCall(call);
   }
 
@@ -43,7 +48,10 @@ export class Operator {
     if (percent <= 15) await this.#pause();
     else if (percent <= 25) await this.#schedules.run(name, PATIENT);
     else if (percent <= 35) await this.#cancel();
+    else if (percent <= 55) await this.#open.dismiss();
+    else if (percent <= 65) await this.#retryAll();
     else await this.#retry();
+    await this.#open.check();
   }
 
   /** Pauses for good, and waits until the history has all that was asked for. */
@@ -53,7 +61,7 @@ export class Operator {
     const isIdle = async (): Promise<boolean> =>
       ["ok", "failed"].includes((await this.#schedule.status())?.state ?? "");
     await cluster.until("pause: the current run finishes", isIdle);
-    await this.#seen.read();
+    await this.#open.dismiss();
     for (const [dueAt, count] of this.#granted) {
       const retries = this.#seen.runsFor(dueAt).filter(({ isRetry }) => isRetry);
       cluster.expect("retry: asking twice queues one run", retries.length <= count, retries);
@@ -104,6 +112,40 @@ export class Operator {
     if (isFailed) cluster.expect(ONLY_FAILED, isAccepted || !isShown, { row, answers });
     else if (before.length > 0) cluster.expect(ONLY_FAILED, !answers.includes(dueAt), { row });
     if (isFailed && answers.includes(dueAt)) await this.#awaitRetry(dueAt, before.length);
+  }
+
+  /** Does what `holdfast jobs retry --all` does. `#checkCall` sees any other time that runs. */
+  async #retryAll(): Promise<void> {
+    const { cluster, operator } = this.#schedule;
+    if (operator.client === undefined) throw new Error("The operator isn't a client");
+    const platform = { ...operator.platform, store: operator.client.store };
+    await this.#open.check();
+    const known = this.#seen.openFailures();
+    if (known.length === 0) return;
+    const { failures, ...rest } = await findBacklog(platform.store, {}, PATIENT);
+    await this.#seen.read();
+    const open = this.#seen.openFailures().map(({ dueAt }) => dueAt);
+    const found = failures.map(({ dueAt }) => dueAt);
+    const missed = known.filter(({ dueAt }) => open.includes(dueAt) && !found.includes(dueAt));
+    cluster.equal(EACH_ONCE, missed, []);
+    const runsBefore = found.map((dueAt) => this.#seen.runsFor(dueAt).length);
+    const granted = found.filter((dueAt) => open.includes(dueAt));
+    for (const dueAt of granted) this.#granted.set(dueAt, (this.#granted.get(dueAt) ?? 0) + 1);
+    let left = 0;
+    for await (const progress of retryAll(platform, { failures, ...rest }, PATIENT))
+      left = progress.skipped + progress.closed;
+    // It doesn't wait for a retry whose process is down.
+    const isOver = async (): Promise<boolean> => {
+      const { run, retries } = (await this.#schedule.status()) ?? {};
+      return retries === undefined && !found.includes(run?.dueAt ?? Number.NaN);
+    };
+    await cluster.until(EACH_ONCE, isOver);
+    await this.#seen.read();
+    const added = found.map(
+      (dueAt, at) => this.#seen.runsFor(dueAt).length - (runsBefore[at] ?? 0),
+    );
+    const unrun = added.filter((count) => count === 0).length;
+    cluster.expect(EACH_ONCE, Math.max(...added) <= 1 && unrun <= left, { found, added, left });
   }
 
   async #awaitRetry(dueAt: number, runsBefore: number): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * A run of the recipe `history`: a schedule whose task fails and overruns, while workers and
- * members crash, pause and are cut off. An operator reads its history, retries runs and pauses it.
+ * members crash, pause and are cut off. An operator reads its history, pauses it, and retries or
+ * dismisses its failures.
  */
 
 import { PATIENT, type Setting } from "../checks/checker.ts";

@@ -8,12 +8,16 @@ import type { Job } from "./job.ts";
 
 const TELLS = "history: tells what the task did";
 const COMPLETE = "history: has each due time once";
+/** A schedule has this many slots for failures. */
+const FAILURES_MAX = 40;
 
 export class SeenHistory {
   /** Oldest first. Stretches are here as they were last seen, since the newest may still change. */
   rows: PastRun[] = [];
   /** The last answer. */
   newest: readonly PastRun[] = [];
+  /** The `keyOf` each failure that the operator has dismissed. */
+  readonly dismissed: Set<string> = new Set();
   readonly #schedule: Schedule;
   readonly #job: Job;
   #reading: Promise<unknown> = Promise.resolve();
@@ -41,6 +45,16 @@ export class SeenHistory {
     return this.rows.filter((row) => row.dueAt === dueAt && row.outcome !== "skipped");
   }
 
+  /** Whether a row is the newest of its time, and a failure that wasn't canceled or dismissed. */
+  isOpen(row: PastRun): boolean {
+    return this.#needsRetry(row) && row.stoppedBy !== "cancel";
+  }
+
+  /** The open failures that must still be stored, oldest first. */
+  openFailures(): PastRun[] {
+    return this.#storedFailures().filter((row) => this.isOpen(row));
+  }
+
   /** Call it when no run is in progress, after a last `read`. */
   checkWhole(): void {
     const { cluster } = this.#schedule;
@@ -63,16 +77,27 @@ export class SeenHistory {
     if (missed === "all") cluster.equal("pause: missed decides at resume", skipped, []);
 
     const newestFirst = this.rows.toReversed();
-    const failures = newestFirst.slice(30).filter(({ outcome }) => outcome === "failed");
+    const stored = this.#storedFailures();
+    const failures = newestFirst.slice(30).filter((row) => stored.includes(row));
     // Those that can still be retried are preferred, and the sort keeps the order otherwise.
-    const rank = (row: PastRun): number => Number(this.runsFor(row.dueAt).at(-1) !== row);
+    const rank = (row: PastRun): number => Number(!this.#needsRetry(row));
     const ten = failures.toSorted((one, other) => rank(one) - rank(other)).slice(0, 10);
-    const kept = [...newestFirst.slice(0, 30), ...failures.filter((row) => ten.includes(row))];
+    const older = failures.filter((row) => ten.includes(row) || this.isOpen(row));
+    const kept = [...newestFirst.slice(0, 30), ...older];
     cluster.equal(
-      "history: keeps 30 rows and 10 failures",
+      "history: keeps 30 rows, 10 failures and all open ones",
       this.newest.map(keyOf),
       kept.map(keyOf),
     );
+  }
+
+  #storedFailures(): PastRun[] {
+    return this.rows.filter(({ outcome }) => outcome === "failed").slice(-FAILURES_MAX);
+  }
+
+  #needsRetry(row: PastRun): boolean {
+    const isNewest = this.runsFor(row.dueAt).at(-1) === row;
+    return row.outcome === "failed" && isNewest && !this.dismissed.has(keyOf(row));
   }
 
   #take(newest: readonly PastRun[]): void {
@@ -130,6 +155,6 @@ export function mayBeExtra({ dueAt, beganAt }: PastRun): boolean {
   return beganAt !== null && beganAt <= dueAt;
 }
 
-function keyOf({ dueAt, outcome, endedAt }: PastRun): string {
+export function keyOf({ dueAt, outcome, endedAt }: PastRun): string {
   return `${dueAt} ${outcome} ${endedAt}`;
 }
