@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PACK_SIZES } from "@holdfast/kv/internal";
 import { packSizesFor } from "../src/state/packing.ts";
-import { bytes, KEYS, problemsOf, valueAt, withCached } from "./cache-scene.ts";
+import { bytes, KEYS, problemsOf, swap, valueAt, withCached } from "./cache-scene.ts";
 
 const UNREADABLE = { name: "NotDone", reason: "unreadable" };
 /** Together they exceed what a member reads ahead for a write. */
@@ -44,6 +44,29 @@ test("cache-5 a large response is given up for a lost value, also if the rest of
 
     for (const { failures } of all.running.values()) assert.deepEqual(failures, []);
     assert.equal((await cluster.kv.get("key/12"))?.value, "");
+  }));
+
+test("cache-9 a value no longer counts as lost once the leader's snapshot has brought it back", () =>
+  withCached([1, 2, 3], async (all, { clock, network }) => {
+    const away = (all.at(1).replica.status().leader % 3) + 1;
+    const others = [1, 2, 3].filter((id) => id !== away);
+    const member = all.at(away);
+    all.damage(away, "key/12");
+    all.isCutOff = true;
+    await assert.rejects(member.cluster.kv.get("key/12"), UNREADABLE);
+    assert.match(problemsOf(member), /can't read the value of "key\/12"/);
+    network.isolate(away);
+    for (let nth = 0; nth < 3; nth++) {
+      await all.at(others[0] ?? 0).cluster.kv.put("small", String(nth));
+      await clock.sleep(2000);
+      for (const id of others) await all.at(id).replica.snapshot();
+    }
+
+    network.heal();
+    await clock.sleep(5000);
+
+    assert.equal(problemsOf(member), "");
+    assert.equal((await swap(member, "key/12")).kind, "txn");
   }));
 
 test("a delete around a lock reads none of the other values", () =>

@@ -131,6 +131,14 @@ export class ValueCache {
     return this.source.keep(file);
   }
 
+  /**
+   * Whether the pack is known as damaged or missing. A value in `lost` counts as lost only while it
+   * is in such a pack, because a snapshot from the leader brings it back without any read.
+   */
+  isDamaged(file: PackFile): boolean {
+    return this.source?.has(file) === false;
+  }
+
   /** Whether these may be the bytes at the address. If not, they certainly aren't. */
   matches(bytes: Uint8Array, { length, crc }: Address): boolean {
     return bytes.length === length && this.#crc32(bytes) === crc;
@@ -154,7 +162,7 @@ export class ValueCache {
     const unread = values.filter((value) => !this.#fill(value, this.#ahead.get(idOf(value))));
     if (purpose === "command") return await this.#readAll(unread, purpose);
     // Later writes wait meanwhile, so it is left to checkpoints and reads to ask for these again.
-    const lost = unread.filter((value) => this.lost.has(idOf(value)));
+    const lost = unread.filter((value) => this.lost.has(idOf(value)) && this.isDamaged(value.file));
     const missing = lost.length > 0 ? lost : await this.#readAll(unread, "command", waiter);
     if (missing.length === 0) for (const value of values) this.#keepAhead(value);
     return missing;
@@ -253,8 +261,7 @@ export class ValueCache {
     for (const { key, revision, length, file } of missing) {
       const name = { key, revision, length };
       // A read of a sound pack may fail for a moment, for example without a free descriptor.
-      if (this.lost.size < LOST_MAX && this.source?.has(file) === false)
-        this.lost.set(idOf(name), name);
+      if (this.lost.size < LOST_MAX && this.isDamaged(file)) this.lost.set(idOf(name), name);
     }
     return [...missing];
   }

@@ -225,7 +225,8 @@ export class StoreReads {
     if (lost === undefined || lost.size === 0) return NO_VALUES;
     return [...lost].flatMap(([id, name]) => {
       const version = this.#find(name);
-      if (version !== NONE && keys.versions.isOnDisk(version)) {
+      const isOnDisk = version !== NONE && keys.versions.isOnDisk(version);
+      if (isOnDisk && keys.cache?.isDamaged(keys.versions.address(version).file) === true) {
         return { ...name, replacedAt: replacementOf(keys, version) };
       }
       lost.delete(id);
