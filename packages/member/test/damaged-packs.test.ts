@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { type At, machine } from "@holdfast/cluster";
 import { decodeCall } from "@holdfast/cluster/internal";
+import { streamOf } from "@holdfast/kv/internal";
 import {
   type ExaminedStore,
   examineStore,
@@ -21,7 +22,10 @@ import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const counter = machine({
   state: () => ({ total: 0 }),
-  commands: { add: (state, amount: number) => (state.total += amount) },
+  commands: {
+    add: (state, amount: number) => (state.total += amount),
+    stamp: (state, _input: undefined, at: At) => (state.total = at.index),
+  },
   queries: { total: (state) => state.total },
 });
 
@@ -102,7 +106,7 @@ async function recover(disks: readonly SimDisk[], repairsBits = false) {
 }
 
 /** Starts the first member of the new cluster. */
-async function begin(stage: MemberScene, salvaged: Salvaged<unknown> | undefined) {
+async function begin(stage: MemberScene, salvaged: Pick<Salvaged<unknown>, "state"> | undefined) {
   assert.ok(salvaged !== undefined);
   const random = new Random(1);
   const disk = new SimDisk({ random: () => 0 });
@@ -233,6 +237,46 @@ test("recovery-10 a lost value costs its key, and the machine's commands do what
     await assertHas(await begin(stage, salvaged), KEYS.toSpliced(5, 2), 1014);
     await stage.crash(1);
     await assertHas(await begin(stage, await recover([disk], true)), KEYS.toSpliced(6, 1), 1014);
+  }));
+
+test("recovery-10 commands keep the `at.index` that they had in a restored cluster", () =>
+  withMembers(async (stage) => {
+    const { port } = await filled(stage);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of port.replica.backup()) chunks.push(chunk.slice());
+    const image = Buffer.concat(chunks);
+    const { meta, end } = readImage("backup", image, undefined);
+    await crashAll(stage);
+    const state = { snapshot: { meta, chunks: streamOf([image.subarray(end)]) }, entries: [] };
+    const { cluster } = await begin(stage, { state });
+    const stamp = await cluster.do.stamp();
+    await stage.crash(1);
+    const disk = diskOf(stage, 1);
+    flip(disk, "<key/5>", ".snap");
+
+    const salvaged = await recover([disk]);
+
+    assert.deepEqual(salvaged?.loss?.doubtful, []);
+    await assertHas(await begin(stage, salvaged), KEYS.toSpliced(5, 1), stamp);
+    await stage.crash(1);
+    await assertHas(await begin(stage, await recover([disk], true)), KEYS, stamp);
+  }));
+
+test("recovery-10 commands count as doubtful if a recovery amid the log has raised their `at.index`", () =>
+  withMembers(async (stage) => {
+    await (await filled(stage)).cluster.do.add(1);
+    await crashAll(stage);
+    flip(diskOf(stage, 1), "<key/5>");
+    const first = await recover([1, 2].map((id) => diskOf(stage, id)));
+    const { cluster, parts } = await begin(stage, first);
+    await cluster.do.stamp();
+    const { calledAt } = parts.agreement.record;
+    await stage.crash(1);
+    flip(diskOf(stage, 1), "<key/6>", ".snap");
+
+    const salvaged = await recover([diskOf(stage, 1)]);
+
+    assert.deepEqual(salvaged?.loss?.doubtful, [calledAt]);
   }));
 
 test("recovery-9 a bit that has flipped in the own file of the only checkpoint is repaired on request", () =>

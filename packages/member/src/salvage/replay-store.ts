@@ -4,17 +4,24 @@
  * The code of the application's machine isn't at hand, so the new cluster still has to apply the
  * commands for it. They stay in the log, and those for the store become no-ops. The only thing that
  * the machine asks the store is whether a lease is held, and the entries get that answer built in.
+ *
+ * The `skip` entry of an earlier restore becomes a no-op too, as the store must not skip twice. It
+ * has also raised `at.index`, so the ledger in the snapshot gets that change if no entry precedes
+ * it. Otherwise the commands after it get another `at.index` than they had, and count as doubtful.
  */
 
+import { decodeChunks, encodeChunks } from "@holdfast/cluster";
 import { decodeCall, encodeCall, type Holder } from "@holdfast/cluster/internal";
 import type { Command, StoreMachine } from "@holdfast/kv";
 import { decodeCommand, type IncompleteStore, OWNER, streamOf } from "@holdfast/kv/internal";
 import type { Entry, Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
+import type { Moment } from "@holdfast/replica";
 import {
   applySkip,
   decodeServiceCommand,
   joinCommand,
+  type SavedState,
   Sessions,
   splitCommand,
 } from "@holdfast/replica/internal";
@@ -24,29 +31,46 @@ import type { SavedMember } from "./saved-member.ts";
 
 /** No key has this as the revision of its creation. */
 const NO_TOKEN = -1;
+/** The version of the ledger's snapshots from which on they have an offset for `at.index`. */
+const OFFSET_VERSION = 2;
+
+interface Skip {
+  readonly index: Index;
+  readonly raise: (counter: number) => number;
+}
+
+/** The first fields of the ledger in a snapshot. `offset` is what `at.index` is above the index. */
+type SavedLedger = [agreed: unknown, timers: unknown, offset?: number];
 
 export interface Replayed {
   /** In place of the original ones. */
   readonly entries: readonly Entry[];
+  /** In place of those in the snapshot. */
+  readonly states: readonly SavedState[];
   /** The entries that may have had another effect in the old cluster. */
   readonly doubtful: readonly Index[];
 }
 
 export async function replayStore(
   store: IncompleteStore,
-  saved: Pick<SavedMember, "meta" | "sessions">,
+  saved: Pick<SavedMember, "meta" | "sessions" | "states">,
   entries: AsyncIterable<Entry>,
 ): Promise<Replayed> {
   const { machine } = store;
   // A command that is in the log twice is applied once. What is left needs no sessions any more.
   const sessions = new Sessions<undefined>(undefined);
   await sessions.restore(streamOf([saved.sessions]), saved.meta.index);
-  const replayed = { entries: [] as Entry[], doubtful: [] as Index[] };
+  const replayed = { entries: [] as Entry[], states: saved.states, doubtful: [] as Index[] };
+  const skips: Skip[] = [];
+  const skip = (raise: Skip["raise"], at: Moment, unconfirmed: number): void => {
+    skips.push({ index: at.index, raise });
+    machine.skip(raise, at, unconfirmed);
+  };
   for await (const entry of entries) {
     const { index, term, time } = entry;
     const command = sessions.take(entry);
     if (command === undefined) {
-      applySkip(machine, entry);
+      applySkip({ skip }, entry);
       if (time >= machine.deadline) await machine.expire(entry);
     }
     const data = command && (await carryOut(store, command, entry, replayed.doubtful));
@@ -59,7 +83,7 @@ export async function replayStore(
       data: data?.slice() ?? EMPTY,
     });
   }
-  return replayed;
+  return await withSkips(replayed, saved.meta.index, skips);
 }
 
 /** The request to the store in this entry, whether or not it was applied. */
@@ -68,6 +92,35 @@ export function requestIn({ kind, data }: Entry): Command | undefined {
   const command = kind === "command" ? data : service && "command" in service && service.command;
   const [name, bytes] = splitCommand(unmarked(command || EMPTY));
   return name === "store" ? decodeCommand(bytes) : undefined;
+}
+
+/** Makes up for what these `skip` entries did to `at.index`. The snapshot ends at `base`. */
+async function withSkips(
+  replayed: Replayed,
+  base: Index,
+  skips: readonly Skip[],
+): Promise<Replayed> {
+  const [first, second] = skips;
+  const states = first?.index === base + 1 ? await raised(replayed.states, first) : undefined;
+  const missed = states === undefined ? first : second;
+  const shifted = replayed.entries
+    .filter(({ index }) => missed !== undefined && index > missed.index)
+    .flatMap(({ index, data }) => (splitCommand(unmarked(data))[0] === "app" ? index : []));
+  const doubtful = [...new Set([...replayed.doubtful, ...shifted])].sort((a, b) => a - b);
+  return { entries: replayed.entries, states: states ?? replayed.states, doubtful };
+}
+
+/** The states with the ledger as it is after the `skip` entry. Undefined without a ledger. */
+async function raised(
+  states: readonly SavedState[],
+  { index, raise }: Skip,
+): Promise<readonly SavedState[] | undefined> {
+  const ledger = states.find(({ name }) => name === "ledger");
+  if (ledger === undefined) return undefined;
+  const saved = (await decodeChunks(streamOf(ledger.chunks))) as SavedLedger;
+  saved[2] = raise(index + (saved[2] ?? 0)) - index;
+  const changed = { ...ledger, version: OFFSET_VERSION, chunks: [...encodeChunks(saved)] };
+  return states.map((state) => (state === ledger ? changed : state));
 }
 
 /** Returns what is left of the command for the new cluster. */

@@ -179,12 +179,13 @@ class Salvage<S extends SalvageSource> {
 
   async #withLoss(
     base: Place<S>,
-    { meta, sessions, states }: SavedMember,
+    saved: SavedMember,
     damaged: DamagedStore,
     original: StoredEntries,
   ): Promise<Salvaged<S>> {
     const incomplete = await IncompleteStore.open(damaged, salvageTools());
-    const { entries, doubtful } = await replayStore(incomplete, { meta, sessions }, original);
+    const { meta, sessions } = saved;
+    const { entries, states, doubtful } = await replayStore(incomplete, saved, original);
     const { content, loss } = await incomplete.finish();
     const chunks = payloadWith({ sessions, states }, writeContent(content));
     const salvaged = this.#salvaged(base, { meta, chunks }, original);
