@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foundCluster, readImage } from "@holdfast/replica/internal";
 import { Random, SimDisk } from "@holdfast/virtual";
+import { candidatesIn } from "../src/backups/backup-choice.ts";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
 import {
   at,
@@ -314,6 +315,30 @@ test("restore-5 the seats found no empty cluster, and the replica with the newes
     pods.push(await scene.start(1, 1, { folder: newFolder(), restore: true }));
 
     await assertBack(scene, pods, 8);
+  }));
+
+test("restore-4 an idle cluster that runs again after a restore was given up isn't passed over", () =>
+  withDiscovery(async (scene) => {
+    const folder = newFolder();
+    const options = { folder, list: { 1: at(1) } };
+    const writeAndStop = async (pod: Pod, value?: number): Promise<SimDisk> => {
+      if (value) await pod.member.store.execute({ kind: "put", key, value: Uint8Array.of(value) });
+      await scene.clock.sleep(15_000);
+      return await scene.stop(pod);
+    };
+    const old = await writeAndStop(await scene.start(1, 1, options), 7);
+    const disk = await restored(scene, folder, 1);
+    await writeAndStop(await scene.start(1, 1, { ...options, disk }), 8);
+    const candidates = async () => candidatesIn((await new BackupFolder(folder).read()).holdings);
+    assert.equal((await candidates()).length, 1);
+    const files = folder.names().length;
+
+    await writeAndStop(await scene.start(1, 1, { ...options, disk: old }));
+
+    const empty = await scene.start(1, 1, { ...options, restore: true });
+    await scene.clock.sleep(5000);
+    assert.match(troubleOf(empty), /Which one is this deployment/);
+    assert.equal(folder.names().length, files + 1);
   }));
 
 test("restore-5 an address that is silent stops a restore, as it may have the old cluster", () =>

@@ -11,6 +11,7 @@ import {
   readImageHeader,
   verifyImage,
 } from "@holdfast/replica/internal";
+import { partsOfName } from "./backup-names.ts";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";
 import type { Catalog, Listed } from "./catalog.ts";
 
@@ -76,6 +77,18 @@ export class BackupFiles {
   isTaken(name: string): boolean {
     assert(this.#names !== undefined, "backups: a name is chosen before the directory is listed");
     return this.#names.has(name) || this.#names.has(name + UNFINISHED);
+  }
+
+  /**
+   * Whether the directory has backups of a cluster that was restored from this one between `last`
+   * and the time `now`. A restore then passes over `last` (restore-4). Valid after `find`.
+   */
+  wasRestoredSince(last: Listed, now: string): boolean {
+    const writtenAt = partsOfName(last.name)?.time ?? now;
+    return [...(this.#names ?? [])].some((name) => {
+      const origin = partsOfName(name)?.origin;
+      return origin?.clusterId === last.clusterId && writtenAt <= origin.time && origin.time < now;
+    });
   }
 
   /** Reads the newest backup. One that is damaged or can't be read stays, but no longer counts. */

@@ -221,7 +221,9 @@ export class Backups {
       last !== undefined &&
       partsOfName(last.name)?.deployment === deployment &&
       last.addresses === addresses;
-    const isSame = isAtSamePlace && isSameContent(last.content, content);
+    // After a restore elsewhere, only a new file shows that this cluster has lived on.
+    const isUsable = isAtSamePlace && !this.#files.wasRestoredSince(last, timeOf(date));
+    const isSame = isUsable && isSameContent(last.content, content);
     await this.#state.afterSnapshot(index, isSame);
     if (isSame && (await this.#files.confirm(last, date))) return last.name;
     const name = this.#nameAt(date);
