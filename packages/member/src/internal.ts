@@ -14,6 +14,7 @@ export {
   type TargetFile,
 } from "./backups/backup-options.ts";
 export { Catalog } from "./backups/catalog.ts";
+export { bytesBeforeTrailer, paddingAfter } from "./backups/etcd-trailer.ts";
 export { Restorer } from "./backups/restorer.ts";
 export {
   type Address,

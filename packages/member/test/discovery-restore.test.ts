@@ -317,6 +317,23 @@ test("restore-5 the seats found no empty cluster, and the replica with the newes
     await assertBack(scene, pods, 8);
   }));
 
+for (const isPadded of [false, true]) {
+  test(`restore-4 the newest backup is restored if ${isPadded ? "etcdctl" : "holdfast"} has saved it`, () =>
+    withDiscovery(async (scene) => {
+      const [folder = newFolder(), later = newFolder()] = await lose(scene, 7, 8);
+      const { holdings } = await new BackupFolder(later).read();
+      const image = later.bytesOf(holdings[0]?.newest?.name ?? "");
+      const file = await folder.create("monday.snap");
+      file.write(0, image);
+      // Zeros up to a multiple of 512 bytes, and a SHA-256.
+      if (isPadded) file.write(image.length, new Uint8Array((-image.length & 511) + 32));
+
+      const first = await scene.start(1, 1, { folder, restore: true });
+
+      await assertBack(scene, [first, ...(await scene.startAll(2, 3))], 8);
+    }));
+}
+
 test("restore-4 an idle cluster that runs again after a restore was given up isn't passed over", () =>
   withDiscovery(async (scene) => {
     const folder = newFolder();

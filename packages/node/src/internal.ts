@@ -20,6 +20,7 @@ export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/i
 export {
   BACKUP_DEFAULTS,
   BackupFolder,
+  bytesBeforeTrailer,
   candidatesIn,
   clustersText,
   describeDefeat,

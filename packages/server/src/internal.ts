@@ -29,7 +29,6 @@ export type {
 export { Gate } from "./auth/gate.ts";
 export { ClusterService } from "./etcd/cluster-service.ts";
 export { IMPORT_WRITE } from "./etcd/import-write.ts";
-export { savedBytesOf } from "./etcd/maintenance-snapshot.ts";
 export { etcdMethods } from "./etcd/methods.ts";
 export {
   COMPACT,

@@ -1,12 +1,10 @@
 /** Opens a backup file, whether `holdfast` or a client of etcd has saved it. */
 
 import type { Disk, DiskFile } from "@holdfast/replica";
-import { imageBytesIn } from "@holdfast/replica/internal";
-import { savedBytesOf } from "@holdfast/server/internal";
-import { openDryDisk } from "holdfast/internal";
+import { bytesBeforeTrailer, openDryDisk } from "holdfast/internal";
 import { CliError } from "../program/cli-error.ts";
 
-/** Enough to know the format and the length. */
+/** Enough to know the format. */
 const START_BYTES = 32;
 /** Follows the header of the first page in a database of bbolt, which etcd's snapshots are. */
 const BBOLT = { at: 16, magic: "edda0ced" };
@@ -34,9 +32,8 @@ async function withoutTrailer(file: DiskFile): Promise<DiskFile> {
     const remedy = "start an etcd from it, and copy its keys with holdfast import --from URL";
     throw new CliError(`${file.name} is a snapshot of etcd, which Holdfast can't read: ${remedy}`);
   }
-  const size = imageBytesIn(start);
-  if (size === undefined || file.size !== savedBytesOf(size)) return file;
-  // The image has checksums of its own.
+  const size = await bytesBeforeTrailer(file);
+  if (size === file.size) return file;
   return {
     name: file.name,
     size,

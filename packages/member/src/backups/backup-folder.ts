@@ -12,6 +12,7 @@ import type { Holding, Verified } from "./backup-choice.ts";
 import { laterOf, partsOfName } from "./backup-names.ts";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";
 import { contentOf, isEmptyContent } from "./content.ts";
+import { bytesBeforeTrailer } from "./etcd-trailer.ts";
 
 export interface FolderContent {
   /** One for each cluster. */
@@ -31,6 +32,8 @@ interface Found extends Omit<Holding, "newest"> {
   /** Infinity if the header is unusable. */
   readonly index: number;
 }
+
+type ReadableFile = Pick<TargetFile, "name" | "size" | "read">;
 
 const CHUNK_BYTES = 1 << 20;
 /** A larger backup has data, and isn't decoded to find that out. */
@@ -77,7 +80,7 @@ export class BackupFolder {
     const file = await this.#disk.open(name);
     try {
       const header = await readImageHeader(file, undefined);
-      return await use(header, readPayload(file, header, CHUNK_BYTES));
+      return await use(header, readPayload(await imageIn(file), header, CHUNK_BYTES));
     } catch (error) {
       // The next `read` then finds the damage.
       if (!(error instanceof DiskError)) this.#verified.delete(name);
@@ -94,7 +97,7 @@ export class BackupFolder {
         // A file that is still being copied here grows, and a damaged one may be overwritten.
         const isStale = known?.result instanceof Error && ++known.uses > DAMAGED_USES_MAX;
         if (known?.size === file.size && !isStale) return known.result;
-        const verified = await verify(name, file).catch(damageIn);
+        const verified = await verify(name, await imageIn(file)).catch(damageIn);
         if (!(verified instanceof DiskError)) {
           this.#verified.set(name, { size: file.size, result: verified, uses: 0 });
         }
@@ -125,7 +128,13 @@ function foundOf(name: string, header: ImageHeader | Error): Found | undefined {
   return { clusterId, time, origin, name, index: meta.index };
 }
 
-async function verify(name: string, file: TargetFile): Promise<Verified | Error> {
+/** The file without the trailer that it has if a client of etcd has saved it. */
+async function imageIn(file: TargetFile): Promise<ReadableFile> {
+  const size = await bytesBeforeTrailer(file);
+  return { name: file.name, size, read: (at, length, into) => file.read(at, length, into) };
+}
+
+async function verify(name: string, file: ReadableFile): Promise<Verified | Error> {
   const header = await verifyImage(file, undefined, CHUNK_BYTES);
   if (header.hasPacks) return new Error(`${name} lacks its packs, so it is not a backup`);
   // The snapshot of a bare node has other bytes.

@@ -3,19 +3,12 @@
  * and followed by its SHA-256.
  */
 
+import { paddingAfter } from "@holdfast/member/internal";
 import { imageBytesIn, messageOf } from "@holdfast/replica/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import type { SnapshotResponse } from "./maintenance-messages.ts";
 import { CLUSTER_VERSION } from "./standing.ts";
-
-const BLOCK_BYTES = 512;
-const CHECKSUM_BYTES = 32;
-
-/** The length of the file that a client saves of a backup with `bytes`. */
-export function savedBytesOf(bytes: number): number {
-  return bytes + paddingAfter(bytes) + CHECKSUM_BYTES;
-}
 
 /** Throws `RpcError`. */
 export async function* snapshotResponses(service: KvService): AsyncGenerator<SnapshotResponse> {
@@ -45,8 +38,4 @@ export async function* snapshotResponses(service: KvService): AsyncGenerator<Sna
 
 function noSnapshot(cause: unknown): RpcError {
   return new RpcError("unavailable", `etcdserver: no snapshot: ${messageOf(cause)}`, { cause });
-}
-
-function paddingAfter(bytes: number): number {
-  return (BLOCK_BYTES - (bytes % BLOCK_BYTES)) % BLOCK_BYTES;
 }
