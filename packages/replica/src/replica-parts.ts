@@ -138,7 +138,7 @@ export class ReplicaParts<R> {
     this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, {
       retention: this.retention,
       window: this.window,
-      saveNote: () => this.localState.saveNote(),
+      note: this.localState,
       wake: () => this.pump.resume(),
     });
     this.pump = this.#makePump(opened);
@@ -156,6 +156,7 @@ export class ReplicaParts<R> {
       admission: this.admission,
       reads: this.reads,
       readIndex: this.readIndex,
+      notedTerm: opened.recalled.term,
       observe,
       probe,
     });
@@ -293,8 +294,12 @@ export class ReplicaParts<R> {
     const start = snapshot ?? { index: 0, term: 0, time: 0 };
     const { machine, clock, applySliceMs } = this.#options;
     const onIdle = machine.position && ((span: IdleSpan) => appliedFile.writeIdleSpan(span));
+    // What a machine keeps must not survive without the term of its commit (local-reads-4).
+    const { localState } = this;
+    const beforeEntries =
+      machine.position && (() => (localState.isTermSaved ? undefined : localState.saveTerm()));
     return new ApplyPump<R>(
-      { machine, clock, applySliceMs, open, start, machineHas, onIdle },
+      { machine, clock, applySliceMs, open, start, machineHas, onIdle, beforeEntries },
       {
         core: this.driver,
         snapshots: this.snapshots,

@@ -2,10 +2,10 @@
  * Receives packets from other nodes, decodes them, and passes them to the part that handles them.
  */
 
-import type { Message, NodeId, RaftEvent } from "@holdfast/raft";
+import type { Message, NodeId, RaftEvent, Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import type { Verdict } from "../basics/verdict.ts";
-import { checkMessage } from "../identity/committed-log.ts";
+import { checkMessage, outrankDeposed } from "../identity/committed-log.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import { senderOf } from "../identity/hello.ts";
 import { maybe } from "../maybe.ts";
@@ -33,6 +33,8 @@ export interface ReceiverParts {
   readonly logged: LoggedCommands;
   readonly reads: Pick<Reads, "answered" | "lost">;
   readonly readIndex: Pick<ReadIndex, "take">;
+  /** The term that the start has found in the note of applied entries, or 0. */
+  readonly notedTerm: Term;
   readonly observe?: ((event: RaftEvent) => void) | undefined;
   readonly probe?: Probe | undefined;
 }
@@ -136,9 +138,10 @@ export class PeerReceiver implements Receiver {
 
   /** Passes a message to the core. False if no node of this cluster would send it. */
   #step(message: Message): boolean {
-    const { handshakes } = this.#parts;
+    const { handshakes, notedTerm } = this.#parts;
     const isAnswer = message.kind === "append-response";
     if (isAnswer) this.#driver.pacing.note(message);
+    else if (message.term < notedTerm) outrankDeposed(this.#driver.raft, message, notedTerm);
     const result = this.#driver.step({ kind: "received", message });
     if (!result.ok && result.reason === "malformed") return false;
     if (!isAnswer) checkMessage(this.#driver, message);

@@ -5,6 +5,7 @@
  */
 
 import type { Entry, Index, Message, Raft, SnapshotMeta, Term } from "@holdfast/raft";
+import { learnTerm } from "@holdfast/raft/internal";
 import { LogDivergedError } from "../basics/identity-errors.ts";
 import { payloadOf } from "../bytes/members.ts";
 import { DiskError } from "../ports.ts";
@@ -14,6 +15,16 @@ import { isContentError } from "../store/snapshots/incoming-snapshot.ts";
 import type { Core } from "../turn/core.ts";
 
 type CheckedCore = Pick<Core, "raft" | "fail">;
+
+/**
+ * Call it before the core gets a message of an earlier term than `notedTerm`, which the node had
+ * reached before its restart. A leader of such a term may lack committed entries although nothing
+ * is lost, so the node moves on to `notedTerm` and refuses that leader (local-reads-4). It doesn't
+ * do so at its start, because its peers recognize an old copy by the term in its log (identity-4).
+ */
+export function outrankDeposed(raft: Raft, { kind }: Message, notedTerm: Term): void {
+  if (kind === "append-request" || kind === "snapshot-request") learnTerm(raft, notedTerm);
+}
 
 /** Call it after the core has taken the message, and before its effects are carried out. */
 export function checkMessage(core: CheckedCore, message: Message): void {

@@ -46,6 +46,8 @@ export interface PumpOptions<R> {
   readonly start: Moment;
   /** The state machine has kept its state up to here itself. It is given only later commands. */
   readonly machineHas: Index;
+  /** Called before a run of entries. If it returns a promise, they wait for it. */
+  readonly beforeEntries?: (() => Promise<void> | undefined) | undefined;
   /** Called at each entry that is not a command for the machine. */
   readonly onIdle?: ((span: IdleSpan) => void) | undefined;
 }
@@ -168,7 +170,7 @@ export class ApplyPump<R> {
   async #run(first?: Batch): Promise<void> {
     this.#isRunning = true;
     try {
-      const begun = first && this.#slice(first);
+      const begun = first && this.#sliceOnceReady(first);
       if (begun !== undefined) await begun;
       while (!this.#isStopped) {
         const wait = this.#next();
@@ -195,7 +197,11 @@ export class ApplyPump<R> {
     if (this.#queue.length > 1) this.#skipToNewest();
     const work = this.#queue[0];
     if (work === undefined) return "idle";
-    return "entries" in work ? this.#slice(work) : this.#restore(work);
+    return "entries" in work ? this.#sliceOnceReady(work) : this.#restore(work);
+  }
+
+  #sliceOnceReady(batch: Batch): Promise<void> | undefined {
+    return this.#options.beforeEntries?.() ?? this.#slice(batch);
   }
 
   /** Applies entries until the batch or the time slice ends, or `apply` returns a promise. */

@@ -39,8 +39,8 @@ interface MeasuringOptions {
 interface Parts {
   readonly retention: LogRetention;
   readonly window: LogWindow;
-  /** Makes the note of applied entries durable, with the current term. */
-  readonly saveNote: () => Promise<void>;
+  /** The note of applied entries, which keeps the node's term while the log lacks it. */
+  readonly note: { readonly isTermSaved: boolean; saveTerm(): Promise<void> };
   /** Has `takeIfDue` called, at once or after the entry that is being applied. */
   readonly wake: () => void;
 }
@@ -62,7 +62,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
   readonly #store: SnapshotStore;
   readonly #retention: LogRetention;
   readonly #window: LogWindow;
-  readonly #saveNote: () => Promise<void>;
+  readonly #note: Parts["note"];
   readonly #machine: HookedMachine<R>;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
@@ -82,7 +82,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     store: SnapshotStore,
     sessions: Sessions<R>,
     options: FilledOptions<R>,
-    { retention, window, saveNote, wake }: Parts,
+    { retention, window, note, wake }: Parts,
   ) {
     const { clock, applySliceMs, snapshotEveryEntries, snapshotEveryBytes, config } = options;
     const { raft } = core;
@@ -90,7 +90,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     this.#store = store;
     this.#retention = retention;
     this.#window = window;
-    this.#saveNote = saveNote;
+    this.#note = note;
     this.#wake = wake;
     this.#machine = options.machine;
     this.#sessions = sessions;
@@ -312,8 +312,7 @@ export class LocalSnapshots<R> implements SnapshotRequests {
     if (meta.index <= (this.#store.newest()?.index ?? 0)) return;
     const coveredBytes = this.unsavedBytes;
     try {
-      const { term, durableTerm } = this.#core.raft;
-      await this.#store.save(meta, durableTerm < term ? this.#thenSaveNote(chunks) : chunks);
+      await this.#store.save(meta, this.#note.isTermSaved ? chunks : this.#thenSaveTerm(chunks));
     } catch (cause) {
       const error = new SnapshotFailedError(meta.index, cause);
       if (!this.#isStopped) this.#failed(error);
@@ -330,9 +329,9 @@ export class LocalSnapshots<R> implements SnapshotRequests {
    * snapshot as committed (local-reads-4). The term goes into the note and not into the log, which
    * on a full disk waits for this very snapshot.
    */
-  async *#thenSaveNote(chunks: Pieces): AsyncGenerator<Piece> {
+  async *#thenSaveTerm(chunks: Pieces): AsyncGenerator<Piece> {
     yield* chunks;
-    await this.#saveNote();
+    await this.#note.saveTerm();
   }
 
   /**

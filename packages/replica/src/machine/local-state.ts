@@ -3,8 +3,8 @@
  * must not be what a start begins with before it has applied the log again (local-reads-1 to 4).
  */
 
-import type { Index, Raft } from "@holdfast/raft";
-import { learnCommit, learnTerm, sometimes, votersOf } from "@holdfast/raft/internal";
+import type { Index, Raft, Term } from "@holdfast/raft";
+import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
 import type { Position } from "../basics/machine.ts";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
@@ -23,6 +23,8 @@ export interface Recalled {
   readonly index: Index;
   /** False if it may have had a later one. */
   readonly isCertain: boolean;
+  /** A term that the node had reached before its log had it on disk, or 0 (local-reads-4). */
+  readonly term: Term;
 }
 
 /**
@@ -40,19 +42,14 @@ export function recall(
   const voters = votersOf(log.members);
   // No other node can be elected, so no entry can be replaced.
   const isAlone = voters.length === 1 && voters[0] === config.id;
-  if (note !== undefined) {
-    // Only leaders from this term on must have the committed entries. An earlier leader may lack
-    // them, and would look like the leader of a cluster that has lost data (local-reads-4).
-    learnTerm(raft, note.term);
-    learnCommit(raft, committedBy(note, log));
-  }
+  if (note !== undefined) learnCommit(raft, committedBy(note, log));
   if (isAlone) learnCommit(raft, log.lastIndex);
   if (raft.commit > raft.applied) sometimes("start: entries are applied without a leader");
   const isWhole = isNoted && raft.commit >= note.durable.index;
   const hasKept = machineHas > raft.applied;
   // A node that was still joining may have applied all it has, and that is only the beginning.
   const hasAll = raft.commit === log.lastIndex && (note?.start !== 0 || isAlone);
-  return { index: raft.commit, isCertain: isWhole || hasKept || hasAll };
+  return { index: raft.commit, isCertain: isWhole || hasKept || hasAll, term: note?.term ?? 0 };
 }
 
 /** The last entry in the log that the note proves to be committed (Log Matching, Fig. 3). */
@@ -79,6 +76,9 @@ export class LocalState {
   readonly #parts: LocalStateParts;
   readonly #recalled: Recalled;
   readonly #alarm: Alarm;
+  readonly #recalledAt: Position;
+  /** The latest term that a durable note has. */
+  #syncedTerm: Term = 0;
   #applied: Position;
   #begun: Position = NOWHERE;
   #durable: Position = NOWHERE;
@@ -101,8 +101,9 @@ export class LocalState {
       this.#resolveReplayed = resolve;
     });
     if (this.#applied.index >= recalled.index) this.#onReplayed();
+    this.#recalledAt = { index: recalled.index, term: log.termAt(recalled.index) };
     // At once, because the note of the last start no longer counts if this one is killed.
-    this.#note({ index: recalled.index, term: log.termAt(recalled.index) });
+    this.#note(this.#recalledAt);
   }
 
   /** Whether the state may be shown, once it is replayed. If so, no start shows an older one. */
@@ -134,11 +135,18 @@ export class LocalState {
     this.#isBehind = true;
   }
 
-  /** Makes the note durable, with the current term. Entries may be applied in the meantime. */
-  async saveNote(): Promise<void> {
-    // The first note of this start already has the term, and covers more than a replay has applied.
-    if (this.#applied.index >= this.#recalled.index) this.#note(this.#applied);
+  /** Whether a power failure would leave the node's term, either in its log or in the note. */
+  get isTermSaved(): boolean {
+    return this.#unloggedTerm <= this.#syncedTerm;
+  }
+
+  /** Makes the note durable with the node's term. Entries may be applied in the meantime. */
+  async saveTerm(): Promise<void> {
+    const term = this.#unloggedTerm;
+    // During a replay, the note must keep the later index that the start has recalled.
+    this.#note(this.#applied.index >= this.#recalled.index ? this.#applied : this.#recalledAt);
     await this.#parts.file.sync();
+    this.#syncedTerm = Math.max(this.#syncedTerm, term);
   }
 
   stop(): void {
@@ -164,9 +172,18 @@ export class LocalState {
     if (index >= raft.log.startIndex) this.#durable = { index, term: raft.log.termAt(index) };
     this.#wasReadable = this.#isTrusted();
     this.#isBehind = false;
-    // A follower applies what its leader has committed before that leader's term is on its disk.
-    const term = raft.durableTerm < raft.term ? raft.term : 0;
+    const term = this.#unloggedTerm;
     file.write({ start: this.#wasReadable ? start : 0, applied, durable: this.#durable, term });
+  }
+
+  /**
+   * The latest term that the node has reached, if its log doesn't have that term on disk; else 0. A
+   * follower applies what its leader has committed without waiting for that.
+   */
+  get #unloggedTerm(): Term {
+    const { term, durableTerm } = this.#parts.raft;
+    const latest = Math.max(term, this.#recalled.term);
+    return latest > durableTerm ? latest : 0;
   }
 
   #isTrusted(): boolean {

@@ -1,6 +1,6 @@
 /**
  * The file in which a node notes how far it has applied its log (local-reads-1). It is only a hint:
- * it isn't synced while the node runs, and a node works without it.
+ * it is hardly ever synced while the node runs, and a node works without it.
  * Layout: docs/reference/disk-format.md, "Applied entries".
  */
 
@@ -77,7 +77,7 @@ export class AppliedFile {
       writer.count(term);
     }
     writer.u32(writer.crc32(0, 0));
-    // Versions up to 0.9 stop reading here. Only terms that no cluster reaches leave too few bytes.
+    // Versions up to 0.9 stop reading here. The term fits unless the numbers are huge.
     if (unsavedTerm > 0 && writer.length + TERM_BYTES_MAX <= NOTE_BYTES) {
       writer.count(unsavedTerm);
       writer.u32(writer.crc32(0, 0));

@@ -18,9 +18,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "commit-recalled-without-term",
     title: "A restart knows a commit, but not the term of the leader that it was learned from",
     cites: ["Fig. 8"],
-    changes: [
-      { file: "replica/machine/local-state.js", find: "learnTerm(raft, note.term);", put: "" },
-    ],
+    changes: [{ file: "replica/machine/local-state.js", find: "note?.term ?? 0", put: "0" }],
     ...IN_SIMULATOR,
     coveredBy: {
       file: "packages/replica/test/deposed-leader.test.ts",
@@ -32,7 +30,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     title: "A snapshot is durable before the term in which its entries were learned as committed",
     cites: ["Fig. 8"],
     changes: [
-      { file: "replica/machine/local-snapshots.js", find: "durableTerm < term", put: "false" },
+      { file: "replica/machine/local-snapshots.js", find: "this.#note.isTermSaved", put: "true" },
     ],
     ...IN_SIMULATOR,
     coveredBy: {
