@@ -217,10 +217,14 @@ export function checkStep(before: Before, raft: Raft): void {
 function checkTransition(before: Before, raft: Raft): void {
   const { role, log } = raft;
   const isSameLog = log.lastIndex === before.lastIndex && log.lastTerm === before.lastTerm;
-  assert(isSameLog || !raft.isElectionOpen, "step: the log changes during an election");
+  assert(
+    isSameLog || !raft.isElectionOpen || raft.term > before.term,
+    "step: the log changes during an election",
+  );
   if (raft.term > before.term) {
     assert(raft.suspicion === undefined, "step: a suspicion outlasts its term");
-    const hasAnswers = "granted" in role && role.granted.length + role.refused.length > 0;
+    const hasAnswers =
+      "granted" in role && [...role.granted, ...role.refused].some((id) => id !== raft.config.id);
     assert(!hasAnswers, "step: the answers of voters outlast their term");
   }
   const isElected = role.kind === "leader" && !before.isLeader;

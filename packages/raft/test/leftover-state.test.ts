@@ -1,6 +1,7 @@
 /** The invariants report state that outlasts its term, role or configuration (§5.1, §5.2). */
 
 import { test } from "node:test";
+import { checkStep, remember } from "@holdfast/raft";
 import {
   appendMembers,
   assertStateFails,
@@ -11,7 +12,7 @@ import {
   plain,
 } from "./broken-states.ts";
 import { Bench, candidate, entryOf, leader } from "./kit.ts";
-import { snapshotRequest } from "./messages.ts";
+import { snapshotRequest, voteResponse } from "./messages.ts";
 
 /** A follower of node 2, which it suspects to be down, and from which a snapshot is arriving. */
 function receiving(): Bench {
@@ -91,7 +92,11 @@ const STEPS: readonly Broken[] = [
   },
   {
     message: "step: the answers of voters outlast their term",
-    scene: candidate,
+    scene: () => {
+      const node = candidate({ voters: 5 });
+      node.receive(voteResponse());
+      return node;
+    },
     breakIt: (raft) => Object.assign(raft, { term: 4 }),
   },
   {
@@ -106,3 +111,11 @@ const STEPS: readonly Broken[] = [
 
 for (const one of STATES) test(`checkState reports '${one.message}'`, () => assertStateFails(one));
 for (const one of STEPS) test(`checkStep reports '${one.message}'`, () => assertStepFails(one));
+
+test("a driver with a synchronous disk may check an election timeout and its write as one step", () => {
+  const node = new Bench();
+  const before = remember(node.raft);
+  node.timeout();
+  node.settle();
+  checkStep(before, node.raft);
+});
