@@ -77,7 +77,7 @@ function watch(situation: Situation): { pings: number[]; lostAt: number | undefi
   };
   const detector = new FailureDetector(clock, {
     isWaiting: () => isWaiting,
-    isAtSoundLeader: () => isLeader,
+    isAtHealthyLeader: () => isLeader,
     ping: () => void pings.push(now),
     lost: () => {
       lostAt ??= now;

@@ -13,7 +13,7 @@ export interface WatchedLink {
   /** Whether an answer is due. Then a single silent check leads to a ping. */
   isWaiting(): boolean;
   /** Whether the member leads, and no connection has failed since the client was last served. */
-  isAtSoundLeader(): boolean;
+  isAtHealthyLeader(): boolean;
   /** Asks the member for a sign of life. */
   ping(): void;
   /** The member counts as lost. This repeats at each check until the member is heard again. */
@@ -70,7 +70,7 @@ export class FailureDetector {
 
   #scheduleCheck(): void {
     // A silent leader is checked twice as often, as the others replace it in an election timeout.
-    const isUrgent = this.#unansweredChecks !== undefined && this.#link.isAtSoundLeader();
+    const isUrgent = this.#unansweredChecks !== undefined && this.#link.isAtHealthyLeader();
     this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(isUrgent ? CHECK_MS / 2 : CHECK_MS, () => this.#check());
   }

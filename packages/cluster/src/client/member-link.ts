@@ -71,7 +71,7 @@ export class MemberLink {
     });
     this.#detector = new FailureDetector(options.clock, {
       isWaiting: () => events.isWaiting(),
-      isAtSoundLeader: () => this.#current?.leader === true && this.#failures === 0,
+      isAtHealthyLeader: () => this.#current?.leader === true && this.#failures === 0,
       ping: () => this.send(SIGN_OF_LIFE),
       lost: () => this.#doubt(),
       checked: () => {

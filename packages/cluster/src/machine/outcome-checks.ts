@@ -68,7 +68,7 @@ export function beginCheck(
   };
 }
 
-/** The error that stops the machine. It has no remedy, because the replica adds one. */
+/** The error that stops the machine. Its message gives no advice, which the replica adds. */
 function failure(name: string, cause: unknown): Error {
   return new Error(`Command ${shown(name)}: ${textOf(cause)}`, { cause });
 }

@@ -62,7 +62,7 @@ function ownStimuli({ raft, pending: [write] }: Host): readonly Stimulus[] {
   const stimuli: Stimulus[] = ["timeout"];
   if (raft.term > 0) stimuli.push("crash");
   if (write !== undefined && (write.snapshot || write.truncateFrom > 0)) stimuli.push("tear");
-  // The replica, too, saves a snapshot only once its term is on disk (local-reads-4).
+  // A driver must make the node's term durable before a snapshot (local-reads-4).
   const isTermSaved = raft.durableTerm === raft.term;
   if (isTermSaved && raft.applied > (raft.snapshot?.index ?? 0)) stimuli.push("snapshot");
   return stimuli;
