@@ -19,6 +19,7 @@ export const LIBRARY_ROLLOUT_BUGS: readonly PlantedBug[] = [
     ["abandoned-version-runs", "application-2", "The cluster takes a version that a member skips"],
     [CHAIN, "isSkipped ? Math.min(lowest, running) : lowest", "lowest"],
     "rollout: only a version that all members have runs",
+    "members: none stops",
   ),
   bug(
     ["removed-command-counts", "application-3", "A member seems to have a command that it removed"],

@@ -34,14 +34,15 @@ export class Customers {
 
   /** The hosts pay while the work goes on. Payments come about `gapMs` apart. */
   async payDuring(work: Promise<unknown>, hosts: readonly Host[], gapMs: number): Promise<void> {
-    const { dice, clock } = this.#cluster;
+    const { dice, clock, judge } = this.#cluster;
+    const fail = (error: unknown): void => judge.threw(error);
     const calls: Promise<unknown>[] = [];
     let isWorking = true;
-    const ended = work.finally(() => {
+    const ended = work.catch(fail).finally(() => {
       isWorking = false;
     });
     while (isWorking && calls.length < BURST_MAX) {
-      calls.push(this.pay(programOf(dice.pick(hosts))));
+      calls.push(this.pay(programOf(dice.pick(hosts))).catch(fail));
       await clock.sleep(dice.between(0, 2 * gapMs));
     }
     await Promise.all([ended, ...calls]);
