@@ -41,7 +41,7 @@ export {
 } from "./protobuf/command.ts";
 export { optional, repeated, single } from "./protobuf/field.ts";
 export { MessageFormatError } from "./protobuf/json-reader.ts";
-export { KEY_VALUE } from "./protobuf/key-value.ts";
+export { KEY_VALUE, pairBytes, spanBytes } from "./protobuf/key-value.ts";
 export { Message } from "./protobuf/message.ts";
 export {
   EMPTY_REQUEST,

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RANGE_RESPONSE } from "@holdfast/kv/internal";
 import { NotCommittedError, OutcomeUnknownError } from "@holdfast/replica";
 import { KEEP_ALIVE, PUT, RANGE, TXN } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
@@ -71,6 +72,34 @@ test("a long range arrives whole, also beyond the limit of the gateway", async (
     { jsonResponseBytesMax: 1000 },
   );
 });
+
+for (const http2 of ["own", "node"] as const) {
+  test(`ranges that are sent together keep their bytes, with the engine ${http2}`, async () => {
+    await withApi(
+      async ({ node, service, grpc }) => {
+        for (let nth = 0; nth < 4000; nth++) {
+          const value = Buffer.alloc(nth < 1000 ? 2000 : 3, nth);
+          node.apply({ kind: "put", key: bytes(`key/${10_000 + nth}`), value });
+        }
+        // Some parts find only deleted keys, and the last ones are too small to wait for a drain.
+        node.apply({ kind: "delete-range", key: bytes("key/11000"), rangeEnd: bytes("key/13100") });
+        const found = node.machine.store.range(ALL);
+        assert.ok("kvs" in found);
+        const header = service.headerAt(node.machine.store.revision);
+        const wanted = Buffer.concat([
+          RANGE_RESPONSE.encode({ kind: "range", header, kvs: [], more: false, count: 1900 }),
+          RANGE_RESPONSE.encode({ kind: "range", kvs: found.kvs, more: false, count: 0 }),
+        ]);
+        const raw = { decode: (all: Uint8Array) => ({ all }) };
+
+        const calls = Array.from({ length: 4 }, () => grpc.call([RANGE[0], RANGE[1], raw], ALL));
+
+        for (const { all } of await Promise.all(calls)) assert.ok(wanted.equals(all));
+      },
+      { http2 },
+    );
+  });
+}
 
 test("a write of more than 1.5 MiB is refused with etcd's text, and fails alone", async () => {
   await withApi(async ({ grpc, post, node }) => {

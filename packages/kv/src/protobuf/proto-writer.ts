@@ -23,11 +23,19 @@ interface Memory {
  */
 export class ProtoWriter {
   /** Kept, because asking `bytes` for it is slow. */
-  private buffer = new ArrayBuffer(BLOCK_BYTES);
-  private bytes: Uint8Array = new Uint8Array(this.buffer);
-  private at: number = BLOCK_BYTES;
+  private buffer: ArrayBuffer;
+  private bytes: Uint8Array;
+  private at: number;
   /** Everything from this offset on was taken. */
-  private end: number = BLOCK_BYTES;
+  private end: number;
+
+  /** A caller that knows how much it will write can pass the first block. */
+  constructor(block: ArrayBuffer = new ArrayBuffer(BLOCK_BYTES)) {
+    this.buffer = block;
+    this.bytes = new Uint8Array(block);
+    this.at = block.byteLength;
+    this.end = block.byteLength;
+  }
 
   /** Length of the output that wasn't taken yet, in bytes. */
   get length(): number {

@@ -23,6 +23,7 @@ import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { Watches } from "../watch/watches.ts";
 import { type Commands, refused } from "./commands.ts";
+import { ProtobufPart } from "./protobuf-part.ts";
 import { readHistory } from "./read-history.ts";
 import { keyValueOf, readPart, readRange } from "./read-range.ts";
 import { sharedCopier } from "./shared-copier.ts";
@@ -174,6 +175,19 @@ export class StoreReads {
       return visit(versions.view(version, blank), copy);
     });
     return { next, arrival: shared === undefined ? late.arrive() : undefined };
+  }
+
+  /** Like `part` at a revision that is kept, for a response in protobuf. See `ProtobufPart`. */
+  protobufPart(
+    request: RangeRequest & { readonly revision: number },
+    countMax: number,
+    bytesMax: number,
+  ): ProtobufPart | Refusal {
+    const { keys } = this.#state;
+    const error = this.#commands().whyUnreadable(request.revision, undefined, keys.keptFrom);
+    return error === undefined
+      ? new ProtobufPart(keys, request, countMax, bytesMax)
+      : refused(error);
   }
 
   /** What `summarize` keeps of the last changes of a key, newest first: see `Store.history`. */

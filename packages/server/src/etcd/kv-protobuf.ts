@@ -6,6 +6,7 @@ import {
   type Message,
   type OperationReply,
   PUT_RESPONSE,
+  pairBytes,
   RANGE_RESPONSE,
   TXN_RESPONSE,
 } from "@holdfast/kv/internal";
@@ -29,33 +30,23 @@ interface Chunk {
 }
 
 /** Clients accept 2 GiB, and the other fields need a little. */
-export const RANGE_LIMIT: SizeLimit = {
-  bytesMax: 2 ** 31 - 1024,
-  sizeOf: pairBytes,
-  allowsLargeParts: true,
-};
+export const RANGE_LIMIT: SizeLimit = { bytesMax: 2 ** 31 - 1024, isProtobuf: true };
 
 /** `bytes` must have been measured with `RANGE_LIMIT`. */
 export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
-  const { header, kvs, more, count, bytes } = reply;
+  const { header, kvs, encoded, more, count, bytes } = reply;
   const kind = "range";
   if (bytes <= PART_BYTES && Array.isArray(kvs))
     return RANGE_RESPONSE.encode({ kind, header, kvs, more, count });
   const rest = RANGE_RESPONSE.encode({ kind, header, kvs: [], more, count });
   function* parts(): Paced<Uint8Array> {
     yield rest;
-    for (const group of groupsOf(kvs, pairBytes, (reply.isLarge ? 8 : 1) * PART_BYTES)) {
-      if (group instanceof Promise) yield group;
-      else
-        yield RANGE_RESPONSE.encodeLong(
-          { kind, kvs: group, more: false, count: 0 },
-          sizeOfPairs(group),
-        );
-    }
+    yield* encoded?.parts ?? encodePairs(kvs);
   }
   // A sorted range was read as a whole. Otherwise, the first part and the current one are kept.
-  const heldBytes = Array.isArray(kvs) ? bytes : 2 * PART_BYTES;
-  return { length: rest.length + bytes, heldBytes, parts: parts() };
+  const heldBytes = encoded === undefined ? bytes : 2 * PART_BYTES;
+  const onSent = (part: Uint8Array): void => encoded?.recycle(part);
+  return { length: rest.length + bytes, heldBytes, parts: parts(), onSent };
 }
 
 /** Encoding a long response at once would take four times its memory, and block the event loop. */
@@ -69,6 +60,15 @@ export function encodeReply<R extends Reply>(
     for (const chunk of chunks) yield chunk.encode();
   }
   return { length: lengthOf(chunks), parts: parts() };
+}
+
+/** The field `kvs` of a range that is in memory as a whole, in parts. */
+function* encodePairs(all: Paced<KeyValue>): Paced<Uint8Array> {
+  for (const kvs of groupsOf(all, pairBytes, PART_BYTES)) {
+    yield kvs instanceof Promise
+      ? kvs
+      : RANGE_RESPONSE.encodeLong({ kind: "range", kvs, more: false, count: 0 }, sizeOfPairs(kvs));
+  }
 }
 
 function pairBytesIn(reply: OperationReply): number {
@@ -160,24 +160,4 @@ export function* groupsOf<T>(
     bytes += size;
   }
   yield group;
-}
-
-/** Exactly what a pair takes as a field of a message. */
-export function pairBytes(kv: KeyValue): number {
-  const { key, createRevision, modRevision, version, value, lease } = kv;
-  const numbers = numberBytes(createRevision) + numberBytes(modRevision) + numberBytes(version);
-  const leaseBytes =
-    lease === 0n ? 0 : 1 + Math.ceil(BigInt.asUintN(64, lease).toString(2).length / 7);
-  return spanBytes(spanBytes(key.length) + numbers + spanBytes(value.length) + leaseBytes);
-}
-
-/** What a field of this length takes, with a tag of one byte. An empty one is left out. */
-export function spanBytes(length: number): number {
-  return numberBytes(length) + length;
-}
-
-function numberBytes(value: number): number {
-  let bytes = value === 0 ? 0 : 2;
-  for (let limit = 128; value >= limit; limit *= 128) bytes++;
-  return bytes;
 }

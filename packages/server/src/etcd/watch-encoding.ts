@@ -1,11 +1,17 @@
 /** The responses of Watch as protobuf and as JSON. An event is encoded once for all watchers. */
 
 import type { WatchEvent } from "@holdfast/kv";
-import { type ResponseHeader, WATCH_RESPONSE, type WatchResponse } from "@holdfast/kv/internal";
+import {
+  pairBytes,
+  type ResponseHeader,
+  spanBytes,
+  WATCH_RESPONSE,
+  type WatchResponse,
+} from "@holdfast/kv/internal";
 import type { Paced } from "@holdfast/member/internal";
 import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
 import type { StreamEncoding } from "../rpc/method.ts";
-import { groupsOf, PART_BYTES, pairBytes, spanBytes } from "./kv-protobuf.ts";
+import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
 
 export type WatchReply = { readonly header: ResponseHeader; readonly label: Label } & (
   | { readonly events: readonly WatchEvent[]; readonly longBytes?: undefined }

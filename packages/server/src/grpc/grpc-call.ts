@@ -278,7 +278,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.#onDrain = undefined;
   }
 
-  async #sendLong({ length, heldBytes = 0, parts }: LongMessage): Promise<void> {
+  async #sendLong({ length, heldBytes = 0, parts, onSent }: LongMessage): Promise<void> {
     assertTransport(this.#long === undefined, "grpc call: two long messages are sent at once");
     if (!this.#call.signal.aborted) this.#long = { heldBytes, rest: parts[Symbol.iterator]() };
     let left = length;
@@ -288,6 +288,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       left -= part?.length ?? 0;
       if (part === undefined || left < 0) break;
       await this.#send(part);
+      if (this.#exchange.heldBytes === 0) onSent?.(part);
     }
     this.#long = undefined;
     if (left === 0) return;

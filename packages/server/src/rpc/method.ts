@@ -12,6 +12,8 @@ export interface LongMessage {
   readonly heldBytes?: number;
   /** Each takes well below a millisecond. Throws if the rest is no longer there. */
   readonly parts: Paced<Uint8Array>;
+  /** May be called with a part that the transport no longer reads, before it takes the next one. */
+  readonly onSent?: (part: Uint8Array) => void;
 }
 
 /** A `Message` is one. The JSON form may contain `JsonParts`. */

@@ -141,18 +141,10 @@ export class KvService {
         limit,
         call.signal,
       );
-      const { revision, kvs, bytes, heldBytes, isLarge, more, count } = answer;
+      const { revision, kvs, encoded, bytes, heldBytes, more, count } = answer;
       this.hold(call, heldBytes);
-      return {
-        header: this.headerAt(revision),
-        revision,
-        kvs,
-        bytes,
-        heldBytes,
-        isLarge,
-        more,
-        count,
-      };
+      const header = this.headerAt(revision);
+      return { header, revision, kvs, encoded, bytes, heldBytes, more, count };
     } catch (error) {
       return request.serializable === true ? rejectLocal(error) : reject(error);
     }

@@ -137,7 +137,6 @@ export function readPart(
   request: PinnedRequest,
   left: number,
   late: LateValues,
-  partBytes: number = PART_BYTES,
 ): Part {
   const kvs: KeyValue[] = [];
   let bytes = 0;
@@ -148,7 +147,7 @@ export function readPart(
     if (more) return false;
     kvs.push(copy());
     bytes += jsonBytes(kv);
-    return bytes < partBytes;
+    return bytes < PART_BYTES;
   };
   const { next } = accepted(store.reads.part(request, visit, late));
   return { kvs, more, next: more ? undefined : next };

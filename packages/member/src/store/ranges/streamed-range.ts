@@ -2,14 +2,16 @@
 
 import type { Turns } from "@holdfast/cluster/internal";
 import type { KeyValue, Store } from "@holdfast/kv";
-import { memoryOfPairs, type Waiter } from "@holdfast/kv/internal";
+import { memoryOfPairs, pairBytes, type Waiter } from "@holdfast/kv/internal";
 import { type Paced, waitFor } from "../../state/disk-values.ts";
 import { accepted } from "../store-refused.ts";
+import { EncodedRange } from "./encoded-range.ts";
 import {
   type BegunRange,
   checkWaiter,
   jsonBytes,
   limitOf,
+  NO_LIMIT,
   PART_BYTES,
   type Part,
   type PinnedRequest,
@@ -18,10 +20,10 @@ import {
 } from "./range-parts.ts";
 
 /**
- * Reading from the disk takes less CPU time in larger parts. Only a few responses of a store get
+ * Reading and sending take less CPU time in larger parts. Only a few responses of a store get
  * those at a time, so that their memory doesn't grow with the number of callers (cache-11).
  */
-const LARGE_PART_BYTES = 1 << 20;
+const LARGE_PART_BYTES = 768 << 10;
 const LARGE_PARTS_MAX = 2;
 const largePartHolders = new WeakMap<Store, readonly Waiter[]>();
 
@@ -31,12 +33,15 @@ export interface StreamedRange {
   readonly revision: number;
   /** Throws `StoreRefused` if the store no longer keeps the revision when the rest is read. */
   readonly kvs: Paced<KeyValue>;
+  /**
+   * The same keys as protobuf, which takes less CPU time than to encode `kvs`. It is set only with
+   * `isProtobuf`, and only if the range has several parts.
+   */
+  readonly encoded?: EncodedRange | undefined;
   /** The sum of their sizes. */
   readonly bytes: number;
   /** About the memory that they take while they are sent. */
   readonly heldBytes: number;
-  /** It is one of the few responses that may be sent in larger parts. */
-  readonly isLarge?: boolean | undefined;
   /** The limit has left out keys. */
   readonly more: boolean;
   /** Keys in the range, whatever the limit and the filters are. */
@@ -46,10 +51,19 @@ export interface StreamedRange {
 /** How large a response may be, in the encoding that it is sent in. */
 export interface SizeLimit {
   readonly bytesMax: number;
-  /** Default: about its size in JSON. */
-  readonly sizeOf?: (kv: KeyValue) => number;
-  /** Only for a caller whose waiter aborts when the response has been sent, and not earlier. */
-  readonly allowsLargeParts?: boolean;
+  /**
+   * Default: JSON, whose size is estimated. For protobuf, the caller's waiter must abort when the
+   * response has been sent, and not earlier.
+   */
+  readonly isProtobuf?: boolean;
+}
+
+/** The size of a part, and what follows it. */
+interface PartSize extends Omit<Part, "kvs"> {
+  readonly count: number;
+  readonly bytes: number;
+  /** The length of its longest value. */
+  readonly largest: number;
 }
 
 /**
@@ -59,57 +73,59 @@ export interface SizeLimit {
 export async function streamRange(
   store: Store,
   { revision, count, first: begun, request }: BegunRange,
-  { bytesMax, sizeOf = jsonBytes, allowsLargeParts = false }: SizeLimit,
+  { bytesMax, isProtobuf = false }: SizeLimit,
   turns: Turns,
   waiter?: Waiter,
 ): Promise<StreamedRange> {
   const first = begun instanceof Promise ? await begun : begun;
+  const [sizeOf, measure] = isProtobuf ? [pairBytes, protobufSize] : [jsonBytes, jsonSize];
   let bytes = first.kvs.reduce((sum, kv) => sum + sizeOf(kv), 0);
   let { more, next } = first;
   let left = limitOf(request) - first.kvs.length;
   let largest = 0;
-  const measure = (key: Uint8Array): Uint8Array | undefined => {
-    const part = store.reads.part({ ...request, key }, (kv) => {
-      more = left-- === 0;
-      if (more) return false;
-      bytes += sizeOf(kv);
-      largest = Math.max(largest, kv.value.length);
-      return true;
-    });
-    return more ? undefined : accepted(part).next;
-  };
   while (next !== undefined && bytes <= bytesMax) {
-    const from: Uint8Array = next;
+    const rest: PinnedRequest = { ...request, key: next };
     checkWaiter(waiter);
-    next = await turns.run(() => measure(from));
+    const part = await turns.run(() => measure(store, rest, left));
+    ({ more, next } = part);
+    left -= part.count;
+    bytes += part.bytes;
+    largest = Math.max(largest, part.largest);
   }
   if (bytes > bytesMax) throw tooLarge(bytesMax);
-  const hasLongRest = largest > 0 && bytes > 2 * PART_BYTES;
-  const isLarge = allowsLargeParts && hasLongRest && claimLargeParts(store, waiter);
-  const kvs =
-    first.next === undefined
-      ? first.kvs
-      : allOf(store, request, first, isLarge ? waiter : undefined);
   // The first part stays. Of the others, one is being encoded while the next is read.
-  return {
-    revision,
-    count,
-    more,
-    kvs,
-    bytes,
-    isLarge,
-    heldBytes: memoryOfPairs(first.kvs) + 2 * largest,
-  };
+  const heldBytes = memoryOfPairs(first.kvs) + 2 * largest;
+  if (first.next === undefined) return { revision, count, more, kvs: first.kvs, bytes, heldBytes };
+  const hasLongRest = largest > 0 && bytes > 2 * PART_BYTES;
+  const isLarge = isProtobuf && hasLongRest && claimLargeParts(store, waiter);
+  const partBytes = isLarge ? LARGE_PART_BYTES : PART_BYTES;
+  const encoded = isProtobuf
+    ? new EncodedRange(store, request, first, partBytes, waiter)
+    : undefined;
+  return { revision, count, more, kvs: pairsOf(store, request, first), encoded, bytes, heldBytes };
 }
 
-/** With `holder`, which has claimed them, the parts are large. */
-function* allOf(
-  store: Store,
-  request: PinnedRequest,
-  first: Part,
-  holder?: Waiter,
-): Paced<KeyValue> {
-  const partBytes = holder === undefined ? PART_BYTES : LARGE_PART_BYTES;
+function protobufSize(store: Store, request: PinnedRequest, left: number): PartSize {
+  const part = accepted(store.reads.protobufPart(request, left, NO_LIMIT));
+  // The part is valid only in this turn.
+  const { count, bytes, largest, more, next } = part;
+  return { count, bytes, largest, more, next };
+}
+
+function jsonSize(store: Store, request: PinnedRequest, left: number): PartSize {
+  const size = { count: 0, bytes: 0, largest: 0, more: false };
+  const part = store.reads.part(request, (kv) => {
+    size.more = size.count === left;
+    if (size.more) return false;
+    size.count++;
+    size.bytes += jsonBytes(kv);
+    size.largest = Math.max(size.largest, kv.value.length);
+    return true;
+  });
+  return { next: size.more ? undefined : accepted(part).next, ...size };
+}
+
+function* pairsOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyValue> {
   let part = first;
   let left = limitOf(request);
   for (;;) {
@@ -118,14 +134,14 @@ function* allOf(
     if (part.next === undefined) return;
     const late = store.reads.newLateValues();
     late.isShortLived = true;
-    part = readPart(store, { ...request, key: part.next }, left, late, partBytes);
-    yield* waitFor(late.arrive(holder));
+    part = readPart(store, { ...request, key: part.next }, left, late);
+    yield* waitFor(late.arrive());
   }
 }
 
 /** The claim lasts until `waiter` aborts. */
 function claimLargeParts(store: Store, waiter: Waiter | undefined): boolean {
-  if (waiter === undefined || store.onDiskBytes === 0) return false;
+  if (waiter === undefined) return false;
   const others = largePartHolders.get(store)?.filter(({ aborted }) => !aborted) ?? [];
   if (others.length >= LARGE_PARTS_MAX) return false;
   largePartHolders.set(store, [...others, waiter]);
