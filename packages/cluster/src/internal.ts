@@ -5,7 +5,7 @@ export { askMember, callMember } from "./client/ask-member.ts";
 export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
 export type { CallsOptions } from "./client/calls.ts";
 export { ClientPort } from "./client/client-port.ts";
-export { CLIENT_MIN, EXPIRED, SETTLED } from "./client/client-session.ts";
+export { CLIENT_MIN, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export { LinePool } from "./client/line-pool.ts";
@@ -13,6 +13,7 @@ export type { LinkEvent } from "./client/link-events.ts";
 export {
   CLIENT_PROTOCOL,
   decodePacket,
+  EXPIRED,
   encodeLimited,
   encodePacket,
   type Leader,

@@ -269,5 +269,3 @@ function outcomeOf(settled: CallEnded, given: CallEnded): Error {
   if (settled.reason !== SETTLED) return new Unknown(settled.message, { cause: settled });
   return new NotDone(given.reason, `Not carried out: ${given.message}`, { cause: given });
 }
-
-export { EXPIRED };
