@@ -17,6 +17,8 @@ interface Scene {
   readonly commands: readonly string[];
   /** The addresses that the client has dialed. */
   readonly dialed: readonly string[];
+  /** The number of calls that the client has canceled. */
+  readonly cancels: { readonly count: number };
 }
 
 /** `answers` are for the commands, in order. Further ones get none. */
@@ -28,10 +30,11 @@ function play(
   const scheduler = new Scheduler({ eventsMax: 10_000 });
   const commands: string[] = [];
   const dialed: string[] = [];
+  const cancels = { count: 0 };
   const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
     if (word === "hello") return [1, "welcome", 1, 1, [], undefined, isBehind];
     if (word === "open") return [1, "done", 7];
-    if (word === "cancel") return undefined;
+    if (word === "cancel") return void cancels.count++;
     commands.push(`${word} ${args[2]} ${args[3]}`);
     return answers.shift();
   };
@@ -52,7 +55,7 @@ function play(
   return scheduler.run(async () => {
     const clock = new VirtualClock(scheduler);
     const client = new ClientPort({ members: ["a:1"], dialer: { dial }, clock, random: () => 0.5 });
-    await scene({ client, scheduler, commands, dialed });
+    await scene({ client, scheduler, commands, dialed, cancels });
   }, hostPump);
 }
 
@@ -73,6 +76,20 @@ test("sessions-11 commands keep their order in a new session, however late each 
       const add = () => client.application.run("add", 1, {});
       const later = new Promise<void>((done) => scheduler.after(100, done)).then(add);
       assert.deepEqual(await Promise.all([add(), add(), later]), [1, 2, 3]);
+    },
+  ));
+
+test("sessions-11 a command that was put off gives up its turn at the member when its session ends", () =>
+  play(
+    [
+      [5, ...ENDED],
+      [1, "later", "old-members", "Not yet"],
+      [1, "done", 1],
+      [1, "done", 2],
+    ],
+    async ({ client, cancels }) => {
+      const add = () => client.application.run("add", 1, {});
+      assert.deepEqual([await Promise.all([add(), add()]), cancels.count], [[1, 2], 1]);
     },
   ));
 
