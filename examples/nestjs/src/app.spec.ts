@@ -39,6 +39,18 @@ test("three processes send one report a minute", async () => {
   expect(cluster.warnings).toEqual([]);
 }, 30_000);
 
+test("a process that has begun to shut down sends no report", async () => {
+  const cluster = await testCluster({ machine: visits });
+  const reports = (await start(cluster)).get(ReportsService);
+  const send = jest.spyOn(reports, "send");
+  send.mockClear();
+
+  reports.onModuleDestroy();
+  await cluster.advance(3 * 60_000);
+
+  expect(send).not.toHaveBeenCalled();
+}, 30_000);
+
 test("each outcome has its HTTP status", async () => {
   const app = await start(await share({ dir, machine: visits }));
   await app.listen(0, "127.0.0.1");
