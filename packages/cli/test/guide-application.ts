@@ -13,7 +13,7 @@ export async function installApplication(
   t: TestContext,
   edit: (program: string) => string = (program) => program,
 ): Promise<GuideMachines> {
-  const file = stepsOf("production.md").find((step) => step.kind === "file") ?? assert.fail();
+  const file = stepsOf("one-host.md").find((step) => step.kind === "file") ?? assert.fail();
   const { text: unit } = deploy.section("3. Run it under systemd")("[Unit]");
   assert.ok(unit.includes(`ExecStart=/usr/bin/node /srv/app/${file.name}`), unit);
   const machines = await GuideMachines.open(t, `node ${file.name}`);

@@ -18,7 +18,7 @@ import {
 } from "@holdfast/testkit";
 
 const START = "start.md";
-const PRODUCTION = "production.md";
+const PRODUCTION = "one-host.md";
 
 /** Takes the place of a DNS name that has three replicas. */
 const RESOLVER = `
@@ -89,7 +89,7 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     assert.deepEqual([workers.length, new Set(all).size], [6, all.length]);
   });
 
-  test("production.md: the routes of each worker show the member", async (t) => {
+  test("one-host.md: the routes of each worker show the member", async (t) => {
     const folder = await folderWith(t, PRODUCTION);
     const ports = await freePorts(2);
     const workers = ports.map((port) => folder.start(`PORT=${port} node server.mjs`));
@@ -100,16 +100,16 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     for (const one of workers) assert.equal((await one.kill("SIGTERM")).code, 0, one.stdout);
   });
 
-  test("production.md: the program answers alone", { skip: missing("curl") }, async (t) => {
+  test("one-host.md: the program answers alone", { skip: missing("curl") }, async (t) => {
     const folder = await folderWith(t, PRODUCTION);
-    const server = folder.start(linesIn(PRODUCTION, "The program").join());
+    const server = folder.start("node server.mjs");
     await server.prints(/Server listening/);
-    for (const command of commandsIn(PRODUCTION, "The program")) await shows(folder, command);
+    for (const command of commandsIn(PRODUCTION, "Start it")) await shows(folder, command);
     assert.equal((await server.kill("SIGINT")).code, 0, server.stdout);
   });
 
   const skip = process.platform !== "linux" && "only Linux has all of 127.0.0.0/8";
-  test("production.md: the settings of pods give three members with TLS and backups", {
+  test("one-host.md: the settings of pods give three members with TLS and backups", {
     skip,
   }, async (t) => {
     const folder = await folderWith(t, PRODUCTION);

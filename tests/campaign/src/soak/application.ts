@@ -63,7 +63,7 @@ app.get("/usage", () => {
 
 /** The files that a reader of the guide has saved, by their names. The program is `server.mjs`. */
 export function applicationFiles(): ReadonlyMap<string, string> {
-  const steps = [...stepsOf("start.md"), ...stepsOf("production.md")];
+  const steps = [...stepsOf("start.md"), ...stepsOf("one-host.md", "The program")];
   const files = new Map(
     steps.flatMap((one) => (one.kind === "file" ? [[one.name, one.code]] : [])),
   );

@@ -26,7 +26,7 @@ export async function runWorkers(scene: Scene): Promise<void> {
 
 async function installPm2(scene: Scene): Promise<Pm2> {
   save(scene, "package.json", "{}");
-  await install(scene, await packedProduct(scene), "pm2@7", "express@5", "croner@10");
+  await install(scene, await packedProduct(scene), "pm2@7", "fastify@5", "express@5");
   return pm2In(scene);
 }
 
