@@ -47,7 +47,8 @@ export class GuideHost {
     for (const dir of ["/var/lib/app", "/backups/app", "/srv/app"]) {
       mkdirSync(this.#local(dir), { recursive: true });
     }
-    scene.after(() => execFileSync("pm2", ["kill"], { env: this.#env }));
+    const pm2 = join(scene.dir, "node_modules/.bin/pm2");
+    scene.after(() => execFileSync(pm2, ["kill"], { env: this.#env }));
   }
 
   /** Writes a release with the guide's files, and points `current` to it. */
