@@ -1,13 +1,17 @@
 /** Keys and leases by gRPC, with the codes and texts that clients of etcd look for. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { RANGE_RESPONSE } from "@holdfast/kv/internal";
 import { NotCommittedError, OutcomeUnknownError } from "@holdfast/replica";
 import { KEEP_ALIVE, PUT, RANGE, TXN } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
+import { framed, PREFIX_BYTES } from "../src/grpc/messages.ts";
 import { fill, withApi } from "./api-scene.ts";
-import { base64, bytes } from "./text.ts";
+import { base64, bytes, text } from "./text.ts";
 
 const ALL = { kind: "range", key: bytes("\0"), rangeEnd: bytes("\0") } as const;
 const key = bytes("k");
@@ -100,6 +104,33 @@ for (const http2 of ["own", "node"] as const) {
     );
   });
 }
+
+test("a part of a range isn't overwritten while node:http2 still has to send it", async () => {
+  await withApi(
+    async ({ node, url }) => {
+      const put = (nth: number) => node.apply({ kind: "put", key: bytes(`key/${10_000 + nth}`) });
+      for (let nth = 0; nth < 5000; nth++) put(nth);
+      const request = { ...ALL, minModRevision: node.machine.store.revision + 1 };
+      for (let nth = 0; nth < 5000; nth += 20) put(nth);
+      // The filter makes the parts so small that several of them wait for this window.
+      const session = connect(url, { settings: { initialWindowSize: 50 } });
+      await once(session, "localSettings");
+      const headers = { ":method": "POST", ":path": `/${RANGE[0]}` };
+      const stream = session.request({ ...headers, "content-type": "application/grpc" });
+
+      stream.end(framed(RANGE[1].encode(request)));
+
+      const body = await buffer(stream).finally(() => session.destroy());
+      const { kvs } = RANGE_RESPONSE.decode(body, PREFIX_BYTES) ?? assert.fail("no message");
+      const keys = Array.from({ length: 250 }, (_, nth) => `key/${10_000 + 20 * nth}`);
+      assert.deepEqual(
+        kvs.map((kv) => text(kv.key)),
+        keys,
+      );
+    },
+    { http2: "node" },
+  );
+});
 
 test("a write of more than 1.5 MiB is refused with etcd's text, and fails alone", async () => {
   await withApi(async ({ grpc, post, node }) => {
