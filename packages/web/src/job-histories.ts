@@ -39,14 +39,16 @@ export class JobHistories {
     inSight: readonly string[],
     open: string | undefined,
   ): Promise<boolean> {
-    if (performance.now() < this.#nextAt) return false;
+    const now = performance.now();
+    if (now < this.#nextAt) return false;
     const names = new Set(schedules.map(({ name }) => name));
     for (const map of [this.#known, this.#askedAt])
       for (const name of map.keys()) if (!names.has(name)) map.delete(name);
     const isWatched = (name: string): boolean => name === open || inSight.includes(name);
-    // The longest wait goes first, so neither busy schedules nor a failing request starve others.
+    // Those in sight go first. Among them the longest wait does, so that neither busy schedules nor
+    // a failing request starve others.
     const rankOf = ({ name }: Schedule): number =>
-      name === open ? -2 : (this.#askedAt.get(name) ?? -Number(isWatched(name)));
+      name === open ? -1 : (this.#askedAt.get(name) ?? 0) + (isWatched(name) ? 0 : now);
     const stale = schedules
       .filter((one) => isWatched(one.name) || !this.#known.has(one.name))
       .filter((one) => this.#known.get(one.name)?.version !== versionOf(one))

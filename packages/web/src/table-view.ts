@@ -25,6 +25,9 @@ const note = byId("table-note", HTMLElement);
 const outcome = byId("job-outcome", HTMLElement);
 const total = byId("table-count", HTMLElement);
 
+/** What a member says that doesn't have a request, on each kind of port. */
+const UNKNOWN_REQUEST = /^No such path|Unknown request/;
+
 export class TableView {
   readonly #machine = new MachineView();
   readonly #histories = new JobHistories();
@@ -82,8 +85,9 @@ export class TableView {
     const init = { method: "POST", body: JSON.stringify(this.#tools.query) };
     const list = await fetchJson<ScheduleList>("/schedules", init);
     // A member before version 0.10 has no such request, but its store has up to 100 schedules.
-    const data =
-      typeof list === "string" ? await fetchJson<StorePage>("/live/store") : { schedules: list };
+    const isOld = typeof list === "string" && UNKNOWN_REQUEST.test(list);
+    const answer = typeof list === "string" ? list : { schedules: list };
+    const data = isOld ? await fetchJson<StorePage>("/live/store") : answer;
     if (asked !== this.#asked) return;
     if (typeof data === "string") return setText(note, data);
     this.#tools.show(typeof list === "string" ? undefined : list);
