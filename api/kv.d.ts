@@ -553,6 +553,7 @@ class ValueCache {
     constructor(options: CacheOptions, crc32: Crc32, inlineBytesMax?: number);
     stays(key: Uint8Array, lease: bigint): boolean;
     keep(file: PackFile): () => void;
+    isDamaged(file: PackFile): boolean;
     matches(bytes: Uint8Array, { length, crc }: Address): boolean;
     read(values: readonly WantedValue[], purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]>;
 }

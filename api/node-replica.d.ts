@@ -596,6 +596,7 @@ interface ScheduleTotals {
         readonly openFailures: number;
     }[];
     readonly states: Readonly<Record<JobState, number>>;
+    readonly isWhole: boolean;
 }
 
 interface SchedulesPage {

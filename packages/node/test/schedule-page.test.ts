@@ -15,6 +15,7 @@ import { MemberMachine } from "@holdfast/member/internal";
 import { listSchedules } from "../src/inspect/schedule-list.ts";
 import { SchedulePicker, type SchedulesPage } from "../src/inspect/schedule-page.ts";
 import { ScheduleReader } from "../src/inspect/schedule-reader.ts";
+import { openFailuresNote } from "../src/inspect/schedule-totals.ts";
 import { scheduleMetrics } from "../src/metrics/schedule-metrics.ts";
 import { systemClock } from "../src/system/clock.ts";
 
@@ -167,6 +168,8 @@ test("the totals count all schedules, and don't drop while a search is on its wa
   const failing = { ...IDLE, next: null, last: FAILED, error: { at: 2500, message: "down" } };
   for (let at = 0; at < 900; at++) put(`job ${at}`, failing);
   const picker = new SchedulePicker();
+  const [note] = openFailuresNote(new SchedulePicker().pick(store, NOW, 0).totals);
+  assert.match(`${note?.text}`, /^The jobs have at least 250 open failures/);
 
   const { totals } = await picker.pickInTurns(store, new Turns(systemClock()));
   assert.deepEqual([totals?.openFailures, totals?.states.failing], [900, 900]);

@@ -25,7 +25,7 @@ export interface RecordKey {
   readonly modRevision: number;
 }
 
-/** The open failures of a history. It holds while the record and the number of rows are the same. */
+/** The open failures of a history. It holds until the record or the number of rows changes. */
 interface Count {
   readonly modRevision: number;
   readonly rows: number;

@@ -16,6 +16,8 @@ export interface ScheduleTotals {
   readonly most: readonly { readonly name: string; readonly openFailures: number }[];
   /** How many schedules have each problem. */
   readonly states: Readonly<Record<JobState, number>>;
+  /** False until a search has got through all schedules once. The sums may then be too low. */
+  readonly isWhole: boolean;
 }
 
 /** A schedule that has open failures or a problem. */
@@ -31,6 +33,7 @@ const NAMED_MAX = 3;
 export class ScheduleTally {
   /** In the order of their keys. */
   readonly #entries: Entry[] = [];
+  #isWhole = false;
 
   /** Replaces what is known of the keys from `from` to before `to`, or else to the end. */
   note(
@@ -46,6 +49,7 @@ export class ScheduleTally {
     const start = this.#placeOf(from);
     const end = to === undefined ? this.#entries.length : this.#placeOf(to);
     this.#entries.splice(start, end - start, ...entries);
+    this.#isWhole ||= to === undefined;
   }
 
   totals(): ScheduleTotals {
@@ -58,6 +62,7 @@ export class ScheduleTally {
       schedules: owing.length,
       most: most.slice(0, NAMED_MAX).map(({ name, openFailures }) => ({ name, openFailures })),
       states,
+      isWhole: this.#isWhole,
     };
   }
 
@@ -76,11 +81,12 @@ export class ScheduleTally {
 /** The line of `holdfast status` about the open failures, if there are any. */
 export function openFailuresNote(totals: ScheduleTotals | undefined): WorkNote[] {
   if (!totals?.openFailures) return [];
-  const { openFailures: sum, schedules, most } = totals;
+  const { openFailures: sum, schedules, most, isWhole } = totals;
   const parts = most.map((one) => `${one.openFailures} in ${shown(shortText(one.name))}`);
   const others = schedules - most.length;
   if (others > 0) parts.push(`and the rest in ${others} more`);
   const remedy = "Run `holdfast jobs retry --all` or `holdfast jobs dismiss`";
-  const text = `The jobs have ${sum} open failure${sum === 1 ? "" : "s"}: ${parts.join(", ")}. ${remedy}.`;
+  const count = `${isWhole ? "" : "at least "}${sum} open failure${sum === 1 ? "" : "s"}`;
+  const text = `The jobs have ${count}: ${parts.join(", ")}. ${remedy}.`;
   return [{ kind: "job", name: "", state: "open", text }];
 }
