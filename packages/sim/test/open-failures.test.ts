@@ -11,9 +11,10 @@ const EACH_MINUTE = { everyMs: MINUTE };
 
 /** Declares the job "bill". It fails until the minute `downUntil`, and notes each call's minute. */
 function billing(worker: Pick<TestClient, "schedule">, downUntil: number) {
-  const state = { downUntil, calls: [] as number[] };
-  const task = ({ dueAt }: ScheduledRun) => {
+  const state = { downUntil, hangs: false, calls: [] as number[] };
+  const task = async ({ dueAt, signal }: ScheduledRun) => {
     state.calls.push(+dueAt / MINUTE);
+    if (state.hangs) await once(signal, "abort");
     if (+dueAt <= state.downUntil * MINUTE) throw new Error("The database is down");
   };
   worker.schedule("bill", EACH_MINUTE, task, { attempts: 1 });
@@ -38,6 +39,31 @@ test("the failures of a long outage stay counted and listed after later successe
   await cluster.schedules.retry("bill", { dueAt: MINUTE });
   await cluster.advance(1000);
   assert.equal(await openOf(cluster), 23);
+});
+
+test("schedules-13 retries that fail or are canceled displace no open failure", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const job = billing(cluster, 40);
+  await cluster.advance(41.1 * MINUTE);
+  const { schedules } = cluster;
+  await schedules.dismiss("bill", { dueAt: 30 * MINUTE });
+  await schedules.pause("bill");
+
+  for (let nth = 0; nth < 50; nth++) {
+    await schedules.retry("bill", { dueAt: (40 - (nth % 7)) * MINUTE });
+    await cluster.advance(1000);
+    assert.equal(await openOf(cluster), 39);
+  }
+  job.hangs = true;
+  await schedules.retry("bill", { dueAt: 20 * MINUTE });
+  await cluster.advance(1000);
+  await schedules.cancel("bill");
+
+  const times = Array.from({ length: 40 }, (_, nth) => nth + 1);
+  assert.deepEqual(
+    (await schedules.dismiss("bill")).map((dueAt) => dueAt / MINUTE),
+    times.filter((minute) => minute !== 20 && minute !== 30),
+  );
 });
 
 test("schedules-12 a dismissed failure keeps its outcome, isn't counted, and can be retried", async () => {

@@ -4,8 +4,9 @@ import type { Compare } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { Platform } from "../platform.ts";
 import { retry } from "../waiting/retry.ts";
+import { swapKeepingOpenFailures } from "./failed-retry.ts";
 import { readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
-import { swapRecord, type Update } from "./record-swap.ts";
+import type { Update } from "./record-swap.ts";
 
 /** Returns what is to replace the given record; undefined to leave it as it is. */
 export type Change = (record: ScheduleRecord) => Update | undefined;
@@ -49,7 +50,9 @@ export class FollowedRecord {
   async swap({ record, rows }: Update, signal: Signal, guard?: Compare): Promise<boolean> {
     const { clock, store } = this.#platform;
     const swap = { name: this.#name, before: this.#stored, record, rows, guard };
-    const now = await retry(clock, signal, (options) => swapRecord(store, swap, options));
+    const now = await retry(clock, signal, (options) =>
+      swapKeepingOpenFailures(store, swap, options),
+    );
     this.take(now);
     return now.isWritten;
   }

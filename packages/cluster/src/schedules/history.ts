@@ -200,6 +200,15 @@ export function openRowsIn(kvs: readonly KeyValue[]): Map<KeyValue, PastRun> {
   return new Map([...keys].flatMap(([row, kv]) => (open.has(row) ? [[kv, row] as const] : [])));
 }
 
+/** The keys among the rows of one schedule that have a failure, oldest first. */
+export function failureKeysIn(kvs: readonly KeyValue[]): KeyValue[] {
+  return kvs
+    .flatMap((kv) => [decodeRow(kv)].flat().map((row) => ({ kv, row })))
+    .filter(({ row }) => row.outcome === "failed")
+    .sort((one, other) => one.row.place - other.row.place)
+    .map(({ kv }) => kv);
+}
+
 function newestOfEachTime<T extends PastRun>(newestFirst: readonly T[]): T[] {
   const seen = new Set<number>();
   return newestFirst.filter(

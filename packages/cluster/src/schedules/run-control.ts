@@ -13,6 +13,7 @@ import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { ended } from "./attempts.ts";
+import { swapKeepingOpenFailures } from "./failed-retry.ts";
 import type { Change } from "./followed-record.ts";
 import { deletesOfFailures } from "./history.ts";
 import {
@@ -77,7 +78,7 @@ export async function cancelRun(
     // Without a runner, all processes stand by, which gives the task a moment to stop.
     const next = { ...canceled, runner: undefined };
     const swap = { name, before, record: next, rows, also: [unlock(record.run)] };
-    const now = await swapRecord(store, swap, limits);
+    const now = await swapKeepingOpenFailures(store, swap, limits);
     if (now.isWritten) return true;
     before = now;
   }
