@@ -66,6 +66,22 @@ test("schedules-13 retries that fail or are canceled displace no open failure", 
   );
 });
 
+test("a dismissal takes back the waiting retry of its time, and no other", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const worker = cluster.connect();
+  billing(worker, 2);
+  await cluster.advance(3.1 * MINUTE);
+  await worker.close();
+  await cluster.schedules.retry("bill", { dueAt: MINUTE });
+  await cluster.schedules.retry("bill", { dueAt: 2 * MINUTE });
+
+  await cluster.schedules.dismiss("bill", { dueAt: MINUTE });
+
+  const job = billing(cluster, 0);
+  await cluster.advance(0.5 * MINUTE);
+  assert.deepEqual(job.calls, [2]);
+});
+
 test("schedules-12 a dismissed failure keeps its outcome, isn't counted, and can be retried", async () => {
   await using cluster = await testCluster({ date: 0 });
   const job = billing(cluster, 24);

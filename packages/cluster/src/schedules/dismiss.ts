@@ -11,6 +11,7 @@ import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { utc } from "./dates.ts";
 import { type History, openFailuresIn, openRowsIn, type PastRun, readHistory } from "./history.ts";
+import type { ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
@@ -45,14 +46,29 @@ export async function dismissFailures(
     const failures = openFailuresIn(before.runs).filter(isWanted);
     const dueTimes = failures.map(({ dueAt }) => dueAt).sort((one, other) => one - other);
     if (dueTimes.length === 0) return dueTimes;
-    const [{ last }, dismissedAt] = [before.record, date()];
-    const isLast = last?.hasFailed === true && dueTimes.includes(last.dueAt);
-    const record = isLast ? { ...before.record, last: { ...last, dismissedAt } } : before.record;
-    // As `rows` of the swap, these would make the whole history give way in a full store.
+    const dismissedAt = date();
+    const record = dismissed(before.record, dueTimes, dismissedAt);
+    // These aren't `rows` of the swap, which deletes the history if a full store refuses those.
     const also = putsOf(before, dueTimes, dismissedAt);
     const now = await swapRecord(store, { name, before, record, also }, limits);
     if (now.isWritten) return dueTimes;
   }
+}
+
+/** Marks the last run, and takes back the waiting retries, which would still run those times. */
+function dismissed(
+  record: ScheduleRecord,
+  dueTimes: readonly number[],
+  dismissedAt: number,
+): ScheduleRecord {
+  const { last, retries = [] } = record;
+  const isLast = last?.hasFailed === true && dueTimes.includes(last.dueAt);
+  const rest = retries.filter((dueAt) => !dueTimes.includes(dueAt));
+  return {
+    ...record,
+    last: isLast ? { ...last, dismissedAt } : last,
+    retries: rest.length > 0 ? rest : undefined,
+  };
 }
 
 function putsOf({ kvs }: History, dueTimes: readonly number[], dismissedAt: number): Operation[] {
