@@ -32,7 +32,7 @@ const FLAGS: readonly Flag[] = [
 ];
 const WARNINGS: Readonly<Record<Verb, string>> = {
   retry:
-    "A failure that was made up for with holdfast jobs run is still open: --since leaves older ones out.",
+    "holdfast jobs run closes no failure. If you have made up for older ones that way, leave them out with --since.",
   dismiss:
     "Dismissed failures are no longer counted, and holdfast jobs retry --all leaves them out.",
 };
@@ -124,7 +124,7 @@ async function withBacklog(
 
 function summaryText({ count, schedules, oldestDueAt, hasDropped }: BacklogSummary): string {
   const found = `Found ${counted(count, "open failure")} in ${counted(schedules, "schedule")}.`;
-  const gap = " Some histories have dropped older failures, which can't be retried.";
+  const gap = " Some histories have dropped older failures, so this count may be incomplete.";
   return `${found} The oldest was due at ${dueText(oldestDueAt)}.${hasDropped ? gap : ""}`;
 }
 

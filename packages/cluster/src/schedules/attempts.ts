@@ -109,7 +109,7 @@ export function threw(
   return { record: { ...record, run: paused, error: { at: now, message } } };
 }
 
-/** Whether the run has failed if its running attempt throws. */
+/** Whether a throw from the running attempt makes the run fail. */
 export function isLastAttempt({ failures }: Run, { attempts }: Policy): boolean {
   return failures + 1 >= attempts;
 }

@@ -75,7 +75,10 @@ export async function readRunsIfFailed(
   return record?.failedRuns ? runsOf(record, await readRows(store, stored, limits)) : [];
 }
 
-/** `limits` is for each read. Rejects with `Refused` if there is nothing, or like the store. */
+/**
+ * Finds the selected open failures. `limits` applies to each read. Rejects with `Refused` if there
+ * are none, and with the errors of the store.
+ */
 export async function findBacklog(
   store: StorePort,
   selection: FailureSelection,

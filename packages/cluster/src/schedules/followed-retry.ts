@@ -1,4 +1,7 @@
-/** Asks for the retry of one open failure, and follows it to its end. All reject like the store. */
+/**
+ * Asks for the retry of one open failure, and follows it to its end. All calls reject with the
+ * errors of the store.
+ */
 
 import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
@@ -31,7 +34,8 @@ export async function retryOnce(
   limits: CallOptions,
 ): Promise<RetryOutcome> {
   const goodRetries = await queueIfOpen(platform, failure, limits);
-  // Retries that stayed in their queues would all begin at once when a process returns.
+  // A retry that this call has queued is withdrawn if nobody begins it. Otherwise all such retries
+  // would begin at once when a process returns.
   while (!(await awaitRetry(platform, failure, limits)) && goodRetries !== undefined)
     if (await withdraw(platform, failure, limits)) break;
   const { record, runs } = await readHistory(platform.store, failure.name, limits);

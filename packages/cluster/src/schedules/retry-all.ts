@@ -81,7 +81,10 @@ class RetryQueue {
     return { count: this.#count, ...this.#outcomes, inFlight, skippedSchedules, isDone };
   }
 
-  /** Follows one retry after the other. It ends once other lanes have all remaining schedules. */
+  /**
+   * Follows one retry after the other. Each call is one of the concurrent lanes, and ends when all
+   * remaining failures belong to schedules that other lanes are retrying.
+   */
   async work(): Promise<void> {
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
       this.#busy.push(next.name);

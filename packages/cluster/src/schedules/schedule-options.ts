@@ -27,7 +27,7 @@ export interface ScheduledRun extends Lease {
   readonly dueAt: CalendarDate;
   /** From 1. Interrupted attempts count too, so it may exceed the option `attempts`. */
   readonly attempt: number;
-  /** Whether the run has failed if this attempt throws. Holdfast always sets it. */
+  /** Whether a throw from this attempt makes the run fail. Holdfast always sets it. */
   readonly isLastAttempt?: boolean;
 }
 
