@@ -299,7 +299,7 @@ export type ScheduleTimes = {
 export interface ScheduledRun extends Lease {
     readonly dueAt: CalendarDate;
     readonly attempt: number;
-    readonly isLastAttempt?: boolean;
+    readonly isLastAttempt?: boolean | undefined;
 }
 
 export class Schedules {

@@ -28,7 +28,7 @@ export interface ScheduledRun extends Lease {
   /** From 1. Interrupted attempts count too, so it may exceed the option `attempts`. */
   readonly attempt: number;
   /** Whether a throw from this attempt makes the run fail. Holdfast always sets it. */
-  readonly isLastAttempt?: boolean;
+  readonly isLastAttempt?: boolean | undefined;
 }
 
 export type Policy = {
