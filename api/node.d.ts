@@ -380,6 +380,7 @@ export interface TcpNetwork extends Network {
     setPeer(id: NodeId, addresses: readonly string[]): void;
     serveClients(port: PeerPort): void;
     accept?(socket: Socket): void;
+    countWorkers?: () => number;
     dialInMemory?(events: LineEvents): Line | undefined;
     call(address: string, request: OperatorRequest): Promise<unknown>;
     setCutOff(isCutOff: boolean): void;

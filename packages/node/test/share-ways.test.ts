@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { JoinedSignal } from "@holdfast/cluster/internal";
@@ -18,6 +18,9 @@ import {
   whyNoNamespaces,
 } from "@holdfast/testkit";
 import { open } from "holdfast";
+import { parseAddress } from "../src/basics/address.ts";
+import { dialHost } from "../src/host/host-socket.ts";
+import { writeMessage } from "../src/host/notices.ts";
 import { throughDirectory } from "../src/sharing/directory-dialer.ts";
 import { NO_LOG as log, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts";
 
@@ -87,6 +90,29 @@ describe("the way to the member", { concurrency: 3 }, () => {
     );
 
     for (const socket of sockets) (socket ?? assert.fail("It wasn't passed on")).destroy();
+    assert.deepEqual(warnings, []);
+  });
+
+  test("so may a hundred workers that dial the port", async (t) => {
+    const dir = tmpDir(t);
+    const warnings: string[] = [];
+    const warn = (_: object, text: string) => text.includes("too-many") && warnings.push(text);
+    await using member = await open({ dir, log: { ...log, warn } });
+    const { host, port } = parseAddress(member.status().address);
+    const follow = async (): Promise<Socket> => {
+      const socket = (await dialHost(dir)) ?? assert.fail("No host listens");
+      writeMessage(socket, {});
+      await once(socket, "data");
+      return socket;
+    };
+    const followers = await Promise.all(Array.from({ length: 100 }, follow));
+
+    const silent = followers.map(() => connect(port, host).on("error", () => {}));
+    await Promise.all(silent.map((socket) => once(socket, "connect")));
+    // Connections are accepted in order, so the member has seen all others when it closes this one.
+    await once(connect(port, host).end().resume(), "close");
+
+    for (const socket of [...silent, ...followers]) socket.destroy();
     assert.deepEqual(warnings, []);
   });
 

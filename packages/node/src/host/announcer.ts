@@ -65,6 +65,11 @@ export class Announcer {
     return [...this.#listeners.values()].flatMap(({ hello }) => hello?.candidate ?? []);
   }
 
+  /** How many workers and clients follow the member through its directory. */
+  get listenerCount(): number {
+    return this.#listeners.size;
+  }
+
   /** The member has started. */
   announce(member: Announced): void {
     this.#member = member;

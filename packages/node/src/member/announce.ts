@@ -18,6 +18,7 @@ export function announce<M extends object>(member: M): M {
   const parts = RunningMember.partsOf(member);
   assert(parts !== undefined, "announce: not a member");
   const blocked = new BlockedHost();
+  parts.network.countWorkers = () => parts.announcer.listenerCount;
   parts.announcer.announce({
     notice: () => noticeOf(parts),
     metrics: () => parts.node.metrics(),

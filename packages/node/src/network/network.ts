@@ -60,6 +60,8 @@ export interface TcpNetwork extends Network {
   serveClients(port: PeerPort): void;
   /** @internal Treats a connection from the data directory like one to the port. */
   accept?(socket: Socket): void;
+  /** @internal Counts the workers that may dial the port at once. Each raises `handshakesMax`. */
+  countWorkers?: () => number;
   /** @internal Connects a client in this process. Undefined while clients aren't served. */
   dialInMemory?(events: LineEvents): Line | undefined;
   /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
@@ -99,6 +101,7 @@ class RealNetwork implements TcpNetwork {
   readonly address: string;
   readonly calledWithinMs: number;
   isLeaving = false;
+  countWorkers = (): number => 0;
   private readonly options: TcpNetworkOptions;
   private readonly limits: LaneLimits;
   private readonly server: Server;
@@ -309,7 +312,7 @@ class RealNetwork implements TcpNetwork {
       return;
     }
     const { handshakesMax = HANDSHAKES_MAX } = this.options;
-    if (mayBeStranger && this.unknown.size >= handshakesMax)
+    if (mayBeStranger && this.unknown.size >= handshakesMax + this.countWorkers())
       oldestOfBusiestAddress(this.unknown)?.reject("too-many");
     const { handshakeMs, keepAliveMs, packetBytesMax, peerTimeoutMs } = this.limits;
     const connection = new Incoming(socket, {
