@@ -113,6 +113,19 @@ test("under pm2, the entry file is the one that pm2 names", () => {
   assert.notEqual(service, commandOf(["node", "/app/spawned.js"], "/app/web.js"));
 });
 
+test("the working directory has no part in which workers are alike", (t) => {
+  const commandIn = (cwd: string, ...argv: string[]): string => {
+    const mocked = t.mock.method(process, "cwd", () => cwd);
+    const command = commandOf(["node", ...argv]);
+    mocked.mock.restore();
+    return command;
+  };
+  const service = commandIn("/app/web", "/app/web/index.js");
+  assert.notEqual(service, commandIn("/app/migrate", "/app/migrate/index.js"));
+  assert.equal(service, commandIn("/", "/app/web/index.js"));
+  assert.notEqual(commandIn("/app", "/app"), commandIn("/app"), "node . is not node -e");
+});
+
 test("a schedule adds nothing to the global object, which test runners check for leaks", async (t) => {
   await using cluster = await open({ dir: tmpDir(t), log: NO_LOG });
   cluster.schedule("report", LATER, () => {});

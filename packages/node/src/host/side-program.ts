@@ -6,31 +6,33 @@
 import { createHash } from "node:crypto";
 import { basename, relative } from "node:path";
 
-/** The file that Node has started. Release 0.9 compares it, so it ignores pm2. */
+/** The file that Node has started. Under pm2 that is its wrapper, as release 0.9 expects. */
 export const PROGRAM: string = relativePath(process.argv[1] ?? "");
 
 /** Identifies the entry file and the arguments of this process. */
 export const COMMAND: string = commandOf(process.argv, process.env["pm_exec_path"]);
 
-/** Another program than the host's counts as a service once it has lived this long. */
+/** A program other than the host's counts as a service once it has lived this long. */
 const SERVICE_MS = 30_000;
 
 /**
- * Whether a worker that has called `share` this long ago takes the runs of a schedule with a raised
- * TTL, although its command differs from the host's.
+ * Whether this worker takes runs with a raised TTL from a host that has another command. `ageMs` is
+ * the time since it has called `share`.
  */
 export function isService(hostsProgram: string | undefined, ageMs: number): boolean {
   return hostsProgram === PROGRAM || ageMs >= SERVICE_MS;
 }
 
 /**
- * pm2 starts every program in a file of its own, and names the real one in `pm_exec_path`. A script
- * that a worker spawns inherits that variable, so any other file counts too. The result is a hash,
- * because arguments may be long or secret.
+ * Returns a hash of the entry file and the arguments, which may be long or secret. The file's path
+ * stays absolute, as two packages may each start an `index.js` in their own working directory.
+ *
+ * pm2 starts every program through a wrapper, and names the entry file in `pm_exec_path`. A script
+ * that a worker spawns inherits that variable, so the variable replaces only the wrapper's path.
  */
 export function commandOf([, file = "", ...args]: readonly string[], pm2File?: string): string {
   const isOfPm2 = pm2File !== undefined && basename(file).startsWith("ProcessContainer");
-  const files = [isOfPm2 ? pm2File : file, pm2File ?? file].map(relativePath);
+  const files = [isOfPm2 ? pm2File : file, pm2File ?? file];
   return createHash("sha256")
     .update(JSON.stringify([files, args]))
     .digest("base64url");
