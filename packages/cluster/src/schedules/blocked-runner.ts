@@ -1,7 +1,7 @@
 /**
- * Keeps a run with a worker whose task blocks it for longer than the TTL (schedules-8). In the
- * host, which is the worker that runs the member, such a task would have stopped the member too, so
- * nobody could have begun it again. Leaving the run to another worker must not make it run twice.
+ * Keeps a run from starting again while its task blocks a worker beyond the TTL (schedules-8). If a
+ * task blocks the host, which is the worker that runs the member, the member stops too, and so no
+ * lease expires. Leaving the run to another worker must not make it run twice.
  *
  * So the host renews the leases of a runner that doesn't answer. It can't tell a task that blocks
  * from a worker that hangs, and a hung worker enforces no time limit. The host therefore stops when
@@ -55,7 +55,7 @@ const RENEW_MS = 1500;
  */
 const LATER_LEASES = 256n;
 
-/** Every worker has one and follows all attempts, because it may become the host during any. */
+/** Follows the attempts of other processes. Every worker does, as it may become the host. */
 export class BlockedRunners {
   readonly #platform: Platform;
   readonly #coworker: Coworker;
@@ -100,7 +100,7 @@ export class BlockedRunners {
       const renewed = [...all].filter(({ endsAt }) => now < endsAt);
       const overdue = [...all].filter(({ endsAt }) => now >= endsAt);
       for (const one of overdue) this.#reportEnd(one);
-      // By its note, a later member would count the TTL from the worker's own last renewal.
+      // Remove the note, or a later member would count the TTL from the worker's own last renewal.
       if (renewed.length > 0) this.#coworker.removeNote(lease);
       const spared = overdue.map((one) => one.lease).sort((one, other) => Number(one - other));
       await Promise.all(renewed.map((one) => this.#renew(one, spared)));

@@ -74,7 +74,7 @@ interface Beginning extends Update {
 const START_MS = 1000;
 /** A wait for the name is worth a warning if no run begins or ends in this time. */
 const TAKEN_MS = 30_000;
-/** A task may outlast `close`, and pm2 kills its process after 1.6 s. So the note doesn't wait. */
+/** A task has this long to end before `close` notes its interruption. pm2 kills after 1.6 s. */
 const CLOSE_NOTE_MS = 500;
 const NEVER = Number.POSITIVE_INFINITY;
 const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;

@@ -58,8 +58,9 @@ function scopeOf(dir: string, id: () => string): string {
 }
 
 /**
- * Older versions of gVisor have no boot id. Two sandboxes may have the same second of boot and the
- * same host name, but by default neither of them sees a claim of the other, dead or alive.
+ * Identifies the running kernel. Older versions of gVisor have no boot id, so the boot time and
+ * the host name stand in for it. Two sandboxes may share both. That is harmless, because by default
+ * neither sees a claim of the other, dead or alive.
  */
 function kernelId(): string {
   try {

@@ -188,7 +188,7 @@ export class WorkerNote {
 /** For the worker that runs the member, and renews the leases of blocked workers. */
 export class CoworkerFiles implements WorkerFiles {
   readonly #dir: string;
-  /** The notes that this process has removed, as only they identify a worker of release 0.9. */
+  /** The notes that this process has removed. Only its note identifies a worker of 0.9. */
   readonly #removed = new Map<string, readonly string[]>();
 
   constructor(dir: string) {
