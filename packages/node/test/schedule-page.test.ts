@@ -152,16 +152,21 @@ test("of too many schedules those in trouble are kept, and junk in a record does
   assert.deepEqual(picks.slice(6), [first, first, first]);
 });
 
-test("a run that lasts is among the metrics of many schedules, with its time", () => {
-  const { store, put } = storeOfRecords();
-  for (let at = 0; at < 200; at++) put(`job ${at}`, { ...IDLE, pausedAt: 1 });
-  put("nightly", { ...IDLE, run: RUN });
-  store.apply({ kind: "put", key: bytesOf("nightly/f") }, 0);
+for (const [kind, fields] of Object.entries({
+  paused: { pausedAt: 1 },
+  failed: { last: { hasFailed: true } },
+})) {
+  test(`a run that lasts is among the metrics of many ${kind} schedules, with its time`, () => {
+    const { store, put } = storeOfRecords();
+    for (let at = 0; at < 200; at++) put(`job ${at}`, { ...IDLE, ...fields });
+    put("nightly", { ...IDLE, run: RUN });
+    store.apply({ kind: "put", key: bytesOf("nightly/f") }, 0);
 
-  const text = scheduleMetrics(new SchedulePicker().pick(store, NOW, Number.POSITIVE_INFINITY));
+    const text = scheduleMetrics(new SchedulePicker().pick(store, NOW, Number.POSITIVE_INFINITY));
 
-  assert.match(text, /^holdfast_schedule_running_seconds\{schedule="nightly"\} 1000$/m);
-});
+    assert.match(text, /^holdfast_schedule_running_seconds\{schedule="nightly"\} 1000$/m);
+  });
+}
 
 test("the totals count all schedules, and don't drop while a search is on its way", async () => {
   const { store, put } = storeOfRecords();

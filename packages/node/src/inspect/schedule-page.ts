@@ -84,7 +84,7 @@ export class SchedulePicker {
     do {
       const { kvs, next } = recordsFrom(store, this.#from);
       const found = kvs.flatMap(read);
-      best = bestOf(best, found);
+      best = bestOf(best, found, now);
       this.#tally.note(this.#from, next, found, now);
       this.#searched += kvs.length;
       this.#from = next ?? RECORD_KEYS.key;
@@ -98,11 +98,17 @@ function countOf(store: Store): number {
   return rangeOf(store, { ...RECORD_KEYS, countOnly: true }).count;
 }
 
-function bestOf(best: readonly Found[], more: readonly Found[]): Found[] {
+/** The longest run always keeps a place, so that many failures can't hide a run that hangs. */
+function bestOf(best: readonly Found[], more: readonly Found[], now: number): Found[] {
   const names = new Set(best.map(({ status }) => status.name));
-  return [...best, ...more.filter(({ status }) => !names.has(status.name))]
-    .sort((a, b) => b.rank - a.rank || Buffer.compare(a.key, b.key))
-    .slice(0, SHOWN_MAX);
+  const all = [...best, ...more.filter(({ status }) => !names.has(status.name))];
+  all.sort((a, b) => b.rank - a.rank || Buffer.compare(a.key, b.key));
+  const times = all.map(({ status }) => runningMs(status, now));
+  const longestMs = Math.max(LONG_RUN_MS, ...times);
+  const at = times.indexOf(longestMs);
+  return at < SHOWN_MAX
+    ? all.slice(0, SHOWN_MAX)
+    : [...all.slice(0, SHOWN_MAX - 1), all[at] as Found];
 }
 
 function rankOf(status: ShownSchedule, now: number): number {
