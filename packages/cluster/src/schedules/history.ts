@@ -89,7 +89,7 @@ export function stretchWrite(record: ScheduleRecord, stretch: Stretch): SlotWrit
 export function lastRunIn({ last, error }: ScheduleRecord): PastRun | undefined {
   if (last === undefined) return undefined;
   const { dueAt, beganAt, endedAt, attempts, holder, hasFailed, stoppedBy, dismissedAt } = last;
-  const message = hasFailed && error?.at === endedAt ? error.message : undefined;
+  const message = hasFailed && error?.at === endedAt ? error?.message : undefined;
   const outcome = hasFailed ? "failed" : "ok";
   return pastRunOf({
     dueAt,
