@@ -112,6 +112,31 @@ test("a map doesn't show a key after its own delete, even if that has found none
     assert.equal(map.get("k"), 2);
   }));
 
+test("changes that begin while a map hides a deleted key lack nothing that it shows later", () =>
+  withKeys(async ({ leader, client, clientPort: { store }, sleep }) => {
+    // The map of the client takes each batch of events 200 ms after the one before.
+    const watch = store.watch.bind(store);
+    store.watch = async function* (request, signal) {
+      for await (const batch of watch(request, signal)) yield await sleep(200).then(() => batch);
+    };
+    const [theirs, map] = await Promise.all([leader.map("m"), client.map("m")]);
+    await sleep(1000);
+    await theirs.set("first", 1);
+    await Promise.all([theirs.set("k", 1), theirs.set("other", 1)]);
+    await sleep(250);
+    await theirs.delete("k");
+    assert.equal(await map.delete("k"), false);
+
+    const mirrors: { first: string[]; later: unknown[] }[] = [];
+    for (let nth = 0; nth < 20; nth++, await sleep(50)) {
+      assert.ok(!map.has("k"));
+      mirrors.push({ first: [...map.keys()], later: collect(map.changes(), ({ key }) => key) });
+    }
+
+    for (const { first, later } of mirrors)
+      assert.deepEqual([...first, ...later.filter((key) => key !== "k")], ["first", "other"]);
+  }));
+
 test("a delete that finds no key doesn't wait for a report of progress", () =>
   withKeys(async ({ stage, leader, client }) => {
     const map = await client.map("m");

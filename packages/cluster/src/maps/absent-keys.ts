@@ -7,15 +7,15 @@
 export class AbsentKeys {
   /** By key: a revision at which the store lacked it, and which the copy hasn't reached. */
   readonly #revisions = new Map<string, number>();
-  /** Those keys that the copy has nevertheless. */
+  /** The keys of `#revisions` that the copy has at the moment. */
   readonly #present = new Set<string>();
 
-  /** The copy must not be shown. The deletion that ends this is on its way. */
+  /** Whether the copy has an absent key. If so, it isn't shown until the deletion arrives. */
   get isAnyPresent(): boolean {
     return this.#present.size > 0;
   }
 
-  /** The copy must lack the key now. Revisions are added in about their order. */
+  /** Notes that the store lacked the key at `revision`. The copy must not have it at this call. */
   add(key: string, revision: number): void {
     const highest = Math.max(revision, this.#revisions.get(key) ?? 0);
     this.#revisions.delete(key);

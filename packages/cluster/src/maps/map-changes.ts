@@ -26,7 +26,8 @@ export class MapChanges<V> {
   readonly #backlogs = new Set<WeakRef<Backlog<V>>>();
   readonly #turns: Turns;
   #sweepAt = 16;
-  #isPaused = false;
+  /** The changes that the map has taken but doesn't show yet. */
+  #held: Backlog<V> | undefined;
   readonly #waiting: (() => void)[] = [];
   #end: { readonly failure: unknown } | undefined;
 
@@ -46,22 +47,30 @@ export class MapChanges<V> {
     return this.#drain(backlog, ref);
   }
 
-  /** Call it before `add`, so that a reader that keeps up gets all of a large batch. */
+  /** Call it before `add` or `hold`, so that a reader that keeps up gets all of a large batch. */
   *condense(meter: Meter): Steps {
+    yield* this.#held?.condenseIfFull(meter) ?? [];
     for (const ref of this.#backlogs) yield* ref.deref()?.condenseIfFull(meter) ?? [];
   }
 
-  add(changes: readonly Change<V>[]): void {
+  /** Passes on the changes that the map now shows: first the held ones, and then `newest`. */
+  add(newest: readonly Change<V>[]): void {
+    const changes = this.#held?.takeAll().concat(newest) ?? newest;
+    this.#held = undefined;
     if (changes.length === 0) return;
-    const bytes = changes.reduce((sum, change) => sum + bytesOf(change), 0);
+    const bytes = totalBytesOf(changes);
     for (const ref of this.#backlogs) ref.deref()?.add(changes, bytes);
     this.#wake();
   }
 
-  /** During a pause, readers get no changes, because the map doesn't show the newest ones yet. */
-  setPaused(isPaused: boolean): void {
-    if (this.#isPaused && !isPaused) this.#wake();
-    this.#isPaused = isPaused;
+  /**
+   * Keeps changes that the map doesn't show yet, until the next `add`. A reader that begins in the
+   * meantime needs them too.
+   */
+  hold(changes: readonly Change<V>[]): void {
+    if (changes.length === 0) return;
+    this.#held ??= new Backlog();
+    this.#held.add(changes, totalBytesOf(changes));
   }
 
   /** Readers get what is left. Then they end, or reject with `failure`. */
@@ -75,7 +84,7 @@ export class MapChanges<V> {
       while (!backlog.isEmpty || this.#end === undefined) {
         const pause = backlog.isEmpty ? undefined : this.#turns.pace();
         if (pause !== undefined) await pause;
-        const change = this.#isPaused && this.#end === undefined ? undefined : backlog.take();
+        const change = backlog.take();
         if (change !== undefined) yield { key: change.key, value: change.value };
         else if (this.#end === undefined)
           await new Promise<void>((wake) => this.#waiting.push(wake));
@@ -129,6 +138,12 @@ class Backlog<V> {
     return change;
   }
 
+  takeAll(): Change<V>[] {
+    const changes: Change<V>[] = [];
+    for (let change = this.take(); change; change = this.take()) changes.push(change);
+    return changes;
+  }
+
   /** Leaves the difference between what the reader has seen and the map. It may read meanwhile. */
   *condenseIfFull(meter: Meter): Steps {
     if (this.#bytes <= this.#bytesMax) return;
@@ -163,6 +178,10 @@ class Backlog<V> {
     if (this.#first === undefined) this.#last = undefined;
     return change;
   }
+}
+
+function totalBytesOf(changes: readonly Change<unknown>[]): number {
+  return changes.reduce((sum, change) => sum + bytesOf(change), 0);
 }
 
 function bytesOf({ bytes }: Change<unknown>): number {

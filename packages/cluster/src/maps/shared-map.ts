@@ -212,9 +212,9 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#changes.end(failure);
   }
 
-  /** If the map lacks the key, it won't show the key before `revision`, and this returns true. */
+  /** Keeps the key out of the map until `revision`. Returns false if that isn't possible now. */
   #keepsAbsent(key: string, revision: number): boolean {
-    // More absent keys could keep the map from ever showing a newer state.
+    // The map is already held back, and further keys could hold it back for ever.
     if (this.#absent.isAnyPresent) return false;
     if (this.#copy.values.has(key) || this.#copy.hasTaken(key)) return false;
     if (!this.#stop.aborted) this.#absent.add(key, revision);
@@ -308,11 +308,13 @@ export class LiveMap<V> implements SharedMap<V> {
     if (changes.length > 0) yield* this.#changes.condense(meter);
     if (this.#stop.aborted) return;
     this.#takenRevision = revision;
-    this.#changes.setPaused(show === undefined);
-    this.#changes.add(changes);
-    if (show === undefined) return;
+    if (show === undefined) {
+      this.#changes.hold(changes);
+      return;
+    }
     show();
     this.#revision = revision;
+    this.#changes.add(changes);
     this.#advanced.fire();
     this.#advanced = new JoinedSignal();
   }
