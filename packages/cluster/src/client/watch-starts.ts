@@ -14,7 +14,7 @@ import { type CallOptions, Deadline, gaveUp } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
 
-/** Shared by the watches between whose calls no read has begun. */
+/** Where watches start. They share one if no read began between their calls. */
 interface Start {
   readonly known: JoinedSignal;
   /** Until it is known, this is a lower bound. */
@@ -37,7 +37,7 @@ export class WatchStarts {
   readonly #never = new JoinedSignal();
   /** The oldest first. */
   readonly #unknown: Start[] = [];
-  /** The newest start, until a read begins. That read may be too early for a later watch. */
+  /** The start that new watches join. A read closes it, as its answer may be too old for them. */
   #open: Start | undefined;
   #isReading = false;
   #hasRead = false;
@@ -76,7 +76,7 @@ export class WatchStarts {
     const limits = new Deadline(this.#clock, options, this.#store.timeoutMs);
     const sendNow = async (): Promise<T> => await send(limits);
     return new Promise((resolve, reject) => {
-      // A promise would resume it later, and by then a new command could have been sent.
+      // A listener sends at once. After an `await`, a newer command could have been sent first.
       const onKnown = (): void => resolve(sendNow());
       start.known.addEventListener("abort", onKnown);
       void firesWithin(this.#clock, start.known, limits).then((isKnown) => {
@@ -144,7 +144,7 @@ export class WatchStarts {
   }
 }
 
-/** The other reads are later pages, or serve the library itself. */
+/** Whether it reads current values. Other reads fetch later pages, or serve the library. */
 function showsCurrentValues({ revision = 0, keysOnly, countOnly }: KeysRequest): boolean {
   return revision === 0 && keysOnly !== true && countOnly !== true;
 }

@@ -99,7 +99,7 @@ export class WriteOrder {
    * late, or if a later write has overtaken it.
    */
   async retry<T>(write: PendingWrite, send: () => Promise<T>): Promise<T> {
-    // The answer has come after the end of the call, to a caller that asks for the outcome.
+    // The call has ended with `Unknown`, so the write has no place in the order any more.
     if (write.state === "failed") {
       write.isChecked = false;
       return await send();
@@ -119,7 +119,7 @@ export class WriteOrder {
     return await (write.isChecked ? this.#send(write, send) : send());
   }
 
-  /** The key has looked like a mark, or soon will. */
+  /** Notes that the key has looked like a mark, or soon will. */
   suspect(key: Uint8Array): void {
     const name = keyText(key);
     this.#suspects.delete(name);
@@ -128,7 +128,7 @@ export class WriteOrder {
     if (this.#suspects.size > SUSPECTS_MAX) this.#suspects.delete(oldest);
   }
 
-  /** The write has succeeded, and no hidden key was in its way. */
+  /** Notes that the write has met no hidden key, so those that wait for it can go together. */
   noteFreeOfMarks(write: PendingWrite): void {
     if (write.isQueued) this.#setChecked(write, this.#count);
   }

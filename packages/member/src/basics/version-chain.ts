@@ -26,8 +26,9 @@ export function commandsAt(release: ChainedRelease, version: number): ReadonlySe
 }
 
 /**
- * The lowest version of these members, unless one of them has skipped it. Then a cluster stays with
- * the version that is `running`, and a new one begins with the highest that none has skipped.
+ * The version that these members should run, which is normally the lowest of their versions. If a
+ * member has skipped that one, the cluster stays with the version that is `running`. A new cluster
+ * then begins with the highest version that all have reached and none has skipped.
  */
 export function commonVersion(members: readonly ChainedRelease[], running: number): number {
   const lowest = Math.min(...members.map(({ version }) => version));
@@ -47,8 +48,9 @@ export function commonVersion(members: readonly ChainedRelease[], running: numbe
 }
 
 /**
- * Lists the versions with commas. After each come the positions in `names` of the commands in which
- * it differs from the version to its left, or from all names. Each position has a dot before it.
+ * Encodes a chain as text, such as `3.0,2,1.0`. Commas separate the versions. The numbers after a
+ * version are positions in `names`: the commands in which it differs from the version to its left.
+ * The first version is compared with all names.
  */
 export function encodeChain(chain: VersionChain, names: readonly string[]): string {
   const parts = chain.map(({ version, commands }, nth) => {
