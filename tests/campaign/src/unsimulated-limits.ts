@@ -176,7 +176,7 @@ export const UNSIMULATED_LIMITS = {
   "script-with-raised-ttl": {
     condition: "a script declares a schedule of the service whose TTL is above the default",
     page: "reference/schedules.md",
-    sentence: "so a script can then get a run.",
+    sentence: "A script can then get a run.",
   },
   "retry-ended-by-older-process": {
     condition: "a process of version 0.8 or older makes the last attempt of a retry",
