@@ -52,29 +52,6 @@ test("application-3 a command that is added again waits for all members, and nam
     await assert.rejects(calls.free(), { reason: "old-members", message: /update member 3/ });
   }));
 
-test("application-2 a member stops if the others have taken the version that it skips", () =>
-  withMembers(async (stage) => {
-    const v1 = machine({ state: () => ({ sum: 7 }), commands: { sum: ({ sum }) => sum } });
-    const v2 = nextVersion(v1, { upgrade: ({ sum }) => ({ sum: 10 * sum }) });
-    const upgrade = ({ sum }: { sum: number }) => ({ sum: 100 * sum });
-    await (await stage.startAll(v1))[0].cluster.do.sum();
-    for (const id of [1, 2, 3]) await stage.close(id);
-    const [, { cluster }] = [await stage.start(1, v2), await stage.start(2, v2)];
-    await stage.clock.sleep(3000);
-    // Member 2 remembers that member 1 has version 2, and the last member gets it meanwhile.
-    await stage.close(1);
-    await stage.start(3, v2);
-    await stage.clock.sleep(3000);
-    assert.equal(await cluster.do.sum(), 70);
-
-    const { failures } = await stage.start(1, nextVersion(v1, { version: 3, upgrade }));
-    await stage.clock.sleep(3000);
-    assert.match(`${failures}`, /which this member skips: derive version 3 from version 2/);
-
-    await stage.kill(1);
-    assert.equal(await (await stage.start(1, nextVersion(v2, { upgrade }))).cluster.do.sum(), 70);
-  }));
-
 test("application-21 the status names no skipped version as waiting for its activation", () =>
   withMembers(async (stage) => {
     const v1 = machine({ state: () => ({}), commands: { keep: () => 1 } });

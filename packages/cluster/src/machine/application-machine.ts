@@ -30,7 +30,6 @@ import { type Release, undoAdvice } from "./release.ts";
 import { runCommand } from "./run-command.ts";
 import { firingDate, Timers } from "./timers.ts";
 import {
-  checkNotSkipped,
   type Founding,
   firstState,
   loadingMistake,
@@ -145,7 +144,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]), ...format };
     }
     if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
-    if (proposal.isTried) checkNotSkipped(this.newest, version);
     const { number, commands: known } = this.current.version;
     const entry = this.#entryAt(at, date);
     let { failure } = proposal;

@@ -15,8 +15,6 @@ export interface Proposal extends Release, Founding {
   readonly isRetry?: boolean;
   /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
   readonly failure?: string | undefined;
-  /** `upgrade` has passed a trial, and other members will run it. Absent up to version 0.9. */
-  readonly isTried?: true;
   /** The member's wall clock. Absent while one runs version 0.3, whose `upgrade` gets no `at`. */
   readonly date?: number | undefined;
 }

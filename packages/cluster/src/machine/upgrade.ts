@@ -1,7 +1,6 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
 import { ConfigError } from "@holdfast/raft";
-import { MachineVersionError } from "@holdfast/replica";
 import { shown } from "../known-options.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
@@ -126,19 +125,6 @@ export function loadingMistake(version: Version, state: object, from: number): E
   }
   const why = secondConversion(version, from, new GuardedState(version, state), new Timers());
   return why === undefined ? undefined : new ConfigError("machine.upgrade", why);
-}
-
-/**
- * Throws `MachineVersionError` if the code skips a version that the others have switched to, as
- * they may while this member is down for its release. The member would otherwise run the `upgrade`
- * of a later version in its place, and no comparison would notice that.
- */
-export function checkNotSkipped(newest: Version, number: number): void {
-  const next = newest.for(number);
-  if (!next.isDerived || !next.converts(number)) return;
-  const what = `The log has reached version ${number} of the machine, which this member skips`;
-  const remedy = `derive version ${next.number} from version ${number}`;
-  throw new MachineVersionError(what, false, remedy);
 }
 
 export function upgradeFailure(running: number, target: number, message: string): MachineEvent {

@@ -300,9 +300,6 @@ export class Releases {
       return { ...(entry.version > 1 ? dated : entry), first: this.#firstState(entry) };
     }
     const tried = application.try(dated, this.#calls.moment);
-    // A member that is alone has no other state to differ from.
-    const hasPeers = this.#calls.replica.releases.size > 0;
-    if (tried && tried.failure === undefined && hasPeers) return { ...dated, isTried: true };
     if (tried !== undefined || entry.isRetry !== true) return { ...dated, ...tried };
     // Without a copy, each attempt would change the state again.
     this.#hasRetried = true;
