@@ -90,3 +90,49 @@ for (const [deployments, wanted] of CASES) {
     assert.deepEqual([ran, cluster.warnings], [wanted, []]);
   });
 }
+
+/** The minutes of each hour before and after a deployment in minute 190, and the times that run. */
+const UNEVEN: [before: number[], after: number[], ran: number[]][] = [
+  [[15, 40], [40], [40, 100, 160, 220]],
+  [
+    [15, 20],
+    [20, 30],
+    [20, 80, 140, 200, 210],
+  ],
+  [
+    [15, 20, 43],
+    [5, 43],
+    [43, 103, 163, 223, 245],
+  ],
+];
+
+for (const [before, after, wanted] of UNEVEN) {
+  test(`schedules-3 a change from the minutes ${before} to ${after} in a pause runs the shared times, and no other past one`, async () => {
+    await using cluster = await testCluster({ date: 0 });
+    const until = (minute: number) => cluster.advance(minute * MINUTE - cluster.now());
+    const ran: number[] = [];
+    const deploy = (minutes: readonly number[]) => {
+      const nextRun = (date: Date) => {
+        let minute = Math.floor(+date / MINUTE) + 1;
+        while (!minutes.includes(minute % 60)) minute++;
+        return new Date(minute * MINUTE);
+      };
+      const worker = cluster.connect();
+      worker.schedule("bill", { nextRun }, ({ dueAt }) => ran.push(+dueAt / MINUTE), {
+        missed: "all",
+      });
+      return worker;
+    };
+    const old = deploy(before);
+    await until(10);
+    await cluster.schedules.pause("bill");
+    await until(190);
+    await old.close();
+    deploy(after);
+    await until(250);
+    await cluster.schedules.resume("bill");
+    await until(252);
+
+    assert.deepEqual([ran, cluster.warnings], [wanted, []]);
+  });
+}

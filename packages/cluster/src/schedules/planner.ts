@@ -15,7 +15,7 @@
 import { notedStretch } from "./history.ts";
 import type { Plan, ScheduleRecord } from "./record.ts";
 import type { Policy } from "./schedule-options.ts";
-import { firstSharedTime, plansAfter } from "./shared-times.ts";
+import { firstSharedTime, laterTimes, plansAfter } from "./shared-times.ts";
 import { SKEW_MS } from "./status.ts";
 import type { Timetable } from "./timetable.ts";
 
@@ -149,7 +149,7 @@ export class Planner {
   #lacksPlanForPause(record: ScheduleRecord): boolean {
     if (!this.#isHolding(record) || this.#plannedPause === record.pausedAt) return false;
     const plans = plansOf(record);
-    const own = plans.findLastIndex((plan) => plan.stepMs !== undefined && this.#continues(plan));
+    const own = plans.findLastIndex((plan) => plan.stepsMs !== undefined && this.#continues(plan));
     const isRollback = this.#plannedAfter === undefined && own < plans.length - 1;
     if (own < 0 || isRollback) return true;
     this.#plannedPause = record.pausedAt;
@@ -162,7 +162,7 @@ export class Planner {
     const isNew = this.#plannedAfter === undefined;
     const own = isNew ? plans.findLastIndex((plan) => this.#continues(plan)) : -1;
     return plans.filter((plan, at) =>
-      plan.next > now || (this.#isHolding(record) && plan.stepMs !== undefined)
+      plan.next > now || (this.#isHolding(record) && plan.stepsMs !== undefined)
         ? own < 0 || at <= own
         : this.#expiresAt(plan, now) > now,
     );
@@ -177,17 +177,14 @@ export class Planner {
   #withPlan(record: ScheduleRecord, since: number): ScheduleRecord {
     const next = this.#timetable.next(since);
     const plans = plansOf(record).filter((plan) => plan.next !== next || plan.since !== since);
-    if (next !== null) plans.push({ since, next, stepMs: this.#stepAfter(record, next) });
+    if (next !== null) {
+      const later = this.#isHolding(record) ? laterTimes(this.#timetable, next) : {};
+      plans.push({ since, next, ...later });
+    }
     const isImplied = plans.every(
-      (plan) => plan.next === next && plan.since === record.after && plan.stepMs === undefined,
+      (plan) => plan.next === next && plan.since === record.after && plan.stepsMs === undefined,
     );
     return { ...record, next, plans: isImplied ? undefined : plans.slice(-PLANS_MAX) };
-  }
-
-  #stepAfter(record: ScheduleRecord, next: number): number | undefined {
-    if (!this.#isHolding(record)) return undefined;
-    const second = answerOr(NEVER, () => this.#timetable.next(next) ?? NEVER);
-    return second === NEVER ? undefined : second - next;
   }
 
   /** Notes that the times up to `end` are left out. Undefined if there are none. */

@@ -114,7 +114,7 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   return { record: fitted, value: jsonOf(fitted) };
 }
 
-/** Such a plan adds only its `stepMs`, and it matters more that a full store takes the record. */
+/** Such a plan adds only its intervals, and it matters more that a full store takes the record. */
 function withoutImpliedPlan(record: ScheduleRecord): ScheduleRecord {
   const { plans = [], after, next } = record;
   const isImplied = plans.every((plan) => plan.since === after && plan.next === next);

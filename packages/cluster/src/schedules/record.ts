@@ -54,8 +54,10 @@ export interface Stretch {
 export interface Plan {
   readonly since: number;
   readonly next: number;
-  /** The interval between `next` and the time after it. Only a plan made in a pause has it. */
-  readonly stepMs?: number | undefined;
+  /** The intervals between the times from `next` on, which repeat. Only a pause stores them. */
+  readonly stepsMs?: readonly number[] | undefined;
+  /** The last time that the rule is known to have. Absent if the intervals repeat forever. */
+  readonly until?: number | undefined;
 }
 
 export interface Run {
@@ -141,7 +143,7 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
     } = record;
     const numbers = [createdAt, after, next ?? 0, runs, failedRuns];
     for (const { since } of rules) numbers.push(since);
-    for (const { since, next: at, stepMs = 1 } of plans) numbers.push(since, at, stepMs);
+    for (const plan of plans) numbers.push(...numbersOf(plan));
     if (run !== undefined) numbers.push(run.dueAt, run.attempts, run.failures, run.retryAt ?? 0);
     const { retries = [], skipped, pausedAt, resumedAt, goodRetries, skips } = record;
     const { failedAhead = [] } = record;
@@ -176,4 +178,10 @@ export async function readRecord(
 ): Promise<Stored> {
   const { kvs, revision } = await store.range({ key: recordKey(name) }, limits);
   return storedIn(kvs[0], revision);
+}
+
+/** An interval that isn't positive counts as no number, as the times would never advance. */
+function numbersOf({ since, next, stepsMs = [1], until = 0 }: Plan): readonly number[] {
+  const steps = stepsMs.length > 0 ? stepsMs : [0];
+  return [since, next, until, ...steps.map((ms) => (ms >= 1 ? ms : Number.NaN))];
 }

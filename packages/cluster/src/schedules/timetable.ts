@@ -27,6 +27,8 @@ const PROBES_MAX = 180;
 const FORMS = 'like { everyMs: 60_000 } or new Cron("0 3 * * *") from the package croner';
 
 export class Timetable {
+  /** Whether the times are known to be evenly spaced. Nothing is known of a rule with `nextRun`. */
+  readonly isEven: boolean;
   readonly #rule: (after: number) => number | null;
   /** There is no due time between the two. Rules with a time zone are slow. */
   #known: { readonly after: number; readonly next: number | null } | undefined;
@@ -34,6 +36,7 @@ export class Timetable {
   /** Throws `ConfigError`. */
   constructor(name: string, times: ScheduleTimes) {
     this.#rule = ruleOf(name, times);
+    this.isEven = !hasNextRun(times);
   }
 
   /** The first due time after the given one. Throws what the rule throws, or `ConfigError`. */
