@@ -145,3 +145,18 @@ test("a delete that finds no key doesn't wait for a report of progress", () =>
     await map.delete("k");
     assert.ok(stage.clock.now() - beganAt < 200);
   }));
+
+test("the release of a lease doesn't overtake its puts that wait for earlier writes", () =>
+  withKeys(async ({ client: { kv } }) => {
+    const [ofPut, ofTxn] = [await kv.lease(LONG), await kv.lease(LONG)];
+    const writes = [
+      kv.delete({ prefix: "p/" }),
+      kv.delete({ prefix: "p/" }),
+      kv.put("p/1", "v", { lease: ofPut }),
+      kv.txn({ do: [{ put: "p/2", value: "v", lease: ofTxn }] }),
+    ];
+
+    await Promise.all([...writes, ofPut.release(), ofTxn.release()]);
+
+    assert.deepEqual([await kv.get("p/1"), await kv.get("p/2")], [undefined, undefined]);
+  }));

@@ -86,6 +86,13 @@ export function countOf(field: string, count: number): number {
   throw new ConfigError(field, `must be a whole number, 0 or more, got ${shown(count)}`);
 }
 
+/** Keeps a release of the operations' leases from overtaking their write, which may be waiting. */
+export function keepLeases(operations: readonly object[], written: Promise<unknown>): void {
+  for (const one of operations) {
+    if ("lease" in one && one.lease instanceof HeldLease) one.lease.outlast(written);
+  }
+}
+
 /** Throws `ConfigError` for a lease that this library hasn't made. */
 export function heldLease(lease: Lease): HeldLease {
   if (lease instanceof HeldLease) return lease;

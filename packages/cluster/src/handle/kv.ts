@@ -26,7 +26,7 @@ import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import { HISTORY_KEYS } from "../schedules/record-keys.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
 import { OVERLOADED } from "../waiting/retry.ts";
-import { countOf, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
+import { countOf, keepLeases, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
 import {
   type Keys,
   type KvCallOptions,
@@ -115,6 +115,7 @@ export class Kv {
       checkCallOptions(options, "lease", "ttlMs");
       const write = checked(putWriteOf(key, value, options, this.#space.keyLeases));
       const written = this.#space.write(write, this.#space.limits(options));
+      if (this.#space.order.hasQueued) keepLeases([options], written);
       return readFrom(written, ({ revision }) => revision);
     });
   }
@@ -147,6 +148,9 @@ export class Kv {
       checkCallOptions(options);
       const write = this.#writeOf(transaction);
       const written = this.#space.write(write, this.#space.limits(options));
+      if (this.#space.order.hasQueued) {
+        keepLeases([...(transaction.do ?? []), ...(transaction.else ?? [])], written);
+      }
       return readFrom(written, ({ succeeded, responses, revision }) => {
         const operations = succeeded ? write.txn.success : write.txn.failure;
         const items = responses.map((response, at) => itemsOf(response, operations?.[at]));

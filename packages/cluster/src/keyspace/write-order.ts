@@ -73,6 +73,11 @@ export class WriteOrder {
     this.#turns = turns;
   }
 
+  /** Whether any write waits, or makes later ones wait. */
+  get hasQueued(): boolean {
+    return !this.#queues.isEmpty;
+  }
+
   /** Calls `send` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
   run<T>(
     touched: readonly KeyRange[],

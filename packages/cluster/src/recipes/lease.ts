@@ -159,6 +159,8 @@ export class HeldLease implements Lease {
   keepMs: number;
   /** A write that needs the lease, so the store must not end it before. */
   lastWrite: Promise<unknown> | undefined;
+  /** Resolves when the puts have ended that were given to `outlast`. */
+  #puts: Promise<void> | undefined;
   /** Resolves when `release` is called. */
   readonly released: Promise<void>;
   /** Resolves when the store has confirmed the end, or can't be asked any more. */
@@ -376,6 +378,11 @@ export class HeldLease implements Lease {
     this.fire("was released");
   }
 
+  /** The lease isn't revoked before this put of one of its keys has ended. */
+  outlast(put: Promise<unknown>): void {
+    this.#puts = Promise.allSettled([this.#puts, put]).then(() => {});
+  }
+
   release(): Promise<void> {
     this.drop();
     this.#release ??= settles(this.#platform.clock, this.ended, { timeoutMs: RELEASE_MS }).then(
@@ -399,7 +406,7 @@ export class HeldLease implements Lease {
   async #revoke(): Promise<void> {
     const { clock, store } = this.#platform;
     const { stopped, revokes } = this.#terms;
-    const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite]);
+    const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite, this.#puts]);
     if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
     const revoke = { kind: "lease-revoke", id: this.id } as const;
     try {
