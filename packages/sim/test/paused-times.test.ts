@@ -93,6 +93,16 @@ for (const [deployments, wanted] of CASES) {
 
 /** The minutes of each hour before and after a deployment in minute 190, and the times that run. */
 const UNEVEN: [before: number[], after: number[], ran: number[]][] = [
+  [
+    [15, 40],
+    [5, 15, 40],
+    [15, 40, 75, 100, 135, 160, 195, 220, 245],
+  ],
+  [
+    [15, 40],
+    [15, 40, 45],
+    [15, 40, 75, 100, 135, 160, 195, 220, 225],
+  ],
   [[15, 40], [40], [40, 100, 160, 220]],
   [
     [15, 20],

@@ -15,7 +15,7 @@
 import { notedStretch } from "./history.ts";
 import type { Plan, ScheduleRecord } from "./record.ts";
 import type { Policy } from "./schedule-options.ts";
-import { firstSharedTime, laterTimes, plansAfter } from "./shared-times.ts";
+import { firstSharedTime, hasSameSteps, laterTimes, plansAfter } from "./shared-times.ts";
 import { SKEW_MS } from "./status.ts";
 import type { Timetable } from "./timetable.ts";
 
@@ -223,8 +223,9 @@ export class Planner {
     return Math.min(from, ...earlier.map(({ since }) => since));
   }
 
-  #continues({ since, next }: Plan): boolean {
-    return this.#timetable.next(since) === next;
+  /** Whether this rule gives the times that the plan has, and so counts as the plan's rule. */
+  #continues(plan: Plan): boolean {
+    return this.#timetable.next(plan.since) === plan.next && hasSameSteps(this.#timetable, plan);
   }
 }
 

@@ -32,6 +32,17 @@ export function laterTimes(timetable: Timetable, next: number): Pick<Plan, "step
   return { stepsMs, until: next + sumOf(gaps.slice(0, count)) };
 }
 
+/** Whether `timetable` goes on from the plan's first time as the plan does, for one cycle. */
+export function hasSameSteps(timetable: Timetable, { next, stepsMs, until }: Plan): boolean {
+  let at = next;
+  for (const ms of stepsMs ?? []) {
+    if (at + ms > (until ?? NEVER)) break;
+    if (timetable.next(at) !== at + ms) return false;
+    at += ms;
+  }
+  return true;
+}
+
 /**
  * The first time of `plan` that `timetable` has too, up to `end`; or Infinity. The times of a plan
  * end where a later one of `plans` begins.

@@ -120,7 +120,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-inherits-the-past",
     "A changed rule takes its own times since the last run for missed",
-    ["schedules/planner", "this.#timetable.next(since) === next", "true"],
+    ["schedules/planner", "this.#timetable.next(plan.since) === plan.next", "true"],
     "schedule: a new rule",
   ),
   bug(
@@ -291,7 +291,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   historyBug(
     "dismiss-closes-other-times",
     "The dismissal of one time marks all open failures of the schedule",
-    ["schedules/dismiss", "dueTimes.includes(dueAt)", "true"],
+    ["schedules/dismiss", "}]) => dueTimes.includes(dueAt)", "}]) => true"],
     "dismiss: ",
   ),
   historyBug(
