@@ -16,6 +16,7 @@ type Imports = readonly (readonly [entry: string, names: readonly string[]])[];
 
 /** What the reports mention without declaring it. */
 const FOREIGN: Imports = [
+  ["node:net", ["Socket"]],
   ["@holdfast/raft", ["ConfigError", "Index", "NodeId", "RaftConfig", "RaftEvent"]],
   ["@holdfast/replica", ["Applied", "Clock", "Disk", "Lane", "Network", "Position"]],
   ["@holdfast/replica", ["Machine as BytesMachine", "ReplicaStatus", "Signal"]],
@@ -23,7 +24,7 @@ const FOREIGN: Imports = [
 /** The deprecated exports mean these types, and not those of the same name in `holdfast`. */
 const OF_REPLICA: Imports = [["holdfast/replica", ["CallOptions", "Machine"]]];
 /** Types that no report declares, so their released form is unknown. */
-const UNPINNED = ["MachineEvent", "OperatorRequest", "PeerPort", "Versions"];
+const UNPINNED = ["Line", "LineEvents", "MachineEvent", "OperatorRequest", "PeerPort", "Versions"];
 /** A type that a report names through a namespace, and doesn't declare either. */
 const IN_NAMESPACE = /\b(?:current|tcp)\.\w+/;
 const PRELUDE = [
