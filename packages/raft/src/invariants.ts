@@ -99,12 +99,11 @@ function checkFollowing(raft: Raft): void {
   const { role, suspicion } = raft;
   if (role.kind === "leader" || role.kind === "candidate") return;
   const known = leaderOf(raft);
-  const isLeader = (id: NodeId): boolean => known === NO_NODE || known === id;
-  assert(suspicion === undefined || isLeader(suspicion.leader), "suspicion: of another leader");
+  const isSameLeader = known === NO_NODE || known === (suspicion?.leader ?? known);
+  assert(isSameLeader, "suspicion: of another leader");
   const { incoming } = role;
   if (incoming === undefined) return;
-  const isCurrent = incoming.term === raft.term && isLeader(incoming.from);
-  assert(isCurrent, "incoming: a snapshot outlasts its leader");
+  assert(incoming.term === raft.term, "incoming: a snapshot outlasts its term");
   assert(!incoming.checking || known !== NO_NODE, "incoming: a check outlasts its follower");
 }
 

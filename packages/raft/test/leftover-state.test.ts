@@ -39,7 +39,7 @@ const STATES: readonly Broken[] = [
     breakIt: ({ role }) => Object.assign(role, { leader: 3 }),
   },
   {
-    message: "incoming: a snapshot outlasts its leader",
+    message: "incoming: a snapshot outlasts its term",
     scene: receiving,
     breakIt: (raft) => Object.assign(raft, { term: 4 }),
   },
