@@ -497,6 +497,19 @@ class LeaseForecast {
     responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined;
 }
 
+class ProtobufPart {
+    #private;
+    readonly more: boolean;
+    readonly next: Uint8Array | undefined;
+    readonly largest: number;
+    constructor(keys: KeySpace, request: RangeRequest & {
+        readonly revision: number;
+    }, countMax: number, bytesMax: number);
+    get count(): number;
+    get bytes(): number;
+    encode(late: LateValues, allocate: (bytes: number) => ArrayBuffer): () => Uint8Array;
+}
+
 class Slabs {
     #private;
     heldBytes: number;
@@ -536,6 +549,9 @@ class StoreReads {
         readonly revision: number;
         readonly isKept?: boolean;
     }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean, shared?: LateValues): RangePart | Refusal;
+    protobufPart(request: RangeRequest & {
+        readonly revision: number;
+    }, countMax: number, bytesMax: number): ProtobufPart | Refusal;
     lastChanges<T>(key: Uint8Array, countMax: number, summarize: (kv: KeyValue) => T): Promise<readonly T[]>;
     hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;
     valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]>;
