@@ -12,6 +12,8 @@ const TASK_MS = 250;
 const EVERY_MS = 10_000;
 /** The wait for a runner that was busy a moment ago, and the writes that begin a run elsewhere. */
 const REPLACED_MS = 500 + 200;
+/** The others first claim all records that are left, which takes up to this many syncs. */
+const CLAIM_SYNCS = 40;
 
 /** Nobody steps in while the runner works through its runs, and all do soon after it has hung. */
 export async function busyRunner(service: Service): Promise<void> {
@@ -40,5 +42,6 @@ export async function busyRunner(service: Service): Promise<void> {
   const hungAt = schedule.date;
   const inOther = () => runs.find(({ host }) => host !== runner);
   const lateMs = (await cluster.until("the schedule goes on", inOther)).beganAt - hungAt;
-  cluster.expect("a hung runner is replaced in time", lateMs <= REPLACED_MS, lateMs);
+  const claimMs = CLAIM_SYNCS * (cluster.world.plan.realism?.syncMs ?? 0);
+  cluster.expect("a hung runner is replaced in time", lateMs <= REPLACED_MS + claimMs, lateMs);
 }
