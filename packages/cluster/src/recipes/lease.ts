@@ -406,8 +406,8 @@ export class HeldLease implements Lease {
   async #revoke(): Promise<void> {
     const { clock, store } = this.#platform;
     const { stopped, revokes } = this.#terms;
-    const writes = [this.#mayExist, this.lastWrite];
-    const isWritten = Promise.allSettled(this.#puts ? [...writes, this.#puts] : writes);
+    const puts = this.#puts === undefined ? [] : [this.#puts];
+    const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite, ...puts]);
     if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
     const revoke = { kind: "lease-revoke", id: this.id } as const;
     try {
