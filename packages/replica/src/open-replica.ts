@@ -114,8 +114,9 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
 }
 
 /**
- * After a start, a machine with `position` doesn't compute the results of earlier commands again.
- * Its node then counts fewer bytes than the others, and at the limit keeps a session that they end.
+ * Creates the sessions, which report large results only for a machine with `position`. After a
+ * start, such a machine doesn't compute earlier results again. Its node then counts fewer bytes
+ * than the others, and at the limit keeps a session that they end.
  */
 function sessionsFor<R>({ machine, onLargeResults }: FilledOptions<R>): Sessions<R> {
   return new Sessions<R>(machine.results, machine.position && onLargeResults);

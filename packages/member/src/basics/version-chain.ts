@@ -40,8 +40,9 @@ export function commonVersion(members: readonly ChainedRelease[], running: numbe
       ...[lowest, ...chains.flat()].filter((one) => one <= lowest && !isSkipped(one)),
     );
   }
-  // A version without `previous` stands in for all lower ones. That is enough as long as no member
-  // has an older version, whose state it would convert at the entry of the switch.
+  // A version without `previous` runs in place of all lower ones, so it usually skips none. But if
+  // some member has a version below `lowest`, the switch may run the `upgrade` of `lowest` there.
+  // Then every member needs that very version, or their states could differ.
   const hasOlder = chains.flat().some((one) => one < lowest);
   const isSkipped = hasOlder && chains.some((chain) => !chain.includes(lowest));
   return isSkipped ? Math.min(lowest, running) : lowest;

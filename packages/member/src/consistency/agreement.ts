@@ -81,8 +81,8 @@ export class Agreement {
       reached: (index) => verdicts.replaced("state", index, true),
       taken: () => {
         this.digests.replaced();
-        // Several members forget the results together, at the end of the copy. One that did so
-        // earlier would count fewer bytes, and could keep a session that the others end.
+        // Only a lone member forgets the results now. In a cluster, all do so at the end of the
+        // copy: one that counted fewer bytes meanwhile could keep a session that the others end.
         if (this.start?.isAlone === true) this.#forgetResults();
       },
     });

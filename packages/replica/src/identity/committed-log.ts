@@ -17,10 +17,13 @@ import type { Core } from "../turn/core.ts";
 type CheckedCore = Pick<Core, "raft" | "fail">;
 
 /**
- * Call it before the core gets a message of an earlier term than `notedTerm`, which the node had
- * reached before its restart. A leader of such a term may lack committed entries although nothing
- * is lost, so the node moves on to `notedTerm` and refuses that leader (local-reads-4). It doesn't
- * do so at its start, because its peers recognize an old copy by the term in its log (identity-4).
+ * Makes the core refuse a deposed leader, by moving on to `notedTerm`. The node had reached that
+ * term before its restart, but its log may not have it. Call it before the core gets a message of
+ * an earlier term.
+ *
+ * A deposed leader may lack committed entries, which `checkMessage` would take for lost data
+ * (local-reads-4). The node doesn't move on when it starts, because its peers recognize an old copy
+ * of a directory by its term (identity-4).
  */
 export function outrankDeposed(raft: Raft, { kind }: Message, notedTerm: Term): void {
   if (kind === "append-request" || kind === "snapshot-request") learnTerm(raft, notedTerm);
