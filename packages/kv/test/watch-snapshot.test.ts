@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Store } from "@holdfast/kv";
+import { Store, type Watch } from "@holdfast/kv";
 
 const [rare, frequent] = [Buffer.from("rare"), Buffer.from("frequent")];
 
@@ -30,6 +30,29 @@ test("Watch: a snapshot without the older history ends only watches that have lo
   );
   assert.deepEqual(ofFrequent, { kind: "refused", error: "compacted" });
 });
+
+for (const differing of [1, 1500]) {
+  test(`Watch: one that opens while an adoption compares ${differing} undone keys ends`, async () => {
+    const [store, other] = [new Store(), new Store()];
+    const keyAt = (nth: number): Buffer => Buffer.from(`undone/${1000 + nth}`);
+    for (const [at, one] of [store, other].entries()) {
+      const value = Uint8Array.of(at);
+      for (let nth = 0; nth < differing; nth++)
+        one.apply({ kind: "put", key: keyAt(nth), value }, 0);
+    }
+    const watch = (key: Uint8Array): Watch => store.watch({ key }, () => {});
+    const calm = watch(rare);
+    const late: Watch[] = [];
+
+    await store.replace(stream(other.snapshot()), async () => {
+      late.push(watch(keyAt(0)), watch(keyAt(differing - 1)));
+    });
+
+    assert.ok(late.length > 0);
+    for (const one of late) assert.deepEqual(one.read(), { kind: "refused", error: "compacted" });
+    assert.ok("events" in calm.read());
+  });
+}
 
 async function* stream(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* chunks;

@@ -14,6 +14,8 @@ import { textRange, WatchIndex } from "./watch-index.ts";
 const CHANGES_MAX = 1000;
 /** A weak reference delays the collection of a value, which doesn't pay for this few watches. */
 const UNSHARED_MAX = 8;
+/** If two stores differ in more keys, all watches that were opened during their comparison end. */
+const DIFFERING_MAX = 1000;
 
 export interface WatchOptions {
   /**
@@ -89,10 +91,18 @@ export class Watches {
     // Revisions that the watches have passed would be given out again.
     if (other.revision < this.#store.revision) return this.#all;
     const found = new Set<Watch>();
-    const steps = visitDifferingKeys(this.#store.keys, other.keys, (key) =>
-      this.#index.visit(keyText(key), (watch) => found.add(watch)),
-    );
+    const findAt = (key: string): void => this.#index.visit(key, (watch) => found.add(watch));
+    const older = new Set(this.#all);
+    const differing: string[] = [];
+    const steps = visitDifferingKeys(this.#store.keys, other.keys, (bytes) => {
+      const key = keyText(bytes);
+      if (differing.length <= DIFFERING_MAX) differing.push(key);
+      findAt(key);
+    });
     while (this.size > 0 && steps.next().done !== true) await pause();
+    // A watch that was opened during a pause has missed the keys that were compared before.
+    if (differing.length <= DIFFERING_MAX) differing.forEach(findAt);
+    else for (const watch of this.#all) if (!older.has(watch)) found.add(watch);
     return found;
   }
 
