@@ -40,8 +40,8 @@ export class ProtobufPart {
   readonly #bytesMax: number;
 
   /**
-   * Selects at most `countMax` keys, and ends with the one with which it may exceed `bytesMax`. It
-   * is valid until the store changes.
+   * Selects at most `countMax` keys, and stops as soon as their encoding may reach `bytesMax`. The
+   * part is valid until the store changes.
    */
   constructor(
     keys: KeySpace,
@@ -83,9 +83,9 @@ export class ProtobufPart {
   }
 
   /**
-   * Copies what is in memory now. The result returns the encoding once `late` has arrived. Until
-   * then, values on disk take no memory (cache-11). `allocate` returns the memory for the encoding,
-   * which may be larger and needn't be zeroed.
+   * Encodes what is in memory now, and adds the values on disk to `late`. Those take no memory
+   * until they arrive (cache-11). Call the returned function then, to get the whole encoding.
+   * `allocate` may return more memory than it is asked for, and needn't zero it.
    */
   encode(late: LateValues, allocate: (bytes: number) => ArrayBuffer): () => Uint8Array {
     const diskBytes = this.#diskBytes();

@@ -427,7 +427,7 @@ export class Store {
     return this.replace(chunks);
   }
 
-  /** @internal Like `restore`. With `pause`, it ends the watches of `Watches.contradictedBy`. */
+  /** @internal Like `restore`. With `pause`, it also ends the watches of keys that differ. */
   async replace(chunks: AsyncIterable<Uint8Array>, pause?: () => Promise<void>): Promise<void> {
     assert(this.#work === undefined, "restore: the last command isn't complete");
     const keys = new KeySpace(this.#options, this.#options.cache);

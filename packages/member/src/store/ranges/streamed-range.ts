@@ -52,8 +52,8 @@ export interface StreamedRange {
 export interface SizeLimit {
   readonly bytesMax: number;
   /**
-   * Default: JSON, whose size is estimated. For protobuf, the caller's waiter must abort when the
-   * response has been sent, and not earlier.
+   * Whether it is sent as protobuf, whose size is exact, or as JSON, whose size is estimated. With
+   * protobuf, the caller's waiter must abort once the response has been sent, and not earlier.
    */
   readonly isProtobuf?: boolean;
 }
