@@ -139,8 +139,8 @@ export const UNSIMULATED_LIMITS = {
   },
   "unmarked-older-container": {
     condition: "containers share no Unix sockets, and one of them runs a version without marks",
-    page: "reference/failures.md",
-    sentence: "This protection needs 0.9 in both containers, and 0.10 under gVisor.",
+    page: "reference/holdfast-versions.md",
+    sentence: "only if both run 0.9 or later. Under gVisor, both need 0.10 or later.",
   },
   "virtual-machines-on-one-volume": {
     condition: "two containers have a kernel each, and share a volume that isn't 9p, as with Kata",
