@@ -123,6 +123,9 @@ describe("connect with dir", { concurrency: 3 }, () => {
 
     const says = (): boolean => /another cluster.*restart/.test(`${client.status().trouble}`);
     await eventually("it asks for a restart", says);
+    assert.doesNotMatch(`${client.status().trouble}`, /`members`/);
+    const message = /emptied, restart this program; the member in .*data runs in process \d+/;
+    await assert.rejects(client.kv.get("a", { timeoutMs: 50 }), { name: "NotDone", message });
   });
 
   const skip = whyNoNamespaces();

@@ -30,6 +30,10 @@ const CLOSING_PAUSE_MS_MAX = 300;
 const FOREIGN =
   "it belongs to another cluster: if yours was restored from a backup, restart this program; " +
   "otherwise take the address out of `members`";
+/** A client that finds its member through a directory has no `members` to correct. */
+const REPLACED =
+  "it belongs to another cluster: if the directory was restored, moved or emptied, " +
+  "restart this program";
 const SILENT = "it doesn't answer any more";
 
 export class MemberLink {
@@ -325,7 +329,7 @@ export class MemberLink {
       return;
     }
     if (this.#clusterId !== 0 && clusterId !== this.#clusterId) {
-      this.#end(attempt, FOREIGN);
+      this.#end(attempt, this.#options.members.length === 0 ? REPLACED : FOREIGN);
       return;
     }
     this.#clusterId = Number(clusterId);
