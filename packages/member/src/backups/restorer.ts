@@ -106,7 +106,7 @@ export class Restorer implements Restoring {
   async offer({ restorer }: OperatorRequest): Promise<Offer> {
     const { holdings } = this.#isEmpty ? await this.#read() : { holdings: [] };
     if (!this.#isEmpty) throw new CallError("CALL_REFUSED", "It belongs to a cluster");
-    // Founders ask only if one of them has a backup.
+    // A restore will probably follow, because founders ask only if one of them has a backup.
     this.#node.entrance.isRestoreExpected = true;
     if (this.#mayRestore && typeof restorer === "number" && isNumber(restorer)) {
       this.#restorers.add(restorer);

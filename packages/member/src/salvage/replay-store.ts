@@ -31,7 +31,7 @@ import type { SavedMember } from "./saved-member.ts";
 
 /** No key has this as the revision of its creation. */
 const NO_TOKEN = -1;
-/** The version of the ledger's snapshots from which on they have an offset for `at.index`. */
+/** The first version of the ledger's snapshot that has an offset for `at.index`. */
 const OFFSET_VERSION = 2;
 
 interface Skip {

@@ -19,7 +19,7 @@ export interface SchedulesPage {
   readonly count: number;
   /** The member's time, in ms since 1970. */
   readonly at: number;
-  /** Of all schedules. From 0.10 on. */
+  /** The sums over all schedules, not only those in `first`. Releases up to 0.9 send none. */
   readonly totals?: ScheduleTotals;
 }
 

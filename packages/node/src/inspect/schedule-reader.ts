@@ -33,7 +33,7 @@ interface Count {
 }
 
 const PAGE_KEYS = 250;
-/** Fewer schedules have rows at any one time, so beyond this most counts are of dropped rows. */
+/** The cache is cleared at this size. Fewer schedules have a history, so most of it is stale. */
 const COUNTS_MAX = 10_000;
 
 export class ScheduleReader {
