@@ -51,6 +51,7 @@ test("the alert leads to all 450 runs of 150 tenants, and nobody is billed twice
   const { stdout: table } = await holdfast(find);
   assert.equal(table.match(/^tenant-\d+ +ok .*database is down +3$/gm)?.length, 150);
   assert.doesNotMatch(table, /failed/, "scripts search for this word");
+  assert.equal(table.trimEnd().split("\n").length, 1 + 150, "scripts take each line for a job");
   for (const one of [address, (await serve(member, { listen: "127.0.0.1:0" })).address]) {
     await eventually(`the status from ${one}`, async () => {
       const { code, stdout } = await runHere(["status", `--members=${one}`]);

@@ -185,7 +185,8 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
     isStuck && STUCK,
     // Scripts search this output for the word "failed".
     process.stdout.isTTY && all.some(({ state }) => state === "failed") && FAILED,
-    open > 0 && backlog,
+    // Scripts take each line for a schedule, and expect no others while all schedules are well.
+    process.stdout.isTTY && open > 0 && backlog,
     all.some(({ pausedAt }) => pausedAt !== undefined) && PAUSED,
   ];
   const shownRows = rows.map((row) => row.slice(0, header.length));
