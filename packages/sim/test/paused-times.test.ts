@@ -146,3 +146,29 @@ for (const [before, after, wanted] of UNEVEN) {
     assert.deepEqual([ran, cluster.warnings], [wanted, []]);
   });
 }
+
+test("schedules-3 a rule with the same next time loses none in a pause of over 60 times", async () => {
+  await using cluster = await testCluster({ date: 11 * MINUTE });
+  const ran: number[] = [];
+  const deploy = (every: number) => {
+    const ms = every * MINUTE;
+    const nextRun = (date: Date) => new Date(+date - (+date % ms) + ms);
+    const worker = cluster.connect();
+    worker.schedule("bill", { nextRun }, ({ dueAt }) => ran.push(+dueAt / MINUTE), {
+      missed: "all",
+    });
+    return worker;
+  };
+  const old = deploy(5);
+  await cluster.advance(MINUTE);
+  await cluster.schedules.pause("bill");
+  await cluster.advance(350 * MINUTE);
+  await old.close();
+  deploy(15);
+  await cluster.advance(MINUTE);
+  await cluster.schedules.resume("bill");
+  await cluster.advance(MINUTE);
+
+  const wanted = Array.from({ length: 24 }, (_, nth) => 15 * (nth + 1));
+  assert.deepEqual([ran, cluster.warnings], [wanted, []]);
+});

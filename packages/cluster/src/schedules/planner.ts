@@ -85,7 +85,7 @@ export class Planner {
   past(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord {
     const since = Math.max(dueAt, this.#since(record, now));
     const noted = this.#withSkipped(record, dueAt - 1) ?? { ...record, skipped: undefined };
-    const others = record.plans?.filter((plan) => !this.#continues(plan));
+    const others = record.plans?.filter((plan) => !this.#continues(record, plan));
     const plans = others && plansAfter(others, dueAt, since);
     return this.#withPlan({ ...noted, after: dueAt, next: null, plans }, since);
   }
@@ -107,7 +107,7 @@ export class Planner {
     if (this.#plannedAfter !== after) {
       const isStored =
         upcoming === NEVER ||
-        plansOf(record).some((plan) => plan.next === upcoming && this.#continues(plan));
+        plansOf(record).some((plan) => plan.next === upcoming && this.#continues(record, plan));
       // Operators see the next time of the newest process.
       const isShown = this.#plannedAfter !== undefined || (next ?? NEVER) === upcoming;
       if (!isStored || !isShown) return -NEVER;
@@ -145,11 +145,16 @@ export class Planner {
     return pausedAt !== undefined && this.#policy.missed === "all";
   }
 
-  /** A process stores this plan once in a pause, as there may be more rules than plans. */
+  /**
+   * Whether this process has yet to store its plan for the current pause. It does so only once,
+   * because processes with more than `PLANS_MAX` rules would displace each other's plans forever.
+   */
   #lacksPlanForPause(record: ScheduleRecord): boolean {
     if (!this.#isHolding(record) || this.#plannedPause === record.pausedAt) return false;
     const plans = plansOf(record);
-    const own = plans.findLastIndex((plan) => plan.stepsMs !== undefined && this.#continues(plan));
+    const own = plans.findLastIndex(
+      (plan) => plan.stepsMs !== undefined && this.#continues(record, plan),
+    );
     const isRollback = this.#plannedAfter === undefined && own < plans.length - 1;
     if (own < 0 || isRollback) return true;
     this.#plannedPause = record.pausedAt;
@@ -160,7 +165,7 @@ export class Planner {
     const plans = plansOf(record);
     // If a new process continues a plan, the rules that were deployed after it are rolled back.
     const isNew = this.#plannedAfter === undefined;
-    const own = isNew ? plans.findLastIndex((plan) => this.#continues(plan)) : -1;
+    const own = isNew ? plans.findLastIndex((plan) => this.#continues(record, plan)) : -1;
     return plans.filter((plan, at) =>
       plan.next > now || (this.#isHolding(record) && plan.stepsMs !== undefined)
         ? own < 0 || at <= own
@@ -219,13 +224,26 @@ export class Planner {
 
   #owedSince(record: ScheduleRecord): number {
     const from = Math.max(record.after, this.#from);
-    const earlier = plansOf(record).filter((plan) => plan.since < from && this.#continues(plan));
+    const earlier = plansOf(record).filter(
+      (plan) => plan.since < from && this.#continues(record, plan),
+    );
     return Math.min(from, ...earlier.map(({ since }) => since));
   }
 
   /** Whether this rule gives the times that the plan has, and so counts as the plan's rule. */
-  #continues(plan: Plan): boolean {
-    return this.#timetable.next(plan.since) === plan.next && hasSameSteps(this.#timetable, plan);
+  #continues(record: ScheduleRecord, plan: Plan): boolean {
+    const hasSameNext = this.#timetable.next(plan.since) === plan.next;
+    return hasSameNext && (this.#hasUnknownTimes(record) || hasSameSteps(this.#timetable, plan));
+  }
+
+  /**
+   * Whether a pause has lasted beyond the last time that one of the plans knows. Rules are then
+   * compared only by their first time, as outside a pause, or the unknown times would be lost. This
+   * ends with the first run, which moves the plans on to times that any rule may have by chance.
+   */
+  #hasUnknownTimes({ pausedAt, resumedAt, plans = [] }: ScheduleRecord): boolean {
+    if (pausedAt === undefined && resumedAt === undefined) return false;
+    return plans.some(({ until = NEVER }) => until < this.#from);
   }
 }
 

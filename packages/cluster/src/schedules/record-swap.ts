@@ -114,7 +114,10 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   return { record: fitted, value: jsonOf(fitted) };
 }
 
-/** Such a plan adds only its intervals, and it matters more that a full store takes the record. */
+/**
+ * Drops the plans if they only repeat `after` and `next`. That loses the intervals of a pause, but
+ * it matters more that a full store still takes the record.
+ */
 function withoutImpliedPlan(record: ScheduleRecord): ScheduleRecord {
   const { plans = [], after, next } = record;
   const isImplied = plans.every((plan) => plan.since === after && plan.next === next);
