@@ -14,8 +14,6 @@ import type { Versions } from "../storage/versions.ts";
 import { readPart } from "./read-range.ts";
 
 const KVS_TAG = (2 << 3) | LENGTH_DELIMITED;
-/** The tags and varints of a pair: three lengths, three safe integers and a lease. */
-const OVERHEAD_BYTES_MAX = 3 * 6 + 3 * 9 + 11;
 const NO_BYTES = new Uint8Array(0);
 
 /** The place of a value that is on disk, in an encoding that lacks it. */
@@ -33,14 +31,16 @@ export class ProtobufPart {
   readonly next: Uint8Array | undefined;
   /** The length of its longest value. */
   readonly largest: number;
+  /** The exact size of its encoding. */
+  readonly bytes: number;
   readonly #versions: Versions;
   readonly #keysOnly: boolean;
   readonly #found: number[] = [];
-  /** Its encoding is no larger than this. */
-  readonly #bytesMax: number;
+  /** The size of its values that are on disk. */
+  readonly #diskBytes: number;
 
   /**
-   * Selects at most `countMax` keys, and stops as soon as their encoding may reach `bytesMax`. The
+   * Selects at most `countMax` keys, and stops as soon as their encoding reaches `bytesMax`. The
    * part is valid until the store changes.
    */
   constructor(
@@ -52,34 +52,30 @@ export class ProtobufPart {
     const { versions } = keys;
     const keysOnly = request.keysOnly === true;
     const found = this.#found;
-    let [more, bytes, largest] = [false, 0, 0];
+    let [more, bytes, diskBytes, largest] = [false, 0, 0, 0];
+    // One pass adds up all sizes, because the rows of overwritten keys are scattered in memory.
     const next = readPart(keys, request, request.revision, (version) => {
       more = found.length === countMax;
       if (more) return false;
-      const place = versions.place(version);
-      const valueLength = keysOnly ? 0 : place.valueLength;
       found.push(version);
-      bytes += OVERHEAD_BYTES_MAX + place.keyLength + valueLength;
+      bytes += storedPairBytes(versions, version, keysOnly);
+      const valueLength = keysOnly ? 0 : versions.valueLength(version);
+      if (versions.isOnDisk(version)) diskBytes += valueLength;
       largest = Math.max(largest, valueLength);
       return bytes < bytesMax;
     });
     this.more = more;
     this.next = more ? undefined : next;
     this.largest = largest;
+    this.bytes = bytes;
     this.#versions = versions;
     this.#keysOnly = keysOnly;
-    this.#bytesMax = bytes;
+    this.#diskBytes = diskBytes;
   }
 
   /** The number of its keys. */
   get count(): number {
     return this.#found.length;
-  }
-
-  /** The exact size of its encoding. */
-  get bytes(): number {
-    const [versions, keysOnly] = [this.#versions, this.#keysOnly];
-    return this.#found.reduce((sum, at) => sum + storedPairBytes(versions, at, keysOnly), 0);
   }
 
   /**
@@ -88,21 +84,15 @@ export class ProtobufPart {
    * `allocate` may return more memory than it is asked for, and needn't zero it.
    */
   encode(late: LateValues, allocate: (bytes: number) => ArrayBuffer): () => Uint8Array {
-    const diskBytes = this.#diskBytes();
-    const inMemory = this.#bytesMax - diskBytes;
+    const diskBytes = this.#diskBytes;
+    const inMemory = this.bytes - diskBytes;
     const writer = new ProtoWriter(diskBytes > 0 ? new ArrayBuffer(inMemory) : allocate(inMemory));
     const gaps = this.#write(writer, late);
     const encoded = writer.view();
+    assert(encoded.length === inMemory, "protobuf part: its encoding has another size");
     if (gaps.length === 0) return () => encoded;
-    const length = encoded.length + diskBytes;
-    return () => fill(new Uint8Array(allocate(length), 0, length), encoded, gaps);
-  }
-
-  #diskBytes(): number {
-    const versions = this.#versions;
-    if (this.#keysOnly || versions.addresses.bytes === 0) return 0;
-    const lengthOf = (at: number): number => (versions.isOnDisk(at) ? versions.valueLength(at) : 0);
-    return this.#found.reduce((sum, at) => sum + lengthOf(at), 0);
+    const { bytes } = this;
+    return () => fill(new Uint8Array(allocate(bytes), 0, bytes), encoded, gaps);
   }
 
   /** The writer goes from back to front, so the last gap comes first. */
