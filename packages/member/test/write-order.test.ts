@@ -51,25 +51,26 @@ test("a usual put doesn't wait for an earlier put of its key", () =>
     assert.ok(isRising(await Promise.all(puts)));
   }));
 
-test("a put fails if another process lets a later put pass it, and only the first time", () =>
+test("a put that another process lets a later put pass succeeds, and isn't passed again", () =>
   withKeys(async ({ leader, client, execute, sleep }) => {
     const lease = await leader.kv.lease(LONG);
-    const race = async (key: string, delayMs: number): Promise<unknown> => {
+    const isOrdered = async (key: string, delayMs: number): Promise<boolean> => {
       await leader.kv.put(key, '"queued"', { lease });
-      const earlier = client.kv.put(key, "earlier").catch((error) => error.reason);
+      const earlier = client.kv.put(key, "earlier");
       await sleep(delayMs);
       const other = execute({ kind: "put", key: bytesOf(key), value: bytesOf("other") });
-      await Promise.all([other, client.kv.put(key, "later")]);
-      const outcome = await earlier;
-      assert.notEqual((await leader.kv.get(key))?.value, "earlier");
-      return outcome;
+      const [revisions] = await Promise.all([
+        Promise.all([earlier, client.kv.put(key, "later")]),
+        other,
+      ]);
+      return isRising(revisions);
     };
-    let failures = 0;
+    let passed = 0;
     for (let delayMs = 0; delayMs < 6; delayMs += 0.5) {
-      if ((await race(`k${delayMs}`, delayMs)) === "busy") failures++;
-      assert.equal(typeof (await race(`k${delayMs}`, delayMs)), "number");
+      if (!(await isOrdered(`k${delayMs}`, delayMs))) passed++;
+      assert.ok(await isOrdered(`k${delayMs}`, delayMs));
     }
-    assert.ok(failures > 0);
+    assert.ok(passed > 0);
   }));
 
 test("puts keep their order while the lease of their time to live is granted again", () =>
@@ -80,7 +81,7 @@ test("puts keep their order while the lease of their time to live is granted aga
     await revokeAll();
     assert.ok(isRising(await Promise.all(["a", "b", "c"].map((one) => kv.put("k", one, LONG)))));
     await revokeAll();
-    await Promise.allSettled([kv.put("k", "earlier", LONG), kv.put("k", "later")]);
+    await Promise.all([kv.put("k", "earlier", LONG), kv.put("k", "later")]);
     assert.equal((await kv.get("k"))?.value, "later");
   }));
 

@@ -8,17 +8,16 @@
  * - A write of several keys often needs a second try, so later writes wait until it has ended.
  * - A write of one key rarely does, so later writes follow it at once. If it is turned back, they
  *   meet the same guard, and all are tried again in order. Only if another process changes the key
- *   between two of them can a later write pass. The earlier one then fails.
+ *   between two of them can a later write pass. The earlier one is then carried out after it. It
+ *   must not fail, as the two may come from callers that know nothing of each other.
  * - A key that has looked like a mark is a suspect. Later writes wait for the first write of that
  *   key. Once it has found no mark, they are sent together, with a guard against real marks.
  */
 
 import type { KeyRange } from "@holdfast/kv";
 import { keyText } from "@holdfast/kv/internal";
-import { sometimes } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
-import { NotDone } from "../errors.ts";
 import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
@@ -40,8 +39,6 @@ export class PendingWrite {
   isQueued = false;
   /** Since its call, an earlier write has found the key free of marks. Valid from its turn on. */
   isChecked = false;
-  /** A later write of its keys has taken effect. */
-  isOvertaken = false;
   /** Fires when it leaves the queues or the flights. Undefined while no write waits for that. */
   left: JoinedSignal | undefined;
 
@@ -101,7 +98,7 @@ export class WriteOrder {
   /**
    * A write was turned back, by its guard or for lack of its lease. Calls `send` when no earlier
    * write is in its way, and no later one can still overtake it. Rejects with `NotDone` if that is
-   * late, or if a later write has overtaken it.
+   * late.
    */
   async retry<T>(write: PendingWrite, send: () => Promise<T>): Promise<T> {
     // The call has ended with `Unknown`, so the write has no place in the order any more.
@@ -116,10 +113,6 @@ export class WriteOrder {
     // An earlier write that is tried again meanwhile may be turned back once more.
     do await this.#awaitFlights(write);
     while ((await this.#awaitTurn(write)) && !this.#isChecked(write));
-    if (write.isOvertaken) {
-      sometimes("kv: a write that was turned back is overtaken");
-      throw new NotDone("busy", "A later write of these keys has overtaken it: await each write");
-    }
     write.isChecked = this.#isChecked(write);
     return await (write.isChecked ? this.#send(write, send) : send());
   }
@@ -203,8 +196,6 @@ export class WriteOrder {
       if (write.state === "sent") return;
       this.#flights.shift();
       if (write.state === "turned-back") wake(write);
-      else if (!this.#queues.isEmpty)
-        for (const earlier of this.#queues.allBefore(write)) earlier.isOvertaken = true;
     }
   }
 

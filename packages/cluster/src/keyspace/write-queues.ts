@@ -50,7 +50,7 @@ export class WriteQueues<T extends Queued> {
     }
   }
 
-  /** The newest of the writes that `allBefore` returns. */
+  /** The newest of the earlier writes whose keys overlap with the keys of `write`. */
   lastBefore(write: T): T | undefined {
     let last: T | undefined;
     for (const { writes } of this.#overlapping(write)) {
@@ -60,18 +60,11 @@ export class WriteQueues<T extends Queued> {
     return last;
   }
 
-  /** The earlier writes whose keys overlap with the keys of `write`. */
-  allBefore(write: T): readonly T[] {
-    return this.#overlapping(write).flatMap(({ writes }) =>
-      writes.slice(0, countBefore(writes, write)),
-    );
-  }
-
   #overlapping({ touched }: T): readonly WriteQueue<T>[] {
     return touched.flatMap((keys) => {
       const singles = isSingleKey(keys) ? [this.of(keys)] : this.#ofKeys.values();
-      return [...singles, ...this.#ofRanges.values()].flatMap((queue) =>
-        queue !== undefined && overlap(queue.keys, keys) ? queue : [],
+      return [...singles, ...this.#ofRanges.values()].filter(
+        (queue): queue is WriteQueue<T> => queue !== undefined && overlap(queue.keys, keys),
       );
     });
   }

@@ -20,11 +20,6 @@ export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
     { file: WRITE_ORDER, find: 'if (write.state === "failed")', put: "if (true)" },
     { file: WRITE_ORDER, find: "this.#suspects.size > 0 &&", put: "false &&" },
   ),
-  bug("overtaken-write-retried", "A write is tried again after a later one has passed it", WRITES, {
-    file: WRITE_ORDER,
-    find: "if (write.isOvertaken)",
-    put: "if (false)",
-  }),
   bug("write-passes-waiting-write", "A write overtakes one that has waited for a watch", WRITES, {
     file: STARTS,
     find: "resolve(sendNow())",
