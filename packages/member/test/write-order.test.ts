@@ -96,6 +96,28 @@ test("deletes that follow each other spare the marks of jobs", () =>
     assert.ok(!deleted.includes(true), `${deleted}`);
   }));
 
+test("writes of a key that has the mark of a job keep their order, and stay pipelined", () =>
+  withKeys(async ({ stage, leader, client: { kv } }) => {
+    const timeOf = async (key: string): Promise<number> => {
+      const beganAt = stage.clock.now();
+      const claim = (value: string) =>
+        kv.txn({ if: [{ key, revision: 0 }], do: [{ put: key, value }] });
+      const deletes = Promise.all(Array.from({ length: 200 }, () => kv.delete(key)));
+      const claims = [claim("a"), claim("b"), kv.delete(key), claim("c"), claim("d")];
+      const outcomes = (await Promise.all(claims)).map((one) =>
+        typeof one === "number" ? one : one.succeeded,
+      );
+      assert.deepEqual(new Set(await deletes), new Set([0]));
+      assert.deepEqual(outcomes, [true, false, 1, true, false]);
+      assert.equal((await kv.get(key))?.value, "c");
+      return stage.clock.now() - beganAt;
+    };
+    const usualMs = await timeOf("plain");
+    await leader.once("job", () => {});
+    const tookMs = await timeOf("job");
+    assert.ok(tookMs < 8 * usualMs, `${tookMs} ms against ${usualMs} ms`);
+  }));
+
 test("a map doesn't show a key after its own delete, even if that has found none", () =>
   withKeys(async ({ leader, client, sleep }) => {
     const [theirs, map] = await Promise.all([leader.map("m"), client.map("m")]);

@@ -12,6 +12,7 @@ import type {
   TxnResponse,
 } from "@holdfast/kv";
 import { compareBytes, isSingleKey, keyText, mayBeMark } from "@holdfast/kv/internal";
+import { assert } from "@holdfast/raft/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
@@ -102,7 +103,8 @@ export class KeySpace {
     const isSimple = instead === undefined && isOneKey(touched);
     for (const keys of touched) if (putsLookalike(keys)) this.order.suspect(keys.key);
     return this.order.run(touched, { isSimple, limits }, (pending) => {
-      const first = this.#attempt(write, optimistic(txn, touched, pending.isChecked), pending);
+      const guarded = pending.isChecked ? asChecked(write, pending) : optimistic(txn, touched);
+      const first = this.#attempt(write, guarded, pending);
       if (instead === undefined) return first;
       return readFrom(first, (done) => {
         const next = instead(done);
@@ -170,7 +172,7 @@ export class KeySpace {
       const [inner] = responses;
       if (inner === undefined)
         return survey ? this.#attemptAround(write, pending) : this.#retry(write, pending);
-      if (survey?.hasHidden !== true) this.order.noteFreeOfMarks(pending);
+      this.order.noteChecked(pending, survey?.hidden);
       const swept = survey?.swept ?? 0;
       const done = inner.kind === "txn" ? inner : { succeeded: true, responses };
       return { succeeded: done.succeeded, responses: done.responses, revision, swept };
@@ -187,7 +189,7 @@ export class KeySpace {
   #retry(write: Write, pending: PendingWrite): Promise<Written> {
     return this.order.retry(pending, () =>
       pending.isChecked
-        ? this.#attempt(write, optimistic(write.txn, pending.touched, true), pending)
+        ? this.#attempt(write, asChecked(write, pending), pending)
         : this.#attemptAround(write, pending),
     );
   }
@@ -244,22 +246,31 @@ export class KeySpace {
   }
 }
 
-/**
- * The transaction, unless a hidden key or an old mark may be in its way. With `isChecked`, its one
- * key has just been found to be neither, so only a job that has ended since can be in its way.
- */
-function optimistic(
-  txn: TxnRequest,
-  touched: readonly KeyRange[] = touchedBy(txn),
-  isChecked = false,
-): TxnRequest {
+/** The transaction, unless a hidden key or an old mark may be in its way. */
+function optimistic(txn: TxnRequest, touched: readonly KeyRange[] = touchedBy(txn)): TxnRequest {
   const write = [operationOf(txn)];
   const key = touched[0]?.key;
   if (key === undefined || !isOneKey(touched)) {
     return { compare: touched.map(withoutLeases), success: write };
   }
   // The value of a mark is a JSON string. So most keys with a lease need no second try.
-  return { compare: isChecked ? [hasLeaseOfJob(key)] : mayBeMark(key), failure: write };
+  return { compare: mayBeMark(key), failure: write };
+}
+
+/**
+ * The transaction for a key that an earlier write has just checked. If the key was hidden, it is
+ * spared, and any change of it turns the write back. Otherwise only a job's new mark does that.
+ */
+function asChecked(write: Write, { onlyKey, touched, hidden }: PendingWrite): TxnRequest {
+  assert(onlyKey !== undefined, "only a write of one key is checked");
+  const { key } = onlyKey;
+  if (hidden === undefined) {
+    return { compare: [hasLeaseOfJob(key)], failure: [operationOf(write.txn)] };
+  }
+  const found = new Map(touched.map((keys) => [keys, hidden]));
+  const spared = new Survey(found, write.isHidden ?? isHidden).spare(write.txn);
+  const isUnchanged: Compare = { key, target: "mod", result: "less", operand: hidden.revision + 1 };
+  return { compare: [isUnchanged], success: [operationOf(spared)] };
 }
 
 /** True while `isOfJob` is true of the key. */

@@ -43,6 +43,8 @@ export class Survey {
   readonly swept: number = 0;
   /** True while no hidden key has come or gone in a way that `spare` would get wrong. */
   readonly guards: Compare[] = [];
+  /** What was found in a range with a hidden key. Undefined if no range has one. */
+  readonly hidden: Found | undefined;
   readonly #runs = new Map<KeyRange, readonly Run[]>();
 
   /** `found` has an entry for each range of `touchedBy`. */
@@ -62,12 +64,9 @@ export class Survey {
       };
       const runs = runsOf(range, kvs, kindOf);
       this.#runs.set(range, runs);
+      if (runs.some(({ kind }) => kind === "hidden")) this.hidden = { kvs, revision };
       for (const run of runs) this.guards.push(guardOf(run, revision));
     }
-  }
-
-  get hasHidden(): boolean {
-    return [...this.#runs.values()].some((runs) => runs.some(({ kind }) => kind === "hidden"));
   }
 
   /** The same transaction, as if the hidden keys didn't exist. A delete may become several. */

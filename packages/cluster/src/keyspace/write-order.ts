@@ -11,7 +11,8 @@
  *   between two of them can a later write pass. The earlier one is then carried out after it. It
  *   must not fail, as the two may come from callers that know nothing of each other.
  * - A key that has looked like a mark is a suspect. Later writes wait for the first write of that
- *   key. Once it has found no mark, they are sent together, with a guard against real marks.
+ *   key. Once it has found out what the key is, they are sent together, with a guard for that.
+ *   If the key is hidden, a write with a put goes alone, as it would turn the later ones back.
  */
 
 import type { KeyRange } from "@holdfast/kv";
@@ -21,6 +22,7 @@ import { Chain, Link } from "@holdfast/replica/internal";
 import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
+import type { Found } from "./survey.ts";
 import { WriteQueues } from "./write-queues.ts";
 
 /** Beyond this number, the oldest suspect is forgotten. */
@@ -37,8 +39,10 @@ export class PendingWrite {
   state: "waiting" | "sent" | "turned-back" | "done" | "failed" = "waiting";
   /** Later writes of its keys wait for it. */
   isQueued = false;
-  /** Since its call, an earlier write has found the key free of marks. Valid from its turn on. */
+  /** Since its call, an earlier write has found out what the key is. Valid from its turn on. */
   isChecked = false;
+  /** With `isChecked`: what that write has read, if the key was hidden. */
+  hidden: Found | undefined;
   /** Fires when it leaves the queues or the flights. Undefined while no write waits for that. */
   left: JoinedSignal | undefined;
 
@@ -113,7 +117,7 @@ export class WriteOrder {
     // An earlier write that is tried again meanwhile may be turned back once more.
     do await this.#awaitFlights(write);
     while ((await this.#awaitTurn(write)) && !this.#isChecked(write));
-    write.isChecked = this.#isChecked(write);
+    this.#takeCheck(write);
     return await (write.isChecked ? this.#send(write, send) : send());
   }
 
@@ -126,9 +130,11 @@ export class WriteOrder {
     if (this.#suspects.size > SUSPECTS_MAX) this.#suspects.delete(oldest);
   }
 
-  /** Notes that the write has met no hidden key, so those that wait for it can go together. */
-  noteFreeOfMarks(write: PendingWrite): void {
-    if (write.isQueued) this.#setChecked(write, this.#count);
+  /** Notes whether the write has met a hidden key, so those that wait for it can go together. */
+  noteChecked(write: PendingWrite, hidden: Found | undefined): void {
+    if (!write.isQueued) return;
+    if (hidden !== undefined && hasPut(write)) this.#setChecked(write, 0);
+    else this.#setChecked(write, this.#count, hidden);
   }
 
   /**
@@ -154,7 +160,7 @@ export class WriteOrder {
   async #sendInTurn<T>(write: PendingWrite, send: (write: PendingWrite) => Promise<T>): Promise<T> {
     this.#enqueue(write);
     await this.#awaitTurn(write);
-    write.isChecked = this.#isChecked(write);
+    this.#takeCheck(write);
     return await this.#send(write, send);
   }
 
@@ -214,14 +220,27 @@ export class WriteOrder {
     return this.#suspects.size > 0 && this.#suspects.has(keyText(key));
   }
 
-  #isChecked({ onlyKey, nth }: PendingWrite): boolean {
-    return onlyKey !== undefined && nth <= (this.#queues.of(onlyKey)?.checkedUpTo ?? 0);
+  #isChecked(write: PendingWrite): boolean {
+    const queue = write.onlyKey && this.#queues.of(write.onlyKey);
+    if (queue === undefined || write.nth > queue.checkedUpTo) return false;
+    return queue.hidden === undefined || !hasPut(write);
   }
 
-  #setChecked({ onlyKey }: PendingWrite, upTo: number): void {
-    const queue = onlyKey && this.#queues.of(onlyKey);
-    if (queue !== undefined) queue.checkedUpTo = upTo;
+  #takeCheck(write: PendingWrite): void {
+    write.isChecked = this.#isChecked(write);
+    write.hidden = write.onlyKey && this.#queues.of(write.onlyKey)?.hidden;
   }
+
+  #setChecked({ onlyKey }: PendingWrite, upTo: number, hidden?: Found): void {
+    const queue = onlyKey && this.#queues.of(onlyKey);
+    if (queue === undefined) return;
+    queue.checkedUpTo = upTo;
+    queue.hidden = hidden;
+  }
+}
+
+function hasPut({ touched }: PendingWrite): boolean {
+  return touched.some((one) => "kind" in one && one.kind === "put");
 }
 
 function wake(write: PendingWrite): void {

@@ -2,6 +2,7 @@
 
 import type { KeyRange } from "@holdfast/kv";
 import { compareBytes, isSingleKey, isWithoutEnd, keyText } from "@holdfast/kv/internal";
+import type { Found } from "./survey.ts";
 
 interface Queued {
   /** A later call has a higher number. */
@@ -14,8 +15,10 @@ export interface WriteQueue<T> {
   readonly keys: KeyRange;
   /** In the order of their calls. A queue ends when its last write leaves. */
   readonly writes: T[];
-  /** The writes up to this number were called before the key was found free of marks. */
+  /** The writes up to this number were called before a write found out what the key is. */
   checkedUpTo: number;
+  /** What that write has read, if the key was hidden. */
+  hidden?: Found | undefined;
 }
 
 export class WriteQueues<T extends Queued> {
