@@ -26,6 +26,8 @@ export interface Conditions {
 }
 
 interface Made extends Write {
+  /** The highest revision that was acknowledged before its call. */
+  readonly knownRevision: number;
   outcome: Result | NotDone | Unknown | undefined;
 }
 
@@ -80,7 +82,7 @@ export class Burst {
     const places = await Promise.all(this.#commands);
     const isOrdered = places.every((place = -1, at) => place > (places[at - 1] ?? 0));
     this.#expect("do: unawaited commands keep their order", isOrdered, `they ran as ${places}`);
-    this.#checkRevisions();
+    this.#checkRevisions(history);
     if (!isShared) this.#checkModel(history);
   }
 
@@ -109,6 +111,7 @@ export class Burst {
     const { acknowledged } = this.#conditions;
     const write: Made = {
       ...drawWrite(program.dice, this.#tools, this.#model),
+      knownRevision: acknowledged.revision,
       outcome: undefined,
     };
     const { deletedItem } = write;
@@ -163,12 +166,10 @@ export class Burst {
     this.#pending.push(call);
   }
 
-  /** Without faults, only keys that other processes change can make a write fail. */
   #failure(error: unknown, what: string): NotDone | Unknown {
     if (!(error instanceof NotDone || error instanceof Unknown)) throw error;
-    const { isRough, isShared } = this.#conditions;
-    const isContended = isShared && error instanceof NotDone && error.reason === "busy";
-    this.#expect("call: succeeds while all is well", isRough || isContended, `${what}: ${error}`);
+    const { isRough } = this.#conditions;
+    this.#expect("call: succeeds while all is well", isRough, `${what}: ${error}`);
     return error;
   }
 
@@ -186,19 +187,38 @@ export class Burst {
     }
   }
 
-  #checkRevisions(): void {
-    const lastOf = new Map<string, { readonly text: string; readonly revision: number }>();
+  #checkRevisions(history: readonly Change[]): void {
+    const lastOf = new Map<string, Made>();
     for (const write of this.#writes) {
       const { text, keys } = write;
       const revision = revisionOf(write);
       if (revision === undefined) continue;
       for (const key of keys) {
-        const last = lastOf.get(key) ?? { text: "", revision: 0 };
-        const detail = `${text} has revision ${revision}, the earlier ${last.text} ${last.revision}`;
-        this.#expect(ORDER, last.revision <= revision, detail);
-        lastOf.set(key, { text, revision });
+        const last = lastOf.get(key) ?? write;
+        const lastRevision = revisionOf(last) ?? 0;
+        const detail = `${text} has revision ${revision}, the earlier ${last.text} ${lastRevision}`;
+        const isKept =
+          lastRevision <= revision ||
+          this.#cluster.judge.excuses("passed-second-try", this.#isRaced(last, revision, history));
+        this.#expect(ORDER, isKept, detail);
+        lastOf.set(key, write);
       }
     }
+  }
+
+  /**
+   * Whether another process may have replaced a value that turns this write back, after its call
+   * and up to `revision`. The first change may replace the mark of a job, which no watch shows.
+   */
+  #isRaced({ keys, knownRevision }: Made, revision: number, history: readonly Change[]): boolean {
+    if (!this.#conditions.isShared) return false;
+    const own = new Set(this.#writes.flatMap(({ value }) => value ?? []));
+    const isRace = (change: Change, before: Change | undefined): boolean =>
+      (before === undefined || before.value?.startsWith('"') === true) &&
+      (change.value === undefined || !own.has(change.value)) &&
+      change.revision > knownRevision &&
+      change.revision <= revision;
+    return keys.some((key) => ofKey(history, key).some((one, at, all) => isRace(one, all[at - 1])));
   }
 
   /** If overlapping writes keep their order, all is as if each write had been awaited. */
