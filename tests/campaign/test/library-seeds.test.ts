@@ -8,9 +8,11 @@ import { hostPump } from "@holdfast/virtual";
 import type { RunResult } from "../src/job.ts";
 import { CHECKS, RECIPE_MARKS } from "../src/library/checks/checks.ts";
 import { runLibrary } from "../src/library/run.ts";
+import { SCRIPTS } from "../src/library/scripts.ts";
 import { engine } from "../src/library-engine.ts";
 import { replayCommand } from "../src/source.ts";
 import { Tally } from "../src/tally.ts";
+import { WORLDS } from "../src/worlds.ts";
 import { runOnThread } from "./shared-thread.ts";
 
 async function passes(seed: number, profile: Profile = {}): Promise<RunResult> {
@@ -159,6 +161,12 @@ test("four versions, an inherited migration and new builds pass while members cr
 
 test("application-23 abandoned rollouts, commands that return and unequal limits pass", async () => {
   for (const seed of [1, 9]) await passes(seed, { recipe: "rollouts" });
+});
+
+test("a release runs each script, since no seed draws one by itself", () => {
+  const { recipes = [] } = WORLDS.find(({ flag }) => flag === "library") ?? assert.fail();
+  const missing = Object.keys(SCRIPTS).filter((script) => !recipes.includes(script));
+  assert.deepEqual(missing, []);
 });
 
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {

@@ -21,7 +21,7 @@ interface Script {
   play(): Promise<void>;
 }
 
-const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
+export const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   minority: playMinority,
   mishaps: playMishaps,
   api: playApi,
