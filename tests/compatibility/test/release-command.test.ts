@@ -174,5 +174,18 @@ test("a real campaign is counted", async (t) => {
   const { dir, run, table } = setUp(t);
   const [row = assert.fail()] = releaseRows({ from: 1, count: 1, dir });
   await run(row);
-  assert.match(table(row), /\| seeds\/replicas \| 1 seeds \| 0 .* passed \|$/);
+  assert.match(table(row), /\| seeds\/replicas \| 1 seeds \| 0 .* passed, with only 1 of 2,000 /);
+});
+
+test("the table says which rows have fewer seeds than a release demands", (t) => {
+  const { dir, table } = setUp(t);
+  const shortRows = (count: number): string[] =>
+    releaseRows({ from: 1, count, dir })
+      .map(table)
+      .flatMap((text) => /, with (only .*) \|$/.exec(text)?.[1] ?? []);
+  assert.deepEqual(shortRows(10_000), []);
+  assert.deepEqual(shortRows(5000), [
+    ...Array(5).fill("only 1,000 of 2,000 seeds and no check of marks"),
+    "only 20 of 40 seeds for each recipe",
+  ]);
 });

@@ -15,11 +15,9 @@ import {
 } from "@holdfast/cli/internal";
 import { WORKING_TREE } from "../checkout.ts";
 import { Journal } from "./journal.ts";
-import { releaseRows } from "./rows.ts";
+import { RELEASE_SEEDS, releaseRows } from "./rows.ts";
 import { type Row, runRows } from "./steps.ts";
 import { standingOf, tableOf } from "./table.ts";
-
-const SEEDS = 10_000;
 
 export const release: Command = {
   call: "npm run release --",
@@ -28,7 +26,11 @@ export const release: Command = {
   flags: [
     { name: "keep", help: "Don't repeat the steps and seeds that have passed on another commit" },
     { name: "table", help: "Only print the table" },
-    { name: "seeds", value: "N", help: `New seeds in all worlds together (default ${SEEDS})` },
+    {
+      name: "seeds",
+      value: "N",
+      help: `New seeds in all worlds together (default ${RELEASE_SEEDS})`,
+    },
     { name: "workers", value: "N", help: "Simulations at a time (default: one per core)" },
     {
       name: "dir",
@@ -43,7 +45,7 @@ export const release: Command = {
     "npm run release -- --keep",
   ],
   async run(settings, parts) {
-    const count = wholeNumber(settings, "seeds", { fallback: SEEDS, min: 1, max: 1e6 });
+    const count = wholeNumber(settings, "seeds", { fallback: RELEASE_SEEDS, min: 1, max: 1e6 });
     const workers = wholeNumber(settings, "workers", {
       fallback: availableParallelism(),
       min: 1,

@@ -44,6 +44,8 @@ const SIM_V8_FLAGS = [
   "--max-inlined-bytecode-size-cumulative=200",
 ];
 
+/** The new seeds that a release must pass. They are enough for each world to reach its marks. */
+export const RELEASE_SEEDS: number = MARKS_FROM * WORLDS.length;
 /** In its first minute, a step spends up to half of its CPU time in the JIT compiler. */
 const SEEDS_PER_STEP = 1000;
 const RECIPE_SHARE = 1 / 250;
@@ -113,8 +115,14 @@ function seedRow(world: World, seeds: Seeds): Row {
     unit: "seeds",
     lane: "simulated",
     steps,
-    demandsMarks: all >= MARKS_FROM,
+    ...(all >= MARKS_FROM
+      ? { demandsMarks: true }
+      : { shortfall: `${fewerSeeds(all, MARKS_FROM)} and no check of marks` }),
   };
+}
+
+function fewerSeeds(count: number, demanded: number): string {
+  return `only ${count.toLocaleString("en-US")} of ${demanded.toLocaleString("en-US")} seeds`;
 }
 
 function keptRow(): Row {
@@ -156,7 +164,10 @@ function recipeRow(seeds: Seeds): Row {
   const steps = WORLDS.flatMap((world) =>
     (world.recipes ?? []).map((recipe) => campaignStep(world, share, recipe)),
   );
-  return { name: "seeds/recipes", unit: "seeds", lane: "simulated", steps };
+  const row: Row = { name: "seeds/recipes", unit: "seeds", lane: "simulated", steps };
+  const demanded = Math.ceil(RELEASE_SEEDS * RECIPE_SHARE);
+  if (share.count >= demanded) return row;
+  return { ...row, shortfall: `${fewerSeeds(share.count, demanded)} for each recipe` };
 }
 
 function campaignStep(world: World, { from, count, dir }: Seeds, recipe?: string): Step {

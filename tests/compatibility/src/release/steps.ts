@@ -31,6 +31,8 @@ export interface Row {
   readonly steps: readonly Step[];
   /** Whether the row fails if all of its steps have missed the same mark. */
   readonly demandsMarks?: boolean;
+  /** Says how the row falls short of what a release must pass, if it was given fewer seeds. */
+  readonly shortfall?: string;
 }
 
 export interface Run {

@@ -12,7 +12,8 @@ export interface Standing {
 
 const HEAD = ["part", "passed", "failed", "minutes", "commit", "result"];
 
-export function standingOf({ name, unit, steps, demandsMarks }: Row, journal: Journal): Standing {
+export function standingOf(row: Row, journal: Journal): Standing {
+  const { name, unit, steps, demandsMarks, shortfall } = row;
   const results = steps.flatMap((step) => journal.of(step.name).slice(-1));
   const sum = (field: "passed" | "failed" | "seconds"): number =>
     results.reduce((total, result) => total + result[field], 0);
@@ -29,6 +30,7 @@ export function standingOf({ name, unit, steps, demandsMarks }: Row, journal: Jo
   let verdict = "FAILED";
   if (isPassed) verdict = failures.length > 0 ? "passed on a retry" : "passed";
   else if (failed === 0 && open > 0) verdict = `${open} of ${steps.length} steps not run`;
+  if (shortfall !== undefined) verdict += `, with ${shortfall}`;
   const commits = [
     ...new Set(results.flatMap(({ earlier = [], commit }) => [...earlier, commit])),
   ].join(", ");
