@@ -502,11 +502,11 @@ class ProtobufPart {
     readonly more: boolean;
     readonly next: Uint8Array | undefined;
     readonly largest: number;
+    readonly bytes: number;
     constructor(keys: KeySpace, request: RangeRequest & {
         readonly revision: number;
     }, countMax: number, bytesMax: number);
     get count(): number;
-    get bytes(): number;
     encode(late: LateValues, allocate: (bytes: number) => ArrayBuffer): () => Uint8Array;
 }
 

@@ -66,7 +66,7 @@ export class ThreadDisk implements TargetDisk {
   }
 
   async syncDirectory(): Promise<void> {
-    // Windows can't sync a directory. See the platforms in docs/guide/tools.md.
+    // Windows can't sync a directory. See the platforms in docs/reference/stability.md.
     if (process.platform === "win32") return;
     await attempt("Cannot sync the directory", async () => {
       const fd = await this.#call("openSync", this.#dir, READING);

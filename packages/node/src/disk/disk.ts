@@ -82,7 +82,7 @@ export async function openDiskOn(
   try {
     if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, path));
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
-    // Windows can't flush a directory. See the platforms in docs/guide/tools.md.
+    // Windows can't flush a directory. See the platforms in docs/reference/stability.md.
     const names = isWindows ? undefined : await RealFile.open(fs, path, "r");
     return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
   } catch (error) {

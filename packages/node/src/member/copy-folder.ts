@@ -55,7 +55,7 @@ export function copyFolderIn(dir: string): CopyFolder {
   };
 }
 
-/** Windows can't sync a directory. See the platforms in docs/guide/tools.md. */
+/** Windows can't sync a directory. See the platforms in docs/reference/stability.md. */
 export async function syncFolder(path: string): Promise<void> {
   if (process.platform === "win32") return;
   const handle = await open(path);
