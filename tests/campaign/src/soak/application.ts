@@ -31,6 +31,8 @@ import { readdirSync, statSync } from "node:fs";
 import { getHeapCodeStatistics } from "node:v8";
 
 const seen = { total: 0, round: 0 };
+// A map waits only 5 s for a leader, and on a busy machine the other members can start later.
+await cluster.kv.get("carts/", { timeoutMs: 60_000 });
 const jobs = await cluster.map("jobs");
 cluster.schedule("sweep", { everyMs: Number(process.env.SWEEP_EVERY_MS) }, () => jobs.set("sweptAt", Date.now()));
 
