@@ -118,6 +118,19 @@ test("writes of a key that has the mark of a job keep their order, and stay pipe
     assert.ok(tookMs < 8 * usualMs, `${tookMs} ms against ${usualMs} ms`);
   }));
 
+test("writes keep their order after a write of several keys has replaced the mark of a job", () =>
+  withKeys(async ({ leader, client: { kv } }) => {
+    await leader.once("job", () => {});
+    const puts = ["job", "other"].map((key) => ({ put: key, value: "first" }));
+    const [before, , after] = await Promise.all([
+      kv.delete("job"),
+      kv.txn({ do: puts }),
+      kv.delete("job"),
+      kv.put("job", "last"),
+    ]);
+    assert.deepEqual([before, after, (await kv.get("job"))?.value], [0, 1, "last"]);
+  }));
+
 test("a map doesn't show a key after its own delete, even if that has found none", () =>
   withKeys(async ({ leader, client, sleep }) => {
     const [theirs, map] = await Promise.all([leader.map("m"), client.map("m")]);

@@ -229,6 +229,17 @@ export class WriteOrder {
   #takeCheck(write: PendingWrite): void {
     write.isChecked = this.#isChecked(write);
     write.hidden = write.onlyKey && this.#queues.of(write.onlyKey)?.hidden;
+    if (hasPut(write)) this.#forgetHidden(write);
+  }
+
+  /** A put may replace a hidden key, so the writes after it must find out again what the key is. */
+  #forgetHidden({ touched }: PendingWrite): void {
+    for (const keys of touched) {
+      const queue = this.#queues.of(keys);
+      if (queue?.hidden === undefined) continue;
+      queue.checkedUpTo = 0;
+      queue.hidden = undefined;
+    }
   }
 
   #setChecked({ onlyKey }: PendingWrite, upTo: number, hidden?: Found): void {
