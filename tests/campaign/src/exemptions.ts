@@ -54,9 +54,9 @@ export const EXEMPTIONS = {
   },
   "tiny-volume": {
     check: "space: a put is done or refused",
-    condition: "a snapshot takes over 40 % of a full volume below 6 MB, and doubling that helps",
+    condition: "a snapshot takes over 40 % of a full volume below 8 MB, and doubling that helps",
     page: "reference/limits.md",
-    sentence: "A volume of less than 6 MB can stay full",
+    sentence: "A volume of less than 8 MB can stay full",
   },
   "missed-writes": {
     check: "space: the store stays within the memory",

@@ -39,7 +39,8 @@ const SMALL_MEMORY = {
 };
 /** That store may have 1.7 MB. The rest is for the writes that are admitted before a report. */
 const RESIDENT_BYTES_MAX = 3.5e6;
-const TINY_VOLUME_BYTES = 6e6;
+/** With the shortest history and the writes in flight, each of two snapshots can take 4 MB. */
+const TINY_VOLUME_BYTES = 8e6;
 const LARGE_VOLUME_BYTES = 200e6;
 /** The size of a crowded volume, as a multiple of what the other files leave. */
 const CROWDING = 8;
