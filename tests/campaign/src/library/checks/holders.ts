@@ -146,9 +146,11 @@ export class Holders {
     for (const holder of this.all) {
       const { program, signal, deletedAt, name } = holder;
       if (!program.process.isAlive) this.all.delete(holder);
-      const isKnown =
-        this.#scheduler.now - deletedAt > NEWS_MS && this.#calm.isFor(program, LAG_MS);
-      if (!isKnown) continue;
+      const sinceMs = this.#scheduler.now - deletedAt;
+      const isOverdue = sinceMs > NEWS_MS && this.#calm.isFor(program, LAG_MS);
+      // A holder that is told in time stops before the deadline, so it is counted when it is told.
+      const isTold = holder.isEvicted && sinceMs >= 0 && signal.aborted;
+      if (!isOverdue && !isTold) continue;
       const check = "lease.signal: fires if the key is deleted";
       this.#judge.expect(check, signal.aborted, program, () => `${name}`);
     }
