@@ -277,9 +277,11 @@ export class Server {
 
   /** What the disk holds counts towards majorities. */
   #countDisk(): void {
-    this.#accepted = this.durable;
+    // This view of the disk is kept, because the one after a crash lacks what rot has destroyed.
+    const { durable } = this;
+    this.#accepted = durable;
     this.#world.durables[this.id - 1] =
-      this.#lost === undefined ? this.durable : eitherOf(this.#lost, this);
+      this.#lost === undefined ? durable : eitherOf(this.#lost, { durable });
   }
 
   /** Only its peers can notice that. */
