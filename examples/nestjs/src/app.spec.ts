@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { INestApplication } from "@nestjs/common";
 import { Test } from "@nestjs/testing";
 import { type Cluster, share } from "holdfast";
@@ -63,5 +64,7 @@ test("each outcome has its HTTP status", async () => {
   expect((await post("/visits", { guests: "two" })).status).toBe(400);
   expect((await post("/visits", { guests: 5000 })).status).toBe(409);
   expect((await post("/reports")).status).toBe(201);
+  // A worker's status shows its member up to a second late, so it may still show the start.
+  await delay(1000);
   expect((await fetch(`${url}/health`)).status).toBe(200);
 }, 30_000);
