@@ -82,9 +82,7 @@ test("only the pages on upgrades and formats name a release", () => {
 test("the README and the benchmarks have the figures of one release", () => {
   const text = read("README.md") + read("docs/benchmarks.md");
   const releases = new Set(text.match(RELEASE)?.map((words) => words.split(/\s+/).at(-1)));
-  // The page may also say how the current version compares with the one that was measured. Until
-  // the current version is measured, the last release takes its place.
-  const [current, last] = read("CHANGELOG.md").match(/(?<=^## )\d+\.\d+$/gm) ?? [];
-  if (releases.size > 1) releases.delete(releases.has(current) ? current : last);
+  // The page may also say how the current version compares with the one that was measured.
+  if (releases.size > 1) releases.delete(/"version": "(\d+\.\d+)/.exec(read("package.json"))?.[1]);
   assert.equal(releases.size, 1, `They name the releases ${[...releases].join(", ")}`);
 });
