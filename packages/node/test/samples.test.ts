@@ -107,7 +107,9 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   }).catch(({ stdout }) => assert.fail(stdout));
 
   const programs = names.map((name) => join(dir, "src", `${name}.js`));
-  const { stdout } = await run(execPath, [runner, ...programs]).catch((failure) =>
+  // Samples don't remove their temporary directories, so those go where this test cleans up.
+  const env = { ...process.env, TMPDIR: dir };
+  const { stdout } = await run(execPath, [runner, ...programs], { env }).catch((failure) =>
     assert.fail(`After ${failure.stdout}${failure.stderr}`),
   );
   assert.deepEqual(stdout.trim().split("\n"), programs);
@@ -118,9 +120,9 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
     return code.includes("cluster.lead(") && !place.includes("testdata");
   });
   assert.ok(leaders.length >= 4, `only ${leaders.length} samples of lead`);
-  const env = { ...process.env, FIRST_POLL_FAILS: "1" };
+  const failing = { env: { ...env, FIRST_POLL_FAILS: "1" } };
   for (const program of leaders) {
-    assert.match((await run(execPath, [runner, program], { env })).stdout, /^It polls again$/m);
+    assert.match((await run(execPath, [runner, program], failing)).stdout, /^It polls again$/m);
   }
 });
 
