@@ -12,7 +12,7 @@ installVirtualSystem();
 await startMeter();
 const { machine, open } = await import("holdfast");
 const { serve } = await import("@holdfast/server");
-const { PUT, RANGE } = await import("@holdfast/server/internal");
+const { PUT, RANGE } = await import("@holdfast/server");
 const { LoadClient } = await import("@holdfast/testkit");
 
 /** The log is packed in groups of this size, so each round pays for one group. */

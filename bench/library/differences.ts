@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { digestSlice } from "@holdfast/member/internal";
+import { digestSlice } from "@holdfast/member";
 import { freeMembers } from "@holdfast/testkit";
 import { encodeChunks, machine, open } from "holdfast";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { RunningMember } from "@holdfast/node";
 import { open } from "holdfast";
-import { RunningMember } from "holdfast/internal";
 import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";

@@ -8,7 +8,7 @@ import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { PUT } from "@holdfast/server/internal";
+import { PUT } from "@holdfast/server";
 import { CLI, eventually, LoadClient, missing } from "@holdfast/testkit";
 import { ETCD, etcdVersion, leaderOf, startServers } from "../harness/etcd-servers.ts";
 import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";

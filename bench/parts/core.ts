@@ -10,12 +10,12 @@ import {
   type Input,
   type Message,
   makeConfig,
+  membersOf,
   NOTHING_RESTORED,
   type Raft,
   step,
   takeEffects,
 } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
 import { processorMs } from "../harness/processor-time.ts";
 import { handOver, type Row } from "../harness/report.ts";
 import { median } from "../harness/statistics.ts";

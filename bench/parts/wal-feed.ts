@@ -1,7 +1,7 @@
 /** Creates the writes for the benchmark of the write-ahead log. */
 
 import type { Entry, Term, Write } from "@holdfast/raft";
-import type { Wal } from "@holdfast/replica/internal";
+import type { Wal } from "@holdfast/replica";
 
 export const ENTRY_BYTES = 256;
 

@@ -3,8 +3,8 @@
  * without a log (paper Fig. 2, thesis §3.8).
  */
 
-import { openWal, type Wal } from "@holdfast/replica/internal";
-import { openDirectoryDisk } from "holdfast/internal";
+import { openDirectoryDisk } from "@holdfast/node";
+import { openWal, type Wal } from "@holdfast/replica";
 import { grouped, handOver, machineLine, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";

@@ -4,10 +4,9 @@
  */
 
 import { randomInt } from "node:crypto";
-import { makeConfig, type NodeId } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { openDirectoryDisk, openTcpNetwork, systemClock } from "@holdfast/node";
+import { makeConfig, membersOf, type NodeId } from "@holdfast/raft";
 import { openReplica, type Replica } from "@holdfast/replica";
-import { openDirectoryDisk, openTcpNetwork, systemClock } from "holdfast/internal";
 import { probe } from "../harness/probe.ts";
 import { BareLog } from "../parts/bare-log.ts";
 import { runLoops } from "./closed-loops.ts";

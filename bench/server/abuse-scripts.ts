@@ -1,6 +1,6 @@
 /** What bad clients of gRPC send, as frames of HTTP/2. */
 
-import { PUT, RANGE, WATCH } from "@holdfast/server/internal";
+import { PUT, RANGE, WATCH } from "@holdfast/server";
 
 export interface Script {
   /** Default 1. */

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { GrpcClient, RANGE } from "@holdfast/server/internal";
+import { GrpcClient, RANGE } from "@holdfast/server";
 import { Child } from "../harness/child.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";

@@ -7,7 +7,7 @@ import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { RANGE } from "@holdfast/server/internal";
+import { RANGE } from "@holdfast/server";
 import { LoadClient, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { installPacked } from "../harness/packed.ts";

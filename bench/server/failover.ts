@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { GrpcClient, GrpcStatusError, PUT } from "@holdfast/server/internal";
+import { GrpcClient, GrpcStatusError, PUT } from "@holdfast/server";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, leaderOf, startServers } from "../harness/etcd-servers.ts";
 import { grouped, handOver, printTable } from "../harness/report.ts";

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { GrpcClient, RANGE } from "@holdfast/server/internal";
+import { GrpcClient, RANGE } from "@holdfast/server";
 import { freeAddresses, LoadClient, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { anonymousBytes, residentBytes, usedUs } from "../harness/process-usage.ts";

@@ -1,6 +1,6 @@
 /** The writes of the benchmark `growth`: a fill, puts of many callers, and compactions. */
 
-import { COMPACT, type GrpcClient, PUT, TXN } from "@holdfast/server/internal";
+import { COMPACT, type GrpcClient, PUT, TXN } from "@holdfast/server";
 import type { LoadClient } from "@holdfast/testkit";
 import { Random } from "@holdfast/virtual";
 import { scaled } from "../harness/scale.ts";

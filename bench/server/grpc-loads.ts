@@ -1,6 +1,6 @@
 /** The loads of the benchmark `grpc`. Callers take turns among one connection to each server. */
 
-import { PUT, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import { PUT, RANGE, TXN, WATCH } from "@holdfast/server";
 import type { LoadClient } from "@holdfast/testkit";
 import { jsonPuts, jsonRanges } from "./json-loads.ts";
 

@@ -6,7 +6,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { PUT } from "@holdfast/server/internal";
+import { PUT } from "@holdfast/server";
 import { LoadClient } from "@holdfast/testkit";
 import { type EtcdServers, startServers } from "../harness/etcd-servers.ts";
 import { SERVERS, serverCommand } from "../harness/packed.ts";

@@ -13,7 +13,7 @@ import {
   RANGE,
   TXN,
   WATCH,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 import { atOnce, KEYS, keyAt, valueAt } from "./reads-data.ts";
 
 export type Loads = Readonly<Record<string, () => Promise<unknown>>>;

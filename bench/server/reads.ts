@@ -9,7 +9,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { GrpcClient } from "@holdfast/server/internal";
+import { GrpcClient } from "@holdfast/server";
 import { freeAddresses, Program, ProgramGroup } from "@holdfast/testkit";
 import { anonymousBytes, readBytes } from "../harness/process-usage.ts";
 import { handOver, type Row } from "../harness/report.ts";

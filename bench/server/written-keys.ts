@@ -1,6 +1,6 @@
 /** Writes values that say which put they are from, and checks that a server has lost none. */
 
-import { COMPACT, PUT, RANGE } from "@holdfast/server/internal";
+import { COMPACT, PUT, RANGE } from "@holdfast/server";
 import { LoadClient } from "@holdfast/testkit";
 import type { Place } from "../harness/etcd-servers.ts";
 import { keyOf } from "./growth-writes.ts";

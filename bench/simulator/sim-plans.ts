@@ -1,7 +1,7 @@
 /** The plans for the benchmark `sim`. */
 
 import type { Knobs, Plan } from "@holdfast/sim";
-import { drawPlan, type Load, type Profile } from "@holdfast/sim/internal";
+import { drawPlan, type Load, type Profile } from "@holdfast/sim";
 
 /** A group of plans that are measured together. */
 export interface Case {

@@ -4,9 +4,8 @@
  */
 
 import type { Plan } from "@holdfast/sim";
-import { runPlan } from "@holdfast/sim/internal";
-import { hostPump, Scheduler } from "@holdfast/virtual";
-import { TimedEvent } from "@holdfast/virtual/internal";
+import { runPlan } from "@holdfast/sim";
+import { hostPump, Scheduler, TimedEvent } from "@holdfast/virtual";
 import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { type Case, cases } from "./sim-plans.ts";

@@ -5,8 +5,7 @@
 
 import process from "node:process";
 import { setImmediate as turn } from "node:timers/promises";
-import { StoreMachine } from "@holdfast/kv";
-import { encodeCommand } from "@holdfast/kv/internal";
+import { encodeCommand, StoreMachine } from "@holdfast/kv";
 import { processorMs } from "../harness/processor-time.ts";
 import { ALL, makeKeys, VALUE } from "./store-data.ts";
 

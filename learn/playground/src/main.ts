@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { buildWorkers } from "./build/bundles.ts";
 import { pageFile } from "./build/page-file.ts";
 

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RunningMember } from "@holdfast/node";
 import { freeAddresses, tmpDir } from "@holdfast/testkit";
 import { type Machine, machine, nextVersion, open } from "holdfast";
-import { RunningMember } from "holdfast/internal";
 import { runHere } from "./in-process.ts";
 
 const old = machine({

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
+import { RunningMember } from "@holdfast/node";
 import { openServer } from "@holdfast/server";
 import { CLI, type Ended, eventually, freeBasePort, Program, startCli } from "@holdfast/testkit";
 import { unzipSync } from "fflate";
 import { machine, open, Refused } from "holdfast";
-import { RunningMember } from "holdfast/internal";
 import { addressesOf, unreached } from "../src/remote/cluster-flags.ts";
 import { holdfast, outcomeOf } from "./in-process.ts";
 

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { ClusterView } from "@holdfast/server/internal";
+import type { ClusterView } from "@holdfast/server";
 import {
   eventually,
   firstEvent,

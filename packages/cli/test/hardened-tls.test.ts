@@ -6,7 +6,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { type ConnectionOptions, connect } from "node:tls";
-import { GrpcClient, PUT, WATCH } from "@holdfast/server/internal";
+import { GrpcClient, PUT, WATCH } from "@holdfast/server";
 import {
   CertificateAuthority,
   type CertificateFiles,

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { usableBytes } from "holdfast/internal";
+import { usableBytes } from "@holdfast/node";
 
 const MODULE = new URL("../src/serve/heap-growth.js", import.meta.url);
 

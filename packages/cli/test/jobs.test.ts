@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { RunningMember } from "@holdfast/node";
 import { serve } from "@holdfast/server";
 import { CLI, eventually, freeAddresses, Program, tmpDir } from "@holdfast/testkit";
 import { open, type ScheduleStatus } from "holdfast";
-import { RunningMember } from "holdfast/internal";
 import { runHere } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };

@@ -12,8 +12,8 @@ import {
 import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { StoredEntries } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import { StoredEntries } from "@holdfast/replica";
 import { eventually, freeAddresses, Servers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";

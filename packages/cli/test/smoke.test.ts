@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GrpcClient, GrpcStatusError, PUT, WATCH } from "@holdfast/server/internal";
+import { GrpcClient, GrpcStatusError, PUT, WATCH } from "@holdfast/server";
 import { eventually, Servers, tmpDir } from "@holdfast/testkit";
 
 const UNAVAILABLE = 14;

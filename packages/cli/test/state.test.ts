@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { type StateChunk, streamAt } from "@holdfast/node";
 import { CertificateAuthority, freePorts } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
-import { type StateChunk, streamAt } from "holdfast/internal";
 import { openNode } from "holdfast/replica";
 import { holdfast, runHere } from "./in-process.ts";
 

@@ -5,8 +5,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, type TestContext } from "node:test";
-import { StoreMachine } from "@holdfast/kv";
-import { encodeCommand } from "@holdfast/kv/internal";
+import { encodeCommand, StoreMachine } from "@holdfast/kv";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { combineMachines, openNode } from "holdfast/replica";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { ProcessView, ServerEvent } from "@holdfast/server/internal";
+import type { ProcessView, ServerEvent } from "@holdfast/server";
 import { eventually, missingOnWindows } from "@holdfast/testkit";
 import { Supervisor } from "../src/local-cluster/supervisor.ts";
 

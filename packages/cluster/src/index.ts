@@ -1,14 +1,59 @@
-/** Public API of @holdfast/cluster. */
+/** What the other packages of this repository use. `packages/holdfast` says what users get. */
 
-export { CommandFailed, NotDone, Refused, Unknown } from "./errors.ts";
+export { OWNER } from "@holdfast/kv";
+export { askMember, callMember } from "./client/ask-member.ts";
+export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
+export type { CallsOptions } from "./client/calls.ts";
+export { ClientPort } from "./client/client-port.ts";
+export { CLIENT_MIN, SETTLED } from "./client/client-session.ts";
+export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
+export type { Dialer, Line, LineEvents } from "./client/line.ts";
+export { LinePool } from "./client/line-pool.ts";
+export type { LinkEvent } from "./client/link-events.ts";
+export {
+  CLIENT_PROTOCOL,
+  decodePacket,
+  EXPIRED,
+  encodeLimited,
+  encodePacket,
+  type Leader,
+  LOST,
+  type OperatorRequest,
+  PACKET_BYTES_MAX,
+  type Packet,
+  REFUSED,
+  SIGN_OF_LIFE,
+  TOO_MANY_WATCHES,
+} from "./client/packets.ts";
+export { WatchStarts } from "./client/watch-starts.ts";
+export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";
+export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
+export {
+  CommandFailed,
+  callError,
+  isRefused,
+  NotDone,
+  Refused,
+  readFrom,
+  Unknown,
+} from "./errors.ts";
+export { FailureCounts } from "./failed-calls.ts";
 export type {
   CallOptions,
   CloseOptions,
   Cluster,
   ClusterStatus,
   MachineCalls,
+  QueriesOf,
   Streams,
 } from "./handle/cluster.ts";
+export {
+  ClusterHandle,
+  type ClusterHandleOptions,
+  graceOf,
+  type HandlePlatform,
+} from "./handle/cluster-handle.ts";
+export { type Contexts, contextsOf, NO_CONTEXTS, type ResourceClass } from "./handle/contexts.ts";
 export type { Kv } from "./handle/kv.ts";
 export type {
   Keys,
@@ -22,8 +67,30 @@ export type {
   KvTransaction,
   Text,
 } from "./handle/kv-types.ts";
-export type { NameHolder } from "./handle/recipes.ts";
+export { type NameHolder, Recipes } from "./handle/recipes.ts";
 export type { DismissOptions, RetryOptions, Schedules } from "./handle/schedules.ts";
+export { TTL_MAX_MS } from "./keyspace/call-options.ts";
+export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
+export { bytesOf } from "./keyspace/keys.ts";
+export { type MapSize, mapsOf } from "./keyspace/overview.ts";
+export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
+export { answerOf, oversizedError } from "./keyspace/store-answer.ts";
+export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
+export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
+export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
+export type { ApplicationMachineOptions } from "./machine/application-options.ts";
+export {
+  type Call,
+  copyForQuery,
+  copyInput,
+  decodeCall,
+  encodeCall,
+  encodeInput,
+} from "./machine/call-bytes.ts";
+export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
+export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
+export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
+export type { Proposal } from "./machine/ledger.ts";
 export {
   type At,
   type Calls,
@@ -35,15 +102,91 @@ export {
   type TimerOptions,
   type UpgradeAt,
 } from "./machine/machine.ts";
+export {
+  compacted,
+  compactedPastDamage,
+  type MachineEvent,
+  type Observe,
+  unstorable,
+  upgradeFailed,
+} from "./machine/machine-events.ts";
 export { nextVersion } from "./machine/next-version.ts";
+export {
+  commonRelease,
+  decodeRelease,
+  encodeRelease,
+  membersWithout,
+  type Release,
+  type Releases,
+  undoAdvice,
+} from "./machine/release.ts";
+export type { Outcome } from "./machine/run-command.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
+export { type Scheduled, Timers } from "./machine/timers.ts";
+export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
-export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
+export type { Platform, StandIn } from "./platform.ts";
+export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
+export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
+export { HeldLease, type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
+export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
-export type { PastRun } from "./schedules/history.ts";
+export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
+export { WorkLog } from "./recipes/work-log.ts";
+export {
+  type Backlog,
+  type BacklogSummary,
+  dismissAll,
+  type FailureSelection,
+  findBacklog,
+  matchesSearch,
+} from "./schedules/backlog.ts";
+export {
+  needsRetry,
+  openFailuresIn,
+  type PastRun,
+  readHistory,
+  runsOf,
+  shownRuns,
+} from "./schedules/history.ts";
+export { decodeRecord, holderKey, readRecord, type ScheduleRecord } from "./schedules/record.ts";
+export { historyKeys, isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
+export { isDeclaration } from "./schedules/record-swap.ts";
+export { requestRetry } from "./schedules/retries.ts";
+export { type RetryProgress, retryAll } from "./schedules/retry-all.ts";
+export { cancelRun, noSuchSchedule, requestRun, setPaused } from "./schedules/run-control.ts";
 export type { ScheduledRun, ScheduleOptions } from "./schedules/schedule-options.ts";
-export type { ScheduleStatus } from "./schedules/status.ts";
+export { type ScheduleStatus, scheduleStatus } from "./schedules/status.ts";
 export type { ScheduleTimes } from "./schedules/timetable.ts";
-export { decodeChunks, encodeChunks } from "./values/value-codec.ts";
-export { ValueBytesError, type ValueBytesErrorCode, ValueError } from "./values/value-errors.ts";
+export type {
+  KeysRequest,
+  RangeAnswer,
+  RangeOptions,
+  StoreEvents,
+  StorePort,
+} from "./store-port.ts";
+export { Hash } from "./values/hash.ts";
+export { areEqual, latin1Text } from "./values/value-bytes.ts";
+export {
+  decodeChunks,
+  decodeState,
+  decodeValue,
+  encodeChunks,
+  encodeUpTo,
+  encodeValue,
+} from "./values/value-codec.ts";
+export {
+  type Purpose,
+  pathOf,
+  ValueBytesError,
+  type ValueBytesErrorCode,
+  ValueError,
+} from "./values/value-errors.ts";
+export * as valueFormat from "./values/value-format.ts";
+export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
+export { CallWindow } from "./waiting/call-window.ts";
+export { Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
+export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
+export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";
+export { Turns } from "./waiting/turns.ts";

@@ -2,8 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, type Machine, machine, Refused } from "@holdfast/cluster";
-import { ApplicationMachine, encodeCall, readAnswer } from "@holdfast/cluster/internal";
+import {
+  ApplicationMachine,
+  type At,
+  encodeCall,
+  type Machine,
+  machine,
+  Refused,
+  readAnswer,
+} from "@holdfast/cluster";
 import { z } from "zod";
 import { fractionOf, wordsAt } from "../src/machine/random.ts";
 import { DATE, Member } from "./lone-machine.ts";

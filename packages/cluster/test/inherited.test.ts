@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { AnyMachine } from "@holdfast/cluster";
 import { machine, nextVersion, type UpgradeAt } from "@holdfast/cluster";
-import type { AnyMachine } from "@holdfast/cluster/internal";
 import { sampleOf } from "../src/machine/sample.ts";
 import { DATE, Member } from "./lone-machine.ts";
 

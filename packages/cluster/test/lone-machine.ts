@@ -1,12 +1,7 @@
 /** A declared machine without a cluster around it. */
 
 import type { Machine } from "@holdfast/cluster";
-import {
-  ApplicationMachine,
-  encodeCall,
-  type MachineEvent,
-  readAnswer,
-} from "@holdfast/cluster/internal";
+import { ApplicationMachine, encodeCall, type MachineEvent, readAnswer } from "@holdfast/cluster";
 import type { Moment } from "@holdfast/replica";
 
 export const DATE = 1_700_000_000_000;

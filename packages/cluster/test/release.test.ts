@@ -9,7 +9,7 @@ import {
   encodeRelease,
   membersWithout,
   type Release,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import fc from "fast-check";
 
 const release = (version: number, ...commands: string[]): Release => ({

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withoutExtras } from "@holdfast/kv/internal";
+import { withoutExtras } from "@holdfast/kv";
 import { NotDone, Unknown } from "../src/errors.ts";
 import type { Lease } from "../src/recipes/lease.ts";
 import { play } from "./recipes-scene.ts";

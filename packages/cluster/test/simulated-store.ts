@@ -6,11 +6,11 @@
 import {
   type Command,
   type CommandResponse,
+  encodeCommand,
   StoreMachine,
   storeErrorText,
   type WatchRequest,
 } from "@holdfast/kv";
-import { encodeCommand } from "@holdfast/kv/internal";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import type { Process, Scheduler } from "@holdfast/virtual";
 import { NotDone, Refused, Unknown } from "../src/errors.ts";

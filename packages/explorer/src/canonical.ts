@@ -3,7 +3,7 @@
  * so the explorer looks at only one of these worlds.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { encode, logCode, type Order, orderOf } from "./encode.ts";
 import { RequestOrder } from "./request-order.ts";
 import type { ServerState, World } from "./world.ts";

@@ -1,7 +1,7 @@
 /** Copies a core, so that the explorer can try several inputs from the same state. */
 
 import type { Raft } from "@holdfast/raft";
-import { Progress } from "@holdfast/raft/internal";
+import { Progress } from "@holdfast/raft";
 
 type Role = Raft["role"];
 type Writable<T> = { -readonly [K in keyof T]: T[K] };

@@ -4,18 +4,21 @@
  */
 
 import {
+  assert,
   type Entry,
   type HardState,
   type Index,
+  isMajority,
   type Members,
   type Message,
+  membersOf,
   NO_NODE,
   type NodeId,
   type Raft,
   type RaftEvent,
   type Term,
+  type Voters,
 } from "@holdfast/raft";
-import { assert, isMajority, membersOf, type Voters } from "@holdfast/raft/internal";
 
 /** What would be left on a node's disk if it lost power now. */
 export interface DurableState {

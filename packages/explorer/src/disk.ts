@@ -1,7 +1,6 @@
 /** What is on a server's disk. A write makes a new value, so copies of a server can share one. */
 
-import { type Entry, NOTHING_RESTORED, type Restored, type Write } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert, type Entry, NOTHING_RESTORED, type Restored, type Write } from "@holdfast/raft";
 
 /** What was synced, as `createRaft` takes it. */
 export type Disk = Omit<Restored, "random">;

@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Message, NodeId, Raft } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { hearsLeader } from "./move.ts";
 import type { RequestOrder } from "./request-order.ts";
 import type { Past, ServerState, World } from "./world.ts";

@@ -1,7 +1,7 @@
 /** The invariants of a cluster (paper Fig. 3). */
 
 import type { Entry, Message, NodeId, RaftEvent } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { majorityOf } from "@holdfast/raft";
 import { type Disk, entryAt } from "./disk.ts";
 import type { Past, ServerState, World } from "./world.ts";
 

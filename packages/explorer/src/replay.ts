@@ -1,7 +1,6 @@
 /** Replays a history move by move, and describes what happened. */
 
-import { type Message, narrate, narrateMessage } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert, type Message, narrate, narrateMessage } from "@holdfast/raft";
 import type { Invariant, Violation } from "./invariants.ts";
 import { type Move, moveOf } from "./move.ts";
 import type { Scope } from "./scope.ts";

@@ -1,7 +1,13 @@
 /** The scope of a search, and the configuration of the servers in it. */
 
-import { makeConfig, type NodeId, type RaftConfig, type Term } from "@holdfast/raft";
-import { assert, membersOf } from "@holdfast/raft/internal";
+import {
+  assert,
+  makeConfig,
+  membersOf,
+  type NodeId,
+  type RaftConfig,
+  type Term,
+} from "@holdfast/raft";
 
 /** The limits of a search. It covers everything within them and nothing outside. */
 export interface Scope {

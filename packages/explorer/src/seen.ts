@@ -1,6 +1,6 @@
 /** The worlds that a search has reached: a 64-bit hash of each, and the path to it. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Key } from "./canonical.ts";
 
 const EMPTY_SLOT = -1;

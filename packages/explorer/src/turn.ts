@@ -1,6 +1,7 @@
 /** One action in one world: steps the real core and carries out its effects. */
 
 import {
+  assert,
   type Entry,
   type Input,
   InvariantError,
@@ -9,7 +10,6 @@ import {
   type RaftEvent,
   step,
 } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
 import { cloneRaft } from "./clone.ts";
 import {
   brokenIn,

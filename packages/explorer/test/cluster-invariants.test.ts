@@ -9,12 +9,12 @@ import {
   type HardState,
   type Message,
   makeConfig,
+  membersOf,
   NOTHING_RESTORED,
   type Raft,
   type VoteRequest,
   type VoteResponse,
 } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
 import { ClusterInvariants, type DurableState } from "../src/cluster-invariants.ts";
 
 /** A log with these terms; the payload of each entry is the node's mark. */

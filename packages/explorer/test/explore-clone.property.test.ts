@@ -6,12 +6,12 @@ import {
   createRaft,
   deadlineOf,
   makeConfig,
+  membersOf,
   NOTHING_RESTORED,
   type Raft,
   step,
   takeEffects,
 } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
 import fc from "fast-check";
 import { cloneRaft } from "../src/clone.ts";
 import { CHOICES, SCOPES, walk } from "./explore-walk.ts";

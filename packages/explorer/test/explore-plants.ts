@@ -2,7 +2,7 @@
 
 import { CORE, type Core } from "@holdfast/explorer";
 import type { AppendRequest, Effects, Input, Message, Raft } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { majorityOf } from "@holdfast/raft";
 
 /** A1, A2: votes and vote requests leave before term and vote are on disk. */
 export const VOTES_BEFORE_SYNC: Core = withEffects((effects) =>

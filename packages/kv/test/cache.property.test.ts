@@ -2,8 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, StoreMachine, type Watch, type WatchEvent } from "@holdfast/kv";
-import { encodeCommand, UnreadableValue } from "@holdfast/kv/internal";
+import {
+  type Command,
+  encodeCommand,
+  StoreMachine,
+  UnreadableValue,
+  type Watch,
+  type WatchEvent,
+} from "@holdfast/kv";
 import { crc32 } from "@holdfast/testkit";
 import fc from "fast-check";
 import type { PackFile, PackSource } from "../src/packs/pack-files.ts";

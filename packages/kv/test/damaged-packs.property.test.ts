@@ -10,7 +10,7 @@ import {
   patchedPacks,
   readContent,
   writeContent,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import { bitsFromEnd, crc32 } from "@holdfast/testkit";
 import fc from "fast-check";
 import { compact, contentOf, Files, machineWith, put, streamOf } from "./pack-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MessageFormatError } from "@holdfast/kv/internal";
+import { MessageFormatError } from "@holdfast/kv";
 import fc, { type Arbitrary } from "fast-check";
 import { fromBase64, toBase64 } from "./base64.ts";
 import { type AnyMessage, MESSAGES } from "./message-tables.ts";

@@ -13,7 +13,7 @@ import {
   RANGE_RESPONSE,
   TXN_REQUEST,
   TXN_RESPONSE,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import { fromBase64, toBase64 } from "./base64.ts";
 
 const A = new Uint8Array([97]);

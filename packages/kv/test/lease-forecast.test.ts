@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Command, Store } from "../src/index.ts";
-import { OWNER } from "../src/internal.ts";
+import { type Command, OWNER, Store } from "../src/index.ts";
 
 const keyOf = (nth: number | bigint) => Uint8Array.of(Number(nth));
 const IDS = [1n, 2n, 3n];

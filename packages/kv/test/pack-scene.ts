@@ -1,7 +1,6 @@
 /** Stores that save themselves in packs, which are kept in memory. */
 
-import { type Store, StoreMachine } from "@holdfast/kv";
-import { framesOf } from "@holdfast/kv/internal";
+import { framesOf, type Store, StoreMachine } from "@holdfast/kv";
 import { crc32 } from "@holdfast/testkit";
 
 interface Pack {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeCommand } from "@holdfast/kv/internal";
+import { encodeCommand } from "@holdfast/kv";
 import fc from "fast-check";
 import { compact, contentOf, Files, machineWith, put, streamOf } from "./pack-scene.ts";
 import { commandsOf, SCRIPT } from "./random-requests.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "@holdfast/kv";
-import { commandOf, decodeCommand, encodeCommand } from "@holdfast/kv/internal";
+import { commandOf, decodeCommand, encodeCommand } from "@holdfast/kv";
 
 const latin = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
 const keys = (key: string, end = "") => ({ key: latin(key), rangeEnd: latin(end) });

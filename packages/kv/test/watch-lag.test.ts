@@ -3,8 +3,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { type Command, Store, StoreMachine, type Watch, type WatchEvent } from "@holdfast/kv";
-import { CONVERTED, encodeCommand } from "@holdfast/kv/internal";
+import {
+  CONVERTED,
+  type Command,
+  encodeCommand,
+  Store,
+  StoreMachine,
+  type Watch,
+  type WatchEvent,
+} from "@holdfast/kv";
 
 const key = Uint8Array.of(1);
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

@@ -3,14 +3,8 @@
  * `testCluster` and the simulator differ only in the host that they pass.
  */
 
-import {
-  type ClusterPort,
-  FailureCounts,
-  JoinedSignal,
-  ReadMemory,
-} from "@holdfast/cluster/internal";
-import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
-import type { ReplayHook, ReplicaHooks } from "@holdfast/replica/internal";
+import { type ClusterPort, FailureCounts, JoinedSignal, ReadMemory } from "@holdfast/cluster";
+import type { Clock, ReplayHook, Replica, ReplicaHooks, ReplicaOptions } from "@holdfast/replica";
 import type { Administration } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NotDone } from "@holdfast/cluster";
-import { bytesOf } from "@holdfast/cluster/internal";
+import { bytesOf } from "@holdfast/cluster";
 import { collect, type Handle, type KeysScene, withKeys } from "./keys-scene.ts";
 
 function watched({ kv }: Handle, prefix: string): readonly (string | Error)[] {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { candidatesIn, type Holding } from "../src/backups/backup-choice.ts";
 import { backupName, partsOfName, timeOf } from "../src/backups/backup-names.ts";
 import { checkOwner } from "../src/backups/backup-owner.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { openSnapshots, readImage } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import { openSnapshots, readImage } from "@holdfast/replica";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFiles } from "../src/backups/backup-files.ts";
 import { Catalog } from "../src/backups/catalog.ts";

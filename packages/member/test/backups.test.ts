@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type At, machine } from "@holdfast/cluster";
-import { readImage } from "@holdfast/replica/internal";
+import { readImage } from "@holdfast/replica";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
 import { budgetFor } from "../src/basics/budget.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Machine } from "@holdfast/cluster";
-import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster";
 import type { CommandResponse } from "@holdfast/kv";
 import { foundedBy } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { type ClusterPort, readAnswer } from "@holdfast/cluster/internal";
+import { type ClusterPort, machine, readAnswer } from "@holdfast/cluster";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const before = machine({

@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeRelease, encodeRelease } from "@holdfast/cluster/internal";
-import { type Command, Store } from "@holdfast/kv";
-import { encodeCommand, encodeSpaceReport } from "@holdfast/kv/internal";
+import { decodeRelease, encodeRelease } from "@holdfast/cluster";
+import { type Command, encodeCommand, encodeSpaceReport, Store } from "@holdfast/kv";
 import {
   type Capabilities,
   decodeCapabilities,

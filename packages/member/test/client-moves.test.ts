@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { decodePacket, readAnswer } from "@holdfast/cluster/internal";
+import { decodePacket, machine, readAnswer } from "@holdfast/cluster";
 import { ADDRESSES, withClients } from "./client-scene.ts";
 import { add, atFollower, counter, KEY, strand, stream, upTo } from "./move-scene.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Machine } from "@holdfast/cluster";
-import { ClientPort, type Line, type LineEvents, type LinkEvent } from "@holdfast/cluster/internal";
+import { ClientPort, type Line, type LineEvents, type LinkEvent } from "@holdfast/cluster";
 import { hostPump, Random, Scheduler } from "@holdfast/virtual";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { decodePacket, encodePacket, type Packet } from "@holdfast/cluster/internal";
+import { decodePacket, encodePacket, machine, type Packet } from "@holdfast/cluster";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

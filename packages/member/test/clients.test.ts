@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, NotDone, Unknown } from "@holdfast/cluster";
-import { type ClientPort, Recipes, readAnswer } from "@holdfast/cluster/internal";
+import { type ClientPort, machine, NotDone, Recipes, readAnswer, Unknown } from "@holdfast/cluster";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

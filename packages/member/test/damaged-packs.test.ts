@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine } from "@holdfast/cluster";
-import { decodeCall } from "@holdfast/cluster/internal";
-import { streamOf } from "@holdfast/kv/internal";
+import { type At, decodeCall, machine } from "@holdfast/cluster";
+import { streamOf } from "@holdfast/kv";
 import {
   type ExaminedStore,
   examineStore,
@@ -14,7 +13,7 @@ import {
   readImage,
   remainsOf,
   splitCommand,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
 import { type Salvaged, type SalvageSource, salvage } from "../src/salvage/salvage.ts";
 import { packPatcher } from "../src/state/patch-packs.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { decodeState, encodeValue, STATE } from "@holdfast/cluster/internal";
+import { decodeState, encodeValue, machine, STATE } from "@holdfast/cluster";
 import { digestSlice } from "../src/consistency/state-digest.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 

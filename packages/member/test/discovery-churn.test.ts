@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { raise } from "../src/health/health.ts";
 import { decide, type MemberView } from "../src/votes/policy.ts";
 import { at, type DiscoveryScene, type Pod, withDiscovery } from "./discovery-scene.ts";

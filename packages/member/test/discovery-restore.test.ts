@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { foundCluster, readImage } from "@holdfast/replica/internal";
+import { foundCluster, readImage } from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
 import { candidatesIn } from "../src/backups/backup-choice.ts";
 import { BackupFolder } from "../src/backups/backup-folder.ts";

@@ -1,9 +1,8 @@
 /** Replicas that find each other by a name, on a simulated network whose addresses are places. */
 
 import assert from "node:assert/strict";
-import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
-import { makeConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { makeConfig, membersOf } from "@holdfast/raft";
 import { type Network, openReplica, type Receiver } from "@holdfast/replica";
 import { hostPump, Random, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import { Restorer } from "../src/backups/restorer.ts";

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners, once } from "node:events";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { ClusterHandle } from "@holdfast/cluster/internal";
+import { ClusterHandle, machine } from "@holdfast/cluster";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

@@ -2,8 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, type SharedMap } from "@holdfast/cluster";
-import { bytesOf, ClusterHandle, decodePacket, type StorePort } from "@holdfast/cluster/internal";
+import {
+  bytesOf,
+  ClusterHandle,
+  decodePacket,
+  machine,
+  type SharedMap,
+  type StorePort,
+} from "@holdfast/cluster";
 import type { KeyValue } from "@holdfast/kv";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 

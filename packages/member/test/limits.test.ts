@@ -5,9 +5,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { bytesOf } from "@holdfast/cluster/internal";
-import { budgetFor } from "../src/internal.ts";
+import { bytesOf, machine } from "@holdfast/cluster";
+import { budgetFor } from "../src/index.ts";
 import { KEYS, withCached } from "./cache-scene.ts";
 import { withClients } from "./client-scene.ts";
 import { withMembers } from "./member-scene.ts";

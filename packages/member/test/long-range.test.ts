@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Turns } from "@holdfast/cluster/internal";
+import { Turns } from "@holdfast/cluster";
 import { Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import { readRange } from "../src/store/ranges/whole-range.ts";

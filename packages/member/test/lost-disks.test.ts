@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { joinedId } from "@holdfast/replica/internal";
+import { joinedId } from "@holdfast/replica";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { counter } from "./three-scene.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PACK_SIZES } from "@holdfast/kv/internal";
+import { PACK_SIZES } from "@holdfast/kv";
 import { packSizesFor } from "../src/state/packing.ts";
 import { bytes, KEYS, problemsOf, swap, valueAt, withCached } from "./cache-scene.ts";
 

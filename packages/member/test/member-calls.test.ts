@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { makeConfig, membersOf } from "@holdfast/raft";
 import { NotCommittedError, openReplica, type Replica } from "@holdfast/replica";
 import { hostPump, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import { MemberCalls } from "../src/calls/member-calls.ts";

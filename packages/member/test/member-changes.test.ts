@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { joinedId, nameOf } from "@holdfast/replica/internal";
+import { joinedId, nameOf } from "@holdfast/replica";
 import { idIn, requestOf } from "../src/membership/member-changes.ts";
 
 const [NEW, OLD] = [joinedId(3, 2 ** 33), joinedId(3, 2 ** 34)];

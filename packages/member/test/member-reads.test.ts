@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { JoinedSignal, readAnswer } from "@holdfast/cluster/internal";
+import { JoinedSignal, machine, readAnswer } from "@holdfast/cluster";
 import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
 import { MemberApplication } from "../src/application/member-application.ts";
 import type { Releases } from "../src/application/releases.ts";

@@ -1,8 +1,7 @@
 /** A client at a follower, for the tests of its moves. */
 
 import assert from "node:assert/strict";
-import { machine } from "@holdfast/cluster";
-import { type ClientPort, readAnswer } from "@holdfast/cluster/internal";
+import { type ClientPort, machine, readAnswer } from "@holdfast/cluster";
 import { ADDRESSES, type ClientScene, type SimulatedConnection } from "./client-scene.ts";
 
 export const counter = machine({

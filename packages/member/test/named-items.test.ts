@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
 import {
   type ApplicationMachine,
   decodeState,
   encodeValue,
+  machine,
   STATE,
-} from "@holdfast/cluster/internal";
-import { ByteReader, ByteWriter } from "@holdfast/replica/internal";
+} from "@holdfast/cluster";
+import { ByteReader, ByteWriter } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { keysIn, NamedItems } from "../src/consistency/named-items.ts";
 import { readSpans, SampledSpans } from "../src/consistency/sampled-spans.ts";

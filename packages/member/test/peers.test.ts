@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Release } from "@holdfast/cluster/internal";
+import type { Release } from "@holdfast/cluster";
 import {
   type Answer,
   isClosing,

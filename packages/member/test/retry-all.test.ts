@@ -3,12 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ScheduledRun } from "@holdfast/cluster";
-import {
-  type Backlog,
-  findBacklog,
-  type RetryProgress,
-  retryAll,
-} from "@holdfast/cluster/internal";
+import { type Backlog, findBacklog, type RetryProgress, retryAll } from "@holdfast/cluster";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const PERIOD_MS = 100_000;

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { NotDone, type ScheduledRun } from "@holdfast/cluster";
-import { ClusterHandle, RECORD_KEYS } from "@holdfast/cluster/internal";
+import { ClusterHandle, NotDone, RECORD_KEYS, type ScheduledRun } from "@holdfast/cluster";
 import type { Member } from "../src/create-member.ts";
 import { bytesByKind } from "../src/state/growth.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";

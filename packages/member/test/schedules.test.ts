@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ScheduledRun } from "@holdfast/cluster";
-import { ClusterHandle } from "@holdfast/cluster/internal";
+import { ClusterHandle } from "@holdfast/cluster";
 import type { Member } from "../src/create-member.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 

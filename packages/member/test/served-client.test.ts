@@ -9,8 +9,8 @@ import {
   encodeInput,
   encodePacket,
   type Line,
-} from "@holdfast/cluster/internal";
-import { RANGE_REQUEST } from "@holdfast/kv/internal";
+} from "@holdfast/cluster";
+import { RANGE_REQUEST } from "@holdfast/kv";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { ServedClient } from "../src/peer-port/served-client.ts";
 

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
-import { type ClientPort, readAnswer } from "@holdfast/cluster/internal";
+import { type ClientPort, machine, readAnswer } from "@holdfast/cluster";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

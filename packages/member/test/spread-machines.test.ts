@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, nextVersion, Refused } from "@holdfast/cluster";
-import { FORMATS } from "@holdfast/replica/internal";
+import { FORMATS } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 

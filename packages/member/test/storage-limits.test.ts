@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import type { Raft } from "@holdfast/raft";
-import { budgetFor } from "../src/internal.ts";
+import { budgetFor } from "../src/index.ts";
 import { bytes, withCached } from "./cache-scene.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { counter, startThree, zeros } from "./three-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { answerOf, encodeValue } from "@holdfast/cluster/internal";
+import { answerOf, encodeValue } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
 import { storeAnswers } from "../src/state/store-answers.ts";
 

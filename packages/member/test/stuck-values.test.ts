@@ -3,9 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { DiskError } from "@holdfast/replica";
-import { FORMATS } from "@holdfast/replica/internal";
-import { type Budget, budgetFor } from "../src/internal.ts";
+import { DiskError, FORMATS } from "@holdfast/replica";
+import { type Budget, budgetFor } from "../src/index.ts";
 import { Cached } from "./cache-scene.ts";
 import { withMembers } from "./member-scene.ts";
 

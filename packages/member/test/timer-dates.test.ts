@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { FORMATS } from "@holdfast/replica/internal";
+import { FORMATS } from "@holdfast/replica";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const EVERY_MS = 1000;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foundedBy } from "@holdfast/testkit";
-import { budgetFor } from "../src/internal.ts";
+import { budgetFor } from "../src/index.ts";
 import { withMembers } from "./member-scene.ts";
 import { IDS, Ranked } from "./ranked-scene.ts";
 import { counter, zeros } from "./three-scene.ts";

@@ -16,8 +16,8 @@ import {
   nextStep,
   receiversOf,
   withRequest,
-} from "@holdfast/raft/internal";
-import { joinedId, nameOf, numberOf, replacementsIn } from "@holdfast/replica/internal";
+} from "@holdfast/raft";
+import { joinedId, nameOf, numberOf, replacementsIn } from "@holdfast/replica";
 import { DRAWN_MIN } from "../src/survey/numbers.ts";
 import {
   type ClusterView,

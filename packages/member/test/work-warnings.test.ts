@@ -4,8 +4,13 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { type Lease, NotDone } from "@holdfast/cluster";
-import { ClusterHandle, type ClusterPort, type MachineEvent } from "@holdfast/cluster/internal";
+import {
+  ClusterHandle,
+  type ClusterPort,
+  type Lease,
+  type MachineEvent,
+  NotDone,
+} from "@holdfast/cluster";
 import { type ClientScene, withClients } from "./client-scene.ts";
 import { startThree } from "./three-scene.ts";
 

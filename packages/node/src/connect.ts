@@ -14,7 +14,7 @@ import {
   type QueriesOf,
   type StandIn,
   type StorePort,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import { addressFlaw } from "./basics/address.ts";
 import {
   type AnyLogger,

@@ -1,7 +1,6 @@
 /** The error for a mistake in the options. */
 
-import { ConfigError } from "@holdfast/raft";
-import { shareClasses } from "@holdfast/raft/internal";
+import { ConfigError, shareClasses } from "@holdfast/raft";
 
 /**
  * An option is invalid. Nothing was opened. Fix the option.

@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { Machine, NoCalls } from "@holdfast/cluster";
-import type { BackupOptions, MemberSettings } from "@holdfast/member/internal";
+import type { BackupOptions, MemberSettings } from "@holdfast/member";
 import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./basics/logger.ts";
 import { shown } from "./basics/written.ts";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";

@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { CloseOptions, NoCalls } from "@holdfast/cluster";
-import { Deadline, graceOf, type QueriesOf } from "@holdfast/cluster/internal";
+import { Deadline, graceOf, type QueriesOf } from "@holdfast/cluster";
 import { addressFlaw } from "./basics/address.ts";
 import { type AnyLogger, standardErrorLog } from "./basics/logger.ts";
 import { ClientLog } from "./clients/client-log.ts";

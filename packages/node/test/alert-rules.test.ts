@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { CONDITIONS } from "@holdfast/member/internal";
+import { CONDITIONS } from "@holdfast/member";
 import { missing, tmpDir } from "@holdfast/testkit";
 
 const RULES = fileURLToPath(new URL("../../../../examples/prometheus/alerts.yml", import.meta.url));

@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { IDENTITY_NAME } from "@holdfast/replica/internal";
+import { IDENTITY_NAME } from "@holdfast/replica";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
 import { ThreadDisk } from "../src/backups/thread-disk.ts";
 import { POOL_CALLS } from "../src/disk/background-calls.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { readImage } from "@holdfast/replica/internal";
+import { readImage } from "@holdfast/replica";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { fromEnv, open } from "../src/index.ts";
 

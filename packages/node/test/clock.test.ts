@@ -1,8 +1,8 @@
 /** The system clock passes the conformance suite. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { systemClock } from "@holdfast/node";
 import { clockSuite } from "@holdfast/testkit";
-import { systemClock } from "holdfast/internal";
 
 clockSuite("systemClock", () => ({
   clock: systemClock(),

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { CONDITIONS, raise } from "@holdfast/member/internal";
+import { CONDITIONS, raise } from "@holdfast/member";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";

@@ -14,7 +14,7 @@ after(() => rmSync(scratch, { recursive: true, force: true }));
 const SCRIPT = `
   const { openSync } = await import("node:fs");
   const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
-  const { openWal } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica/internal"))});
+  const { openWal } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica"))});
   const { IDENTITY, write } = await import(${JSON.stringify(import.meta.resolve("@holdfast/testkit"))});
   const say = (line) => process.stdout.write(line + "\\n");
   const disk = await openDirectoryDisk(${JSON.stringify(join(scratch, "data"))});
@@ -61,7 +61,7 @@ test("DirectoryDisk: the log continues without free descriptors, and reports whe
 const READER = `
   const { openSync } = await import("node:fs");
   const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
-  const { openSnapshots, packName } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica/internal"))});
+  const { openSnapshots, packName } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica"))});
   const disk = await openDirectoryDisk(${JSON.stringify(join(scratch, "packs"))});
   const { reader } = await openSnapshots(disk, { identity: { clusterId: 1 }, chunkBytes: 100 });
   const ids = Array.from({ length: 20 }, (_, nth) => nth + 1);

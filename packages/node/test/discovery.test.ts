@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import dns from "node:dns";
 import { isIP } from "node:net";
 import { describe, mock, test } from "node:test";
+import { lookUpReplicas } from "@holdfast/node";
 import { CertificateAuthority, eventually, freePorts, tmpDir } from "@holdfast/testkit";
 import { connect, fromEnv, type Logger, type Member, open } from "holdfast";
-import { lookUpReplicas } from "holdfast/internal";
 
 const log: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const skip = process.platform !== "linux" && "only Linux has all of 127.0.0.0/8";

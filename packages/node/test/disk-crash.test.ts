@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import type { Entry, Write } from "@holdfast/raft";
-import { openWal, type Recovered } from "@holdfast/replica/internal";
+import { openWal, type Recovered } from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import { Random, SimDisk } from "@holdfast/virtual";
 import { openDiskOn } from "../src/disk/disk.ts";

@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
+import { openDirectoryDisk } from "@holdfast/node";
 import { DiskError, type DiskErrorCode } from "@holdfast/replica";
 import { diskSuite } from "@holdfast/testkit";
-import { openDirectoryDisk } from "holdfast/internal";
 import { openDiskOn } from "../src/disk/disk.ts";
 import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
 import { shortFileSystem } from "./file-systems.ts";

@@ -5,8 +5,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { openDryDisk, userOf } from "@holdfast/node";
 import { diskSuite } from "@holdfast/testkit";
-import { openDryDisk, userOf } from "holdfast/internal";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-dry-"));

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import fs, { statfsSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
-import { budgetFor } from "@holdfast/member/internal";
+import { budgetFor } from "@holdfast/member";
 import { tmpDir } from "@holdfast/testkit";
 import { ThreadDisk } from "../src/backups/thread-disk.ts";
 import { type CallName, SpareThread } from "../src/disk/spare-thread.ts";

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { createServer, isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { describe, mock, type TestContext, test } from "node:test";
+import { callAt, openTcpNetwork } from "@holdfast/node";
 import { CertificateAuthority, eventually, freePorts, receiver, tmpDir } from "@holdfast/testkit";
 import { connect, type Logger, open } from "holdfast";
-import { callAt, openTcpNetwork } from "holdfast/internal";
 import { sourceOf } from "../src/basics/address.ts";
 import { isConnected, type Limits, PATIENT, QUICK, station } from "./tcp-world.ts";
 

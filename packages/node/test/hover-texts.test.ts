@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { CONDITIONS } from "@holdfast/member/internal";
+import { CONDITIONS } from "@holdfast/member";
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 const wordsIn = (path: string, part: RegExp) =>

@@ -6,9 +6,9 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { callAt } from "@holdfast/node";
 import { eventually, freeAddresses } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
-import { callAt } from "holdfast/internal";
 
 const shopIn = (zone: string, step = 1) =>
   machine({

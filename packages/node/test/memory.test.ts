@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { quotaBytesFor } from "@holdfast/member/internal";
+import { quotaBytesFor } from "@holdfast/member";
 import { codeKib, freeAddresses, installedUrl, tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
 import { EventLog } from "../src/observing/event-log.ts";

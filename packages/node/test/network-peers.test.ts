@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { openTcpNetwork } from "@holdfast/node";
 import { receiver } from "@holdfast/testkit";
-import { openTcpNetwork } from "holdfast/internal";
 import {
   AddressError,
   AddressInUseError,

@@ -5,12 +5,11 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { makeConfig, type NodeId } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { systemClock, type TcpNetwork } from "@holdfast/node";
+import { makeConfig, membersOf, type NodeId } from "@holdfast/raft";
 import { openReplica, type Replica } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { type Random, SimDisk } from "@holdfast/virtual";
-import { systemClock, type TcpNetwork } from "holdfast/internal";
 import type { Flow } from "./faulty-path.ts";
 import { type PathWorld, pathWorld } from "./path-world.ts";
 import { seededTest } from "./seeded-test.ts";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { connect, type Socket, type TcpNetConnectOpts } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica";
 import type { NetworkReport, RejectReason } from "holdfast/replica";
 import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import {

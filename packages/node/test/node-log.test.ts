@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { raise } from "@holdfast/member/internal";
+import { raise } from "@holdfast/member";
 import { NodeLog } from "../src/observing/node-log.ts";
 
 class Scene {

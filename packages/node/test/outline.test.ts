@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeChunks } from "@holdfast/cluster";
-import { STATE } from "@holdfast/cluster/internal";
+import { encodeChunks, STATE } from "@holdfast/cluster";
 import { type Outline, outlineOf } from "../src/inspect/outline.ts";
 
 const BYTES_MAX = 64 << 10;

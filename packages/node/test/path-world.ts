@@ -1,8 +1,8 @@
 /** TCP networks connected by paths with faults. */
 
+import { openTcpNetwork, type TcpNetwork } from "@holdfast/node";
 import type { NodeId } from "@holdfast/raft";
 import type { Random } from "@holdfast/virtual";
-import { openTcpNetwork, type TcpNetwork } from "holdfast/internal";
 import { Paths } from "./paths.ts";
 import { type Limits, QUICK, type TcpWorld } from "./tcp-world.ts";
 

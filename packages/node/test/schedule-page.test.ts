@@ -10,8 +10,8 @@ import {
   type ScheduleRecord,
   scheduleStatus,
   Turns,
-} from "@holdfast/cluster/internal";
-import { MemberMachine } from "@holdfast/member/internal";
+} from "@holdfast/cluster";
+import { MemberMachine } from "@holdfast/member";
 import { listSchedules } from "../src/inspect/schedule-list.ts";
 import { SchedulePicker, type SchedulesPage } from "../src/inspect/schedule-page.ts";
 import { ScheduleReader } from "../src/inspect/schedule-reader.ts";

@@ -5,7 +5,8 @@ import dns from "node:dns";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { latch } from "@holdfast/cluster/internal";
+import { latch } from "@holdfast/cluster";
+import { callAt, RunningMember, storeOf } from "@holdfast/node";
 import {
   CertificateAuthority,
   eventually,
@@ -17,7 +18,6 @@ import {
   tmpDir,
 } from "@holdfast/testkit";
 import { fromEnv, machine, nextVersion, open, share } from "holdfast";
-import { callAt, RunningMember, storeOf } from "holdfast/internal";
 import { NO_LOG as log, PATIENT, SharedDirectory } from "./share-scene.ts";
 
 const first = machine({

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "@holdfast/node";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane } from "@holdfast/replica";
 import { freePorts, receiver, WAIT_MAX_MS } from "@holdfast/testkit";
-import { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "holdfast/internal";
 import type { NetworkReport } from "holdfast/replica";
 
 export type Limits = Partial<Omit<TcpNetworkOptions, "id" | "listen" | "peers">>;

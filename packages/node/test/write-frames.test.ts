@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { test } from "node:test";
-import { FRAME_HEADER_BYTES, FrameReader } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES, FrameReader } from "@holdfast/replica";
 import { writeFrames } from "../src/network/write-frames.ts";
 
 test("packets of any mix of sizes arrive whole, and a full socket is reported", async () => {

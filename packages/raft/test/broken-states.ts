@@ -1,8 +1,7 @@
 /** Valid states, and ways to break them to see the assertions of the invariants fail. */
 
 import assert from "node:assert/strict";
-import { checkState, checkStep, type Raft, remember } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { checkState, checkStep, membersOf, type Raft, remember } from "@holdfast/raft";
 import { Bench, entryOf, matchedLeader } from "./kit.ts";
 import { appendResponse } from "./messages.ts";
 

@@ -6,8 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "@holdfast/raft";
-import { deadlineOf } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { deadlineOf, majorityOf } from "@holdfast/raft";
 import { Cluster } from "./cluster.ts";
 import { acknowledge, candidate, matchedLeader, type Past, termsOf } from "./kit.ts";
 import { appendResponse, voteResponse } from "./messages.ts";

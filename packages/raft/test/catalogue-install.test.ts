@@ -5,8 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createRaft } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { createRaft, membersOf } from "@holdfast/raft";
 import { Bench, bytesOf, entriesOf, membersUpTo, termsOf } from "./kit.ts";
 import { appendRequest, only, pick, snapshotRequest, voteRequest } from "./messages.ts";
 

@@ -5,8 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deadlineOf } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { deadlineOf, membersOf } from "@holdfast/raft";
 import fc from "fast-check";
 import { Cluster } from "./cluster.ts";
 import { acknowledge, Bench, type Overrides } from "./kit.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry, Members, NodeId } from "@holdfast/raft";
-import { EMPTY, membersOf } from "@holdfast/raft/internal";
+import { EMPTY, membersOf } from "@holdfast/raft";
 import { clusterOf, isolate, leaderOf, membersIn, request, settleOn } from "./changing-cluster.ts";
 import type { Cluster, Member } from "./cluster.ts";
 import { Bench, entriesOf, matchedLeader } from "./kit.ts";

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { majorityOf, membersOf } from "@holdfast/raft/internal";
+import { majorityOf, membersOf } from "@holdfast/raft";
 import fc from "fast-check";
 import { Cluster } from "./cluster.ts";
 import { acknowledge, Bench, entriesOf, leader, matchedLeader, termsOf } from "./kit.ts";

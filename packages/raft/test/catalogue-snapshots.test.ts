@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ChunkRequest } from "@holdfast/raft/internal";
+import type { ChunkRequest } from "@holdfast/raft";
 import { acknowledge, Bench, bytesOf, matchedLeader } from "./kit.ts";
 import { appendResponse, only, snapshotRequest, snapshotResponse } from "./messages.ts";
 

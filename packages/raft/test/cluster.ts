@@ -11,7 +11,7 @@ import {
   type Disk,
   type DurableState,
   entryAt,
-} from "@holdfast/explorer/internal";
+} from "@holdfast/explorer";
 import type {
   Effects,
   Index,
@@ -22,8 +22,7 @@ import type {
   SnapshotMeta,
   StepResult,
 } from "@holdfast/raft";
-import { deadlineOf } from "@holdfast/raft";
-import { type ChunkRequest, EMPTY } from "@holdfast/raft/internal";
+import { type ChunkRequest, deadlineOf, EMPTY } from "@holdfast/raft";
 import { Bench, membersUpTo, type Past } from "./kit.ts";
 
 /** A server of a {@link Cluster}. While it is down, it can't be stepped. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isSendingSnapshot } from "@holdfast/raft/internal";
+import { isSendingSnapshot } from "@holdfast/raft";
 import { acknowledge, Bench, matchedLeader } from "./kit.ts";
 import { appendRequest, appendResponse, only, snapshotResponse } from "./messages.ts";
 

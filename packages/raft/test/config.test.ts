@@ -4,13 +4,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   ConfigError,
+  checkMembers,
   createRaft,
   DEFAULTS,
   makeConfig,
+  membersOf,
   NOTHING_RESTORED,
   type RaftConfig,
 } from "@holdfast/raft";
-import { checkMembers, membersOf } from "@holdfast/raft/internal";
 
 const NODE = { id: 1, members: membersOf([1, 2, 3]) };
 

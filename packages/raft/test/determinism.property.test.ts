@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { cloneRaft } from "@holdfast/explorer/internal";
+import { cloneRaft } from "@holdfast/explorer";
 import {
   createRaft,
   deadlineOf,

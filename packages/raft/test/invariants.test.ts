@@ -2,8 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkState, checkStep, InvariantError, type Raft, remember } from "@holdfast/raft";
-import { assert as assertInvariant, membersOf } from "@holdfast/raft/internal";
+import {
+  assert as assertInvariant,
+  checkState,
+  checkStep,
+  InvariantError,
+  membersOf,
+  type Raft,
+  remember,
+} from "@holdfast/raft";
 import {
   appendMembers,
   assertStateFails,

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { CORE, type Core, type Disk, Server, startRaft } from "@holdfast/explorer/internal";
+import { CORE, type Core, type Disk, Server, startRaft } from "@holdfast/explorer";
 import {
   checkState,
   deadlineOf,
@@ -15,6 +15,7 @@ import {
   type Members,
   type Message,
   makeConfig,
+  membersOf,
   NO_NODE,
   type NodeId,
   type Progress,
@@ -25,7 +26,6 @@ import {
   type StepResult,
   type Term,
 } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
 import { appendRequest, appendResponse, voteResponse } from "./messages.ts";
 
 export type Overrides = Partial<Omit<RaftConfig, "id" | "members">>;

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Members } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { Bench, candidate, entryOf, leader, membersUpTo } from "./kit.ts";
 import { appendRequest, pick, snapshotRequest, voteResponse } from "./messages.ts";
 

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { type Entry, InvariantError, type Members } from "@holdfast/raft";
-import { entryBytes, membersOf } from "@holdfast/raft/internal";
+import { type Entry, entryBytes, InvariantError, type Members, membersOf } from "@holdfast/raft";
 import fc from "fast-check";
 import { Log, type LogStart } from "../src/log.ts";
 

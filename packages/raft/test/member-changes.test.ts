@@ -4,8 +4,14 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import type { Members, NodeId } from "@holdfast/raft";
-import { deadlineOf } from "@holdfast/raft";
-import { isMajority, membersOf, membersText, nextStep, withRequest } from "@holdfast/raft/internal";
+import {
+  deadlineOf,
+  isMajority,
+  membersOf,
+  membersText,
+  nextStep,
+  withRequest,
+} from "@holdfast/raft";
 import fc from "fast-check";
 import { clusterOf, isolate, leaderOf, membersIn, request, settleOn } from "./changing-cluster.ts";
 import { appendResponse, snapshotResponse } from "./messages.ts";

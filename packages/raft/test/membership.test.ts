@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { Bench, entriesOf } from "./kit.ts";
 import { appendRequest, snapshotRequest } from "./messages.ts";
 

@@ -15,7 +15,7 @@ import type {
   VoteRequest,
   VoteResponse,
 } from "@holdfast/raft";
-import { EMPTY, membersOf } from "@holdfast/raft/internal";
+import { EMPTY, membersOf } from "@holdfast/raft";
 
 type Of<K extends MessageKind> = Extract<Message, { kind: K }>;
 type Fields<K extends MessageKind> = Partial<Omit<Of<K>, "kind">>;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { majorityOf } from "@holdfast/raft";
 import { Cluster } from "./cluster.ts";
 import { acknowledge, Bench, entriesOf, leader, matchedLeader, pictureOf, termsOf } from "./kit.ts";
 import {

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deadlineOf } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { deadlineOf, membersOf } from "@holdfast/raft";
 import { Bench, bytesOf, entriesOf, matchedLeader, membersUpTo, termsOf } from "./kit.ts";
 import {
   appendRequest,

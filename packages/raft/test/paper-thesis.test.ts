@@ -5,8 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deadlineOf, leaderOf } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { deadlineOf, leaderOf, majorityOf } from "@holdfast/raft";
 import { acknowledge, Bench, candidate, leader, matchedLeader, pictureOf, termsOf } from "./kit.ts";
 import { appendRequest, only, pick, voteRequest, voteResponse } from "./messages.ts";
 

@@ -6,8 +6,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { InvariantError, type SnapshotMeta } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { InvariantError, membersOf, type SnapshotMeta } from "@holdfast/raft";
 import fc from "fast-check";
 import { Progress } from "../src/progress.ts";
 

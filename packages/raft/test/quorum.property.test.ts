@@ -5,8 +5,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { InvariantError, type NodeId } from "@holdfast/raft";
-import { majorityOf, membersOf } from "@holdfast/raft/internal";
+import { InvariantError, majorityOf, membersOf, type NodeId } from "@holdfast/raft";
 import fc from "fast-check";
 import { isMajority, reachedByMajority, tally } from "../src/quorum.ts";
 

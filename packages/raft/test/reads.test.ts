@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message, NodeId } from "@holdfast/raft";
-import { EMPTY, isVoter } from "@holdfast/raft/internal";
+import { EMPTY, isVoter } from "@holdfast/raft";
 import { READS_MAX } from "../src/reads.ts";
 import { Cluster } from "./cluster.ts";
 import {

@@ -1,7 +1,7 @@
 /** Records all calls of the core, so that a test can repeat them on another copy of the state. */
 
 import assert from "node:assert/strict";
-import { CORE, type Core, cloneRaft } from "@holdfast/explorer/internal";
+import { CORE, type Core, cloneRaft } from "@holdfast/explorer";
 import {
   type Effects,
   type Input,

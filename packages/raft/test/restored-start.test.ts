@@ -3,16 +3,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  beginFromSnapshot,
   checkState,
   createRaft,
   deadlineOf,
+  holdElectionUntil,
   makeConfig,
   NOTHING_RESTORED,
   type Raft,
   type Restored,
   step,
 } from "@holdfast/raft";
-import { beginFromSnapshot, holdElectionUntil } from "@holdfast/raft/internal";
 import { membersUpTo, PAPER } from "./kit.ts";
 
 const BACKUP: Restored = {

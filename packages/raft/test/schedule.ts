@@ -5,8 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { Input, NodeId } from "@holdfast/raft";
-import { deadlineOf } from "@holdfast/raft";
-import { membersText, receiversOf, seedWord } from "@holdfast/raft/internal";
+import { deadlineOf, membersText, receiversOf, seedWord } from "@holdfast/raft";
 import { Cluster, linkOf, type Member } from "./cluster.ts";
 import { bytesOf, type Overrides, type Past } from "./kit.ts";
 

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import {
   DEFAULTS,
   deadlineOf,
+  EMPTY,
   type Entry,
   type Message,
   narrateMessage,
   type RaftConfig,
 } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
 import { linkOf, type Member } from "./cluster.ts";
 import { bytesOf, type Overrides, type Past } from "./kit.ts";
 import { NarratedCluster } from "./narrated-cluster.ts";

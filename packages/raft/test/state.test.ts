@@ -11,11 +11,12 @@ import {
   deadlineOf,
   leaderOf,
   makeConfig,
+  membersOf,
   NOTHING_RESTORED,
   type Raft,
   type Restored,
+  seedWord,
 } from "@holdfast/raft";
-import { membersOf, seedWord } from "@holdfast/raft/internal";
 import { Bench, entriesOf, entryOf, membersUpTo, PAPER } from "./kit.ts";
 import { appendRequest, only, voteRequest } from "./messages.ts";
 

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Message, step } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { type Message, membersOf, step } from "@holdfast/raft";
 import { Bench, candidate, entriesOf, entryOf, leader, matchedLeader, pictureOf } from "./kit.ts";
 import {
   appendRequest,

@@ -4,7 +4,7 @@
  * slow gets less to do, and callers that have failed together don't return together.
  */
 
-import { seedWord } from "@holdfast/raft/internal";
+import { seedWord } from "@holdfast/raft";
 import type { Clock } from "./ports.ts";
 
 type Time = Pick<Clock, "now">;

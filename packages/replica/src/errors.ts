@@ -3,8 +3,7 @@
  * caller can do next.
  */
 
-import { type Index, InvariantError, type Term } from "@holdfast/raft";
-import { shareClasses } from "@holdfast/raft/internal";
+import { type Index, InvariantError, shareClasses, type Term } from "@holdfast/raft";
 import type { Position } from "./basics/machine.ts";
 import { isError } from "./sandbox.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Index, Raft, Term } from "@holdfast/raft";
-import { isMajority, receiversOf } from "@holdfast/raft/internal";
+import { isMajority, receiversOf } from "@holdfast/raft";
 import { listed } from "./basics/identity-errors.ts";
 import { numberOf } from "./basics/node-id.ts";
 import { isOutside } from "./identity/member-records.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import type { Verdict } from "./basics/verdict.ts";
 
 /**

@@ -1,7 +1,6 @@
 /** Counts how many more voters may fail before the cluster stops committing. */
 
-import { leaderOf, NO_NODE, type NodeId, type Raft } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { leaderOf, majorityOf, NO_NODE, type NodeId, type Raft } from "@holdfast/raft";
 import { BEHIND_MS } from "./health.ts";
 import { isOutside } from "./identity/member-records.ts";
 import { lagAfter } from "./status.ts";

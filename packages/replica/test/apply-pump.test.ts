@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry, SnapshotMeta } from "@holdfast/raft";
-import { EMPTY, membersOf } from "@holdfast/raft/internal";
+import { EMPTY, membersOf } from "@holdfast/raft";
 import { ApplyPump, type PumpParts } from "../src/machine/apply-pump.ts";
 import { Sessions } from "../src/sessions/sessions.ts";
 import { encodePart } from "../src/sessions/snapshot-part.ts";

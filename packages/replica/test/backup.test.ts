@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readImage } from "@holdfast/replica/internal";
+import { readImage } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany, TIGHT } from "./compacted.ts";
 import { bytes, text } from "./journal.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { VoteRequest } from "@holdfast/raft";
-import { isMessage, openWal, type Packet, type Recovered } from "@holdfast/replica/internal";
+import { isMessage, openWal, type Packet, type Recovered } from "@holdfast/replica";
 import { foundedBy, IDENTITY } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Cluster, inCluster } from "./cluster.ts";

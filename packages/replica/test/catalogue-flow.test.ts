@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { entryBytes } from "@holdfast/raft/internal";
+import { entryBytes } from "@holdfast/raft";
 import { inCluster } from "./cluster.ts";
 import { proposeMany, snapshotAll, TIGHT } from "./compacted.ts";
 import { tap } from "./interference.ts";

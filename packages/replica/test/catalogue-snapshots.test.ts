@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodePacket, laneOf } from "@holdfast/replica/internal";
+import { encodePacket, laneOf } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany, snapshotAll, TIGHT } from "./compacted.ts";
 import { tap } from "./interference.ts";

@@ -1,10 +1,15 @@
 /** A cluster of real replicas on simulated disks, a memory network and virtual time. */
 
 import assert from "node:assert/strict";
-import { makeConfig, type NodeId, type RaftConfig, type RaftEvent } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import {
+  makeConfig,
+  membersOf,
+  type NodeId,
+  type RaftConfig,
+  type RaftEvent,
+} from "@holdfast/raft";
+import type { Probe } from "@holdfast/replica";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
-import type { Probe } from "@holdfast/replica/internal";
 import { foundedBy } from "@holdfast/testkit";
 import type { TraceProbe } from "@holdfast/trace";
 import {

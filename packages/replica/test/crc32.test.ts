@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { crc32 as zlibCrc32 } from "node:zlib";
-import { crc32, useNativeCrc32 } from "@holdfast/replica/internal";
+import { crc32, useNativeCrc32 } from "@holdfast/replica";
 import fc from "fast-check";
 import { crc32OfWord, wholeSteps } from "../src/bytes/crc32.ts";
 

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { openIdentity, openSnapshots, openWal } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import { openIdentity, openSnapshots, openWal } from "@holdfast/replica";
 import { golden, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { makeDisk } from "./crashes.ts";

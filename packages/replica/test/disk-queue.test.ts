@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SnapshotMeta, Write } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { write } from "@holdfast/testkit";
 import { DiskQueue } from "../src/store/disk-queue.ts";
 

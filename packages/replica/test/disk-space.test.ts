@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { packName, snapshotIndexOf } from "@holdfast/replica/internal";
+import { packName, snapshotIndexOf } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes, Journal, text } from "./journal.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Clock, Founding } from "@holdfast/replica";
-import { openIdentity } from "@holdfast/replica/internal";
+import { openIdentity } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { FORMATS, type Formats, lowestFormat } from "../src/basics/formats.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { foundCluster, joinedId } from "@holdfast/replica/internal";
+import { foundCluster, joinedId } from "@holdfast/replica";
 import { Random, type VirtualClock } from "@holdfast/virtual";
 import type { Clock } from "../src/ports.ts";
 import { inCluster } from "./cluster.ts";

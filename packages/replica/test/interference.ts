@@ -1,7 +1,7 @@
 /** Interferes with a cluster: makes disks fail, and observes, drops or forges packets. */
 
 import type { DiskErrorCode } from "@holdfast/replica";
-import { decodePacket, encodePacket, laneOf, type Packet } from "@holdfast/replica/internal";
+import { decodePacket, encodePacket, laneOf, type Packet } from "@holdfast/replica";
 import { receiver } from "@holdfast/testkit";
 import type { DiskOperation } from "@holdfast/virtual";
 import type { Cluster } from "./cluster.ts";

@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
-import { joinedId } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import { joinedId, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { FORMATS } from "../src/basics/formats.ts";
 import { decodeHello, encodeHello } from "../src/identity/hello.ts";

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry, Raft } from "@holdfast/raft";
-import { DiskError } from "@holdfast/replica";
-import { examineStore, foundCluster, readableState } from "@holdfast/replica/internal";
+import { DiskError, examineStore, foundCluster, readableState } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany } from "./compacted.ts";

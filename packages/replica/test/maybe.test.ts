@@ -4,9 +4,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onMark } from "@holdfast/raft/internal";
-import { decideMaybe } from "@holdfast/replica/internal";
-import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim/internal";
+import { onMark } from "@holdfast/raft";
+import { decideMaybe } from "@holdfast/replica";
+import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import { chaos } from "./chaos.ts";
 

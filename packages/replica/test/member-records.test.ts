@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeRecord } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { isRemoved, MemberRecords } from "../src/identity/member-records.ts";
 import { isSameAddress } from "../src/identity/same-address.ts";
 

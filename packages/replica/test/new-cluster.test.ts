@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY, membersOf } from "@holdfast/raft/internal";
-import { StoreIncompleteError } from "@holdfast/replica";
+import { EMPTY, membersOf } from "@holdfast/raft";
 import {
   type ClusterState,
   examineStore,
   foundCluster,
   isStore,
   joinedId,
-} from "@holdfast/replica/internal";
+  StoreIncompleteError,
+} from "@holdfast/replica";
 import { Random, type SimDisk } from "@holdfast/virtual";
 import { encodePart } from "../src/sessions/snapshot-part.ts";
 import { inCluster } from "./cluster.ts";

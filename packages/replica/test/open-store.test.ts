@@ -5,9 +5,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { openReplica } from "@holdfast/replica";
-import { openSnapshots } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import { openReplica, openSnapshots } from "@holdfast/replica";
 import { foundedBy, IDENTITY } from "@holdfast/testkit";
 import { encodePart } from "../src/sessions/snapshot-part.ts";
 import { type Cluster, inCluster } from "./cluster.ts";

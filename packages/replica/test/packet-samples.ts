@@ -1,8 +1,8 @@
 /** One packet of every kind with distinctive values, and arbitrary packets for property tests. */
 
 import type { Entry, Members } from "@holdfast/raft";
-import { membersOf, sortedIds } from "@holdfast/raft/internal";
-import type { ForwardRequest, ForwardResponse, Packet } from "@holdfast/replica/internal";
+import { membersOf, sortedIds } from "@holdfast/raft";
+import type { ForwardRequest, ForwardResponse, Packet } from "@holdfast/replica";
 import fc from "fast-check";
 import type { ServiceCommand } from "../src/wire/service-command.ts";
 

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { type Entry, InvariantError } from "@holdfast/raft";
-import { isCount, isNodeId } from "@holdfast/raft/internal";
+import { type Entry, InvariantError, isCount, isNodeId } from "@holdfast/raft";
 import {
   CodecError,
   decodePacket,
@@ -12,7 +11,7 @@ import {
   laneOf,
   PACKET_KINDS,
   type Packet,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { golden, withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
 import type { ServiceCommand } from "../src/wire/service-command.ts";

@@ -11,7 +11,7 @@ import {
   packName,
   readImage,
   type SnapshotStore,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { IDENTITY } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { allOutcomes, crashingDisk, failingDisk, fewOutcomes, makeDisk } from "./crashes.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Chain, Link, SerialMap, SlotMap } from "@holdfast/replica/internal";
+import { Chain, Link, SerialMap, SlotMap } from "@holdfast/replica";
 import fc from "fast-check";
 
 const MOVES = fc.array(fc.tuple(fc.boolean(), fc.nat(7)), { maxLength: 60 });

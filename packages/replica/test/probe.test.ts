@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Entry, Input, Message, NodeId, SnapshotMeta, Write } from "@holdfast/raft";
-import type { Packet, Probe } from "@holdfast/replica/internal";
+import type { Packet, Probe } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 

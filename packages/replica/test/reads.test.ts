@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "@holdfast/raft";
-import type { Packet, ReadRequest, ReadResponse } from "@holdfast/replica/internal";
+import type { Packet, ReadRequest, ReadResponse } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany, snapshotAll } from "./compacted.ts";
 import { inject, tap } from "./interference.ts";

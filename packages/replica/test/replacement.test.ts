@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Raft } from "@holdfast/raft";
-import { numberOf, type Probe } from "@holdfast/replica/internal";
+import { numberOf, type Probe } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";

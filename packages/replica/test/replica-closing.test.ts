@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket } from "@holdfast/replica/internal";
+import { decodePacket } from "@holdfast/replica";
 import { inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 import { outcomes } from "./outcomes.ts";

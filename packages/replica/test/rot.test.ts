@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readImage } from "@holdfast/replica/internal";
+import { readImage } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany, snapshotAll, TIGHT } from "./compacted.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
-import { decideMaybe } from "@holdfast/replica/internal";
+import { decideMaybe } from "@holdfast/replica";
 import { DiskError } from "../src/ports.ts";
 import { type ChunkOptions, SnapshotChunks } from "../src/upkeep/chunks.ts";
 import { makeDisk } from "./crashes.ts";

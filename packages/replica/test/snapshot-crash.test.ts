@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { SnapshotStore } from "@holdfast/replica/internal";
+import type { SnapshotStore } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import { allOutcomes, crashingDisk, failingDisk, fewOutcomes } from "./crashes.ts";
 import { collect, open, state, transferOf } from "./snapshot-scenes.ts";

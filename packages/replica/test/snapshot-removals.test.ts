@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { DiskError } from "@holdfast/replica";
-import { openSnapshots, type Piece, packIdOf, packName } from "@holdfast/replica/internal";
+import { DiskError, openSnapshots, type Piece, packIdOf, packName } from "@holdfast/replica";
 import { IDENTITY } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { snapshotName } from "../src/store/snapshots/file-names.ts";

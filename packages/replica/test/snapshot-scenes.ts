@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
-import { openSnapshots, type SnapshotStore } from "@holdfast/replica/internal";
+import { openSnapshots, type SnapshotStore } from "@holdfast/replica";
 import { IDENTITY } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { makeDisk } from "./crashes.ts";

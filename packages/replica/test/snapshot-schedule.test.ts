@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Index } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
+import { entryBytes } from "@holdfast/raft";
 import {
   type ScheduleInputs,
   type SnapshotPolicy,

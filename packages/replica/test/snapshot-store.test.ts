@@ -5,12 +5,13 @@ import { describe, it } from "node:test";
 import { InvariantError, type SnapshotChunk } from "@holdfast/raft";
 import {
   DiskError,
+  openSnapshots,
   SnapshotDamagedError,
   SnapshotMissingError,
+  type SnapshotStore,
   StoreIdentityError,
   StoreVersionError,
 } from "@holdfast/replica";
-import { openSnapshots, type SnapshotStore } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { makeDisk } from "./crashes.ts";
 import { CHUNK_BYTES, collect, open, state, transferOf } from "./snapshot-scenes.ts";

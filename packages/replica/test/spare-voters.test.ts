@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Raft } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { spareVotersOf } from "../src/spare-voters.ts";
 import { inCluster } from "./cluster.ts";
 import { tap } from "./interference.ts";

@@ -2,8 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createRaft, makeConfig, NO_NODE, NOTHING_RESTORED, type Raft } from "@holdfast/raft";
-import { EMPTY, membersOf } from "@holdfast/raft/internal";
+import {
+  createRaft,
+  EMPTY,
+  makeConfig,
+  membersOf,
+  NO_NODE,
+  NOTHING_RESTORED,
+  type Raft,
+} from "@holdfast/raft";
 import type { SnapshotProgress } from "@holdfast/replica";
 import { Random } from "@holdfast/virtual";
 import { lagAfter, termRuns } from "../src/status.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { narrate, type RaftConfig, type RaftEvent } from "@holdfast/raft";
-import { joinProbes, type Packet, type Probe } from "@holdfast/replica/internal";
+import { joinProbes, type Packet, type Probe } from "@holdfast/replica";
 import {
   encodeTraceLine,
   narrateTrace,

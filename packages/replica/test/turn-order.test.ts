@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import type { Probe } from "@holdfast/replica/internal";
+import type { Probe } from "@holdfast/replica";
 import { Driver } from "../src/driver/driver.ts";
 import { inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";

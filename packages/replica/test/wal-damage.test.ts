@@ -5,11 +5,17 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { StoreIdentityError, StoreVersionError, WalDamagedError } from "@holdfast/replica";
-import { openWal, readLog, surveyLog } from "@holdfast/replica/internal";
+import {
+  openWal,
+  readLog,
+  StoreIdentityError,
+  StoreVersionError,
+  surveyLog,
+  WalDamagedError,
+} from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
-import { SECTOR_BYTES } from "@holdfast/virtual/internal";
+import { SECTOR_BYTES } from "@holdfast/virtual";
 import { contents, makeDisk } from "./crashes.ts";
 import { HISTORIES, type History, open, SETTINGS, type Setting } from "./wal-scenes.ts";
 import { entries, entry, model, summary } from "./writes.ts";

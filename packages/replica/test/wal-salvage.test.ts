@@ -9,7 +9,7 @@ import {
   readableState,
   readSegmentHeader,
   recordAt,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { salvageLog } from "../src/store/wal/salvage.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Write } from "@holdfast/raft";
-import { WalFailedError } from "@holdfast/replica";
-import { openWal, type Recovered, type Wal } from "@holdfast/replica/internal";
+import { openWal, type Recovered, type Wal, WalFailedError } from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { crashingDisk, imageOf } from "./crashes.ts";

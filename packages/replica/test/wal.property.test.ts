@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Write } from "@holdfast/raft";
-import type { Wal } from "@holdfast/replica/internal";
+import type { Wal } from "@holdfast/replica";
 import { write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import fc from "fast-check";

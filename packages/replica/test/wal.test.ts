@@ -5,10 +5,8 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ConfigError, InvariantError, type Write } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { WalClosedError } from "@holdfast/replica";
-import { openWal, type Recovered, type Wal } from "@holdfast/replica/internal";
+import { ConfigError, InvariantError, membersOf, type Write } from "@holdfast/raft";
+import { openWal, type Recovered, type Wal, WalClosedError } from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { hasWal } from "../src/store/wal/open-wal.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type MembersRequest, membersOf } from "@holdfast/raft/internal";
+import { type MembersRequest, membersOf } from "@holdfast/raft";
 import { joinedId } from "../src/basics/node-id.ts";
 import { Withdrawals } from "../src/identity/withdrawals.ts";
 

@@ -1,7 +1,7 @@
 /** Entries and snapshots to write to a log, and a model of the log, for the tests of the store. */
 
 import type { Entry, HardState, SnapshotMeta, Write } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 
 export function entry(index: number, term: number, text = `entry-${index}-${term}`): Entry {
   return { index, term, time: 0, kind: "command", data: new TextEncoder().encode(text) };

@@ -1,7 +1,12 @@
 /** Checks the options of `serve` that say where and how it listens. */
 
-import { NodeConfigError } from "holdfast";
-import { bareAddresses, checkClientTls, formatAddress, parseAddress } from "holdfast/internal";
+import {
+  bareAddresses,
+  checkClientTls,
+  formatAddress,
+  NodeConfigError,
+  parseAddress,
+} from "@holdfast/node";
 import type { ClientTls } from "./http/client-tls.ts";
 import type { HttpOptions } from "./http/http-api.ts";
 import { type Port, urlOf } from "./http/listeners.ts";

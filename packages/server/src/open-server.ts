@@ -1,6 +1,6 @@
 /** Opens a server: a member, and the API for clients in front of it. */
 
-import type { BackupOptions, Machine } from "holdfast";
+import type { BackupOptions, Machine, NodeOptions } from "@holdfast/node";
 import {
   announce,
   checkOptionsOf,
@@ -10,8 +10,7 @@ import {
   openMember,
   optionsFor,
   readOptions,
-} from "holdfast/internal";
-import type { NodeOptions } from "holdfast/replica";
+} from "@holdfast/node";
 import { checkServeOptions, type HoldfastServer, type ServeOptions, startServer } from "./serve.ts";
 
 /** The options of `openNode`, and those for clients. */

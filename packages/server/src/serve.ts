@@ -1,6 +1,6 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
-import type { Member, NodeStatus } from "holdfast";
+import type { HoldfastNode, Member, NodeStatus } from "@holdfast/node";
 import {
   checkOptionsOf,
   contexts,
@@ -8,8 +8,7 @@ import {
   type MemberParts,
   RunningMember,
   writeLog,
-} from "holdfast/internal";
-import type { HoldfastNode } from "holdfast/replica";
+} from "@holdfast/node";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
 import type { ClientTls } from "./http/client-tls.ts";

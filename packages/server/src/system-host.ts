@@ -1,7 +1,7 @@
 /** Node's wall clock and cryptography, for etcd's methods. */
 
 import { createHash, createHmac, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
-import { arrivals, usableBytes } from "holdfast/internal";
+import { arrivals, usableBytes } from "@holdfast/node";
 import type { Host } from "./service/host.ts";
 
 /** 16 MiB, and about as long as etcd's bcrypt. Stored hashes of another cost need a new prefix. */

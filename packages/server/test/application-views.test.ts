@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { RunningMember } from "@holdfast/node";
+import type { KeysPage, MachineState, StorePage } from "@holdfast/server";
 import { serve } from "@holdfast/server";
-import type { KeysPage, MachineState, StorePage } from "@holdfast/server/internal";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
-import { RunningMember } from "holdfast/internal";
 import { openPage } from "./page-scene.ts";
 import { ask } from "./requests.ts";
 import { newDir, QUIET } from "./server-scene.ts";

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { EMPTY_REQUEST } from "@holdfast/kv/internal";
-import { KEEP_ALIVE, PUT, WATCH } from "@holdfast/server/internal";
+import { EMPTY_REQUEST } from "@holdfast/kv";
+import { systemClock } from "@holdfast/node";
+import { KEEP_ALIVE, PUT, WATCH } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
-import { systemClock } from "holdfast/internal";
 import { Gate } from "../src/auth/gate.ts";
 import { Passwords } from "../src/auth/passwords.ts";
 import { JOB_PATHS } from "../src/http/job-actions.ts";

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv/internal";
+import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv";
+import { callAt } from "@holdfast/node";
 import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { connect } from "holdfast";
-import { callAt } from "holdfast/internal";
 import { GrpcClient } from "../src/grpc/grpc-client.ts";
 import { newDir, openAlone, QUIET } from "./server-scene.ts";
 

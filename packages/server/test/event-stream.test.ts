@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { EventLog } from "@holdfast/node";
 import { eventually, RawClient, sleep } from "@holdfast/testkit";
-import { EventLog } from "holdfast/internal";
 import { eventStream } from "../src/http/event-stream.ts";
 import type { ServerEvent } from "../src/page/view.ts";
 import { type Scene, withApi } from "./api-scene.ts";

@@ -1,15 +1,10 @@
 /** A node without a cluster. Applies commands at once, or fails with a given error. */
 
 import type { Command } from "@holdfast/kv";
-import {
-  MemberCalls,
-  MemberMachine,
-  type MemberReplica,
-  MemberStore,
-} from "@holdfast/member/internal";
+import { MemberCalls, MemberMachine, type MemberReplica, MemberStore } from "@holdfast/member";
+import { EventLog, Inspector, NodeHistory, systemClock } from "@holdfast/node";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
-import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";
 import type { Host } from "../src/service/host.ts";
 import {
   DEFAULT_LIMITS,

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { connect } from "node:http2";
 import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { systemClock } from "holdfast/internal";
+import { systemClock } from "@holdfast/node";
 import { KEEP_ALIVE, PUT, RANGE } from "../src/etcd/remotes.ts";
 import { Inflater } from "../src/grpc/inflater.ts";
 import { framed, Inbox } from "../src/grpc/messages.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientHttp2Stream, connect, constants } from "node:http2";
 import { describe, test } from "node:test";
-import { GrpcClient, PUT, RANGE, WATCH } from "@holdfast/server/internal";
+import { GrpcClient, PUT, RANGE, WATCH } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
 import { framed } from "../src/grpc/messages.ts";
 import type { ApiOptions } from "../src/open-api.ts";

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { WATCH_RESPONSE, type WatchCreateRequest, type WatchResponse } from "@holdfast/kv/internal";
+import { WATCH_RESPONSE, type WatchCreateRequest, type WatchResponse } from "@holdfast/kv";
 import { NotCommittedError } from "@holdfast/replica";
-import { GrpcClient, WATCH } from "@holdfast/server/internal";
+import { GrpcClient, WATCH } from "@holdfast/server";
 import { eventually, postText, RawClient } from "@holdfast/testkit";
 import { Backlog } from "../src/rpc/backlog.ts";
 import { fill, type Scene, withApi } from "./api-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { HistoryPage } from "holdfast/internal";
+import type { HistoryPage } from "@holdfast/node";
 import { withApi } from "./api-scene.ts";
 import { base64, bytes } from "./text.ts";
 

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { EventLog } from "@holdfast/node";
 import { eventually } from "@holdfast/testkit";
-import { EventLog } from "holdfast/internal";
 import { LiveStream } from "../src/page/live-stream.ts";
 import type { ClusterView } from "../src/page/view.ts";
 

@@ -2,12 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { systemClock } from "@holdfast/node";
 import { OutcomeUnknownError, ResultLostError } from "@holdfast/replica";
-import { serve } from "@holdfast/server";
-import { GrpcClient, RANGE, TXN } from "@holdfast/server/internal";
+import { GrpcClient, RANGE, serve, TXN } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
 import { open } from "holdfast";
-import { systemClock } from "holdfast/internal";
 import { Session } from "../src/auth/session.ts";
 import * as messages from "../src/etcd/lock-messages.ts";
 import { LockQueue } from "../src/etcd/lock-queue.ts";

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Operation } from "@holdfast/kv";
-import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv/internal";
+import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv";
 import { codeKib, installedUrl, LoadClient, nodeEval, Program, tmpDir } from "@holdfast/testkit";
-import { GrpcClient, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
+import { GrpcClient, LEASE_GRANT, RANGE, TXN } from "../src/index.ts";
 import { bytes } from "./text.ts";
 
 const PROGRAM = `

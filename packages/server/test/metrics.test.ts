@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { PUT_REQUEST, PUT_RESPONSE } from "@holdfast/kv/internal";
+import { PUT_REQUEST, PUT_RESPONSE } from "@holdfast/kv";
 import { NotCommittedError } from "@holdfast/replica";
 import { serve } from "@holdfast/server";
 import { eventually, freeAddresses } from "@holdfast/testkit";

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { callAt } from "@holdfast/node";
 import { serve } from "@holdfast/server";
 import { eventually, freeAddresses, tmpDir } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
-import { callAt } from "holdfast/internal";
 import { addUsers, gateway, succeed } from "./auth-scene.ts";
 import { ask } from "./requests.ts";
 import { QUIET } from "./server-scene.ts";

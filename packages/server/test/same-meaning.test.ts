@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Operation, RangeRequest } from "@holdfast/kv";
-import { type OperationReply, RANGE_REQUEST, TXN_REQUEST } from "@holdfast/kv/internal";
-import { COMPACT, PUT, RANGE, TXN } from "@holdfast/server/internal";
+import { type OperationReply, RANGE_REQUEST, TXN_REQUEST } from "@holdfast/kv";
+import { COMPACT, PUT, RANGE, TXN } from "@holdfast/server";
 import { toBase64 } from "../src/http/request-json.ts";
 import { type Scene, withApi } from "./api-scene.ts";
 import { bytes } from "./text.ts";

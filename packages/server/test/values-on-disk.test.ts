@@ -4,12 +4,10 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { KeyValue } from "@holdfast/kv";
-import type { WatchResponse } from "@holdfast/kv/internal";
-import { serve } from "@holdfast/server";
-import { GrpcClient, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import type { KeyValue, WatchResponse } from "@holdfast/kv";
+import { openMember } from "@holdfast/node";
+import { GrpcClient, RANGE, serve, TXN, WATCH } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
-import { openMember } from "holdfast/internal";
 import { newDir, QUIET } from "./server-scene.ts";
 import { base64, bytes } from "./text.ts";
 

@@ -3,10 +3,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import type { Command, WatchBatch, WatchEvent } from "@holdfast/kv";
-import type { WatchCreateRequest, WatchStreamRequest } from "@holdfast/kv/internal";
+import type {
+  Command,
+  WatchBatch,
+  WatchCreateRequest,
+  WatchEvent,
+  WatchStreamRequest,
+} from "@holdfast/kv";
+import { systemClock } from "@holdfast/node";
 import fc from "fast-check";
-import { systemClock } from "holdfast/internal";
 import { Session } from "../src/auth/session.ts";
 import { watchMethod } from "../src/etcd/watch.ts";
 import { Call } from "../src/rpc/call.ts";

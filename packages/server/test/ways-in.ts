@@ -2,7 +2,7 @@
 
 import type { TestContext } from "node:test";
 import type { Cluster } from "@holdfast/cluster";
-import * as kv from "@holdfast/kv/internal";
+import * as kv from "@holdfast/kv";
 import type { HoldfastServer } from "@holdfast/server";
 import { runCli, startCli } from "@holdfast/testkit";
 import { connect, type Member } from "holdfast";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Command } from "@holdfast/kv";
-import { decodeCommand } from "@holdfast/kv/internal";
+import { decodeCommand } from "@holdfast/kv";
 import { OutcomeUnknownError } from "@holdfast/replica";
 import { eventually } from "@holdfast/testkit";
 import { ClusterClient } from "../src/page/cluster-client.ts";

@@ -1,8 +1,7 @@
 /** What runs on a simulated cluster: a state machine on each server, and a workload for clients. */
 
 import type { Index, NodeId } from "@holdfast/raft";
-import type { Disk, Machine } from "@holdfast/replica";
-import type { PackingMachine } from "@holdfast/replica/internal";
+import type { Disk, Machine, PackingMachine } from "@holdfast/replica";
 import type { Scheduler, SimDisk } from "@holdfast/virtual";
 import type { CheckFailed } from "./check-failed.ts";
 import type { Workload } from "./clients/clients.ts";

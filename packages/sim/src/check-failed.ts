@@ -1,7 +1,7 @@
 /** A failed check of the simulator. It ends the run. */
 
 import type { NodeId } from "@holdfast/raft";
-import { isError } from "@holdfast/replica/internal";
+import { isError } from "@holdfast/replica";
 
 /** `check` is constant text that identifies the check; `message` adds the values. */
 export class CheckFailed extends Error {

@@ -1,7 +1,7 @@
 /** Runs a plan and reports the outcome. */
 
-import { onMark } from "@holdfast/raft/internal";
-import { decideMaybe } from "@holdfast/replica/internal";
+import { onMark } from "@holdfast/raft";
+import { decideMaybe } from "@holdfast/replica";
 import type { TraceSink } from "@holdfast/trace";
 import { type Pump, Random, Scheduler } from "@holdfast/virtual";
 import type { Application } from "./application.ts";

@@ -1,6 +1,6 @@
 /** The errors that `simulate` rejects with. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import type { Failure } from "./outcome.ts";
 import type { Plan } from "./plan/plan.ts";
 import { canonical } from "./user/canonical.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Members, Message, NodeId, Term } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { Ballots } from "../src/world/ballots.ts";
 
 /** A configuration of the nodes 1 to `count`. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Load } from "@holdfast/sim/internal";
+import type { Load } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import type { CheckFailed } from "../src/check-failed.ts";
 import { type ClientEvents, Clients, type Workload } from "../src/clients/clients.ts";

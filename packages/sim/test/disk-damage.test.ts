@@ -2,9 +2,14 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import { StoreVersionError, WalDamagedError } from "@holdfast/replica";
-import { openSnapshots, readSegmentHeader, recordAt } from "@holdfast/replica/internal";
+import { membersOf } from "@holdfast/raft";
+import {
+  openSnapshots,
+  readSegmentHeader,
+  recordAt,
+  StoreVersionError,
+  WalDamagedError,
+} from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import { type Damage, type DiskPlace, Random, type SimDisk } from "@holdfast/virtual";
 import { entries, foundBy, makeDisk, openLog, type Setting } from "./durable-scenes.ts";

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Write } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
+import type { Wal } from "@holdfast/replica";
 import { DiskError } from "@holdfast/replica";
-import type { Wal } from "@holdfast/replica/internal";
 import { IDENTITY, write } from "@holdfast/testkit";
 import { type Keep, Random, type SimDisk } from "@holdfast/virtual";
 import fc from "fast-check";

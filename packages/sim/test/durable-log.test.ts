@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Raft } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import type { DiskFile } from "@holdfast/replica";
-import { openSnapshots } from "@holdfast/replica/internal";
+import { openSnapshots } from "@holdfast/replica";
 import { IDENTITY, write } from "@holdfast/testkit";
 import { DiskFaults, Random, type SimDisk } from "@holdfast/virtual";
 import { DurableLog } from "../src/checks/durable-log.ts";

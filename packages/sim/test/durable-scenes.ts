@@ -1,8 +1,14 @@
 /** Helpers to write a log and to describe it as text, for the tests of durable state. */
 
-import { createRaft, type Entry, type HardState, makeConfig, type Raft } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { openWal, type Recovered, type Wal } from "@holdfast/replica/internal";
+import {
+  createRaft,
+  type Entry,
+  type HardState,
+  makeConfig,
+  membersOf,
+  type Raft,
+} from "@holdfast/raft";
+import { openWal, type Recovered, type Wal } from "@holdfast/replica";
 import { IDENTITY } from "@holdfast/testkit";
 import { Random, SimDisk, type SimDiskOptions } from "@holdfast/virtual";
 import type { DurableLog } from "../src/checks/durable-log.ts";

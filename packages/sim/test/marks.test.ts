@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { onMark, sometimes } from "@holdfast/raft/internal";
-import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim/internal";
+import { onMark, sometimes } from "@holdfast/raft";
+import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim";
 
 /** The texts in all calls of `name` in a package, sorted. Other arguments stay as they are. */
 function calls(name: string, folder: "raft" | "replica"): readonly string[] {

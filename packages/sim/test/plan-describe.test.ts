@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FAULT_KINDS } from "@holdfast/sim";
-import { describePlan, drawPlan } from "@holdfast/sim/internal";
+import { describePlan, drawPlan, FAULT_KINDS } from "@holdfast/sim";
 import { describeFault } from "../src/faults/faults.ts";
 
 test("every fault has a line with its time and number, and no value is missing", () => {

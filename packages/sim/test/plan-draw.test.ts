@@ -2,11 +2,17 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConfigError, makeConfig } from "@holdfast/raft";
-import { majorityOf, membersOf } from "@holdfast/raft/internal";
+import { ConfigError, majorityOf, makeConfig, membersOf } from "@holdfast/raft";
 import { openReplica } from "@holdfast/replica";
-import { FAULT_KINDS, type Plan, PlanError, RECIPE_NAMES } from "@holdfast/sim";
-import { checkPlan, drawPlan, MAYBE_POINTS } from "@holdfast/sim/internal";
+import {
+  checkPlan,
+  drawPlan,
+  FAULT_KINDS,
+  MAYBE_POINTS,
+  type Plan,
+  PlanError,
+  RECIPE_NAMES,
+} from "@holdfast/sim";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import { destroyedNodes, FAULTS } from "../src/faults/faults.ts";

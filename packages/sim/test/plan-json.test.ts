@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Plan, PlanError, planFromJson, planToJson } from "@holdfast/sim";
-import { checkPlan, drawPlan } from "@holdfast/sim/internal";
+import { checkPlan, drawPlan, type Plan, PlanError, planFromJson, planToJson } from "@holdfast/sim";
 import fc from "fast-check";
 
 type Path = readonly (string | number)[];

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FAULT_KINDS, RECIPE_NAMES } from "@holdfast/sim";
-import { checkPlan, drawPlan, runPlan } from "@holdfast/sim/internal";
+import { checkPlan, drawPlan, FAULT_KINDS, RECIPE_NAMES, runPlan } from "@holdfast/sim";
 import { hostPump } from "@holdfast/virtual";
 import { RECIPES } from "../src/plan/recipes.ts";
 

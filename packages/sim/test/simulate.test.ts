@@ -11,7 +11,7 @@ import {
   simulate,
   type UserMachine,
 } from "@holdfast/sim";
-import { PUMPS } from "@holdfast/virtual/internal";
+import { PUMPS } from "@holdfast/virtual";
 import {
   bound,
   ClockShop,

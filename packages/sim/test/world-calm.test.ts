@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket } from "@holdfast/replica/internal";
+import { decodePacket } from "@holdfast/replica";
 import type { Plan } from "@holdfast/sim";
-import { drawPlan, type Fault, type Outcome } from "@holdfast/sim/internal";
+import { drawPlan, type Fault, type Outcome } from "@holdfast/sim";
 import { hostPump } from "@holdfast/virtual";
 import type { Application } from "../src/application.ts";
 import { KEY_VALUE } from "../src/key-value/workload.ts";

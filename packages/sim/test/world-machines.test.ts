@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MachineError, type Position } from "@holdfast/replica";
 import type { Plan } from "@holdfast/sim";
-import { drawPlan } from "@holdfast/sim/internal";
+import { drawPlan } from "@holdfast/sim";
 import type { TraceEvent } from "@holdfast/trace";
 import { hostPump } from "@holdfast/virtual";
 import type { Application } from "../src/application.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Plan } from "@holdfast/sim";
-import { drawPlan, type Fault, runPlan } from "@holdfast/sim/internal";
+import { drawPlan, type Fault, runPlan } from "@holdfast/sim";
 import type { TraceEvent } from "@holdfast/trace";
 import { hostPump } from "@holdfast/virtual";
 

@@ -1,6 +1,6 @@
 /** The error for invalid traces. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 
 /**
  * Not a trace, or a trace of a later version. `line` (from 1) and `field` say where the problem is.

@@ -12,12 +12,7 @@ import {
   type VoteRequest,
   type VoteResponse,
 } from "@holdfast/raft";
-import type {
-  ForwardResponse,
-  Packet,
-  ReadRequest,
-  ReadResponse,
-} from "@holdfast/replica/internal";
+import type { ForwardResponse, Packet, ReadRequest, ReadResponse } from "@holdfast/replica";
 import { isAccepted } from "./legacy/version-1.ts";
 
 /** `count` consecutive entries of one term, starting at index `first`. */

@@ -7,11 +7,11 @@ import {
   type Raft,
   type RaftEvent,
   type SnapshotMeta,
+  votersOf,
   type Write,
 } from "@holdfast/raft";
-import { votersOf } from "@holdfast/raft/internal";
-import type { Packet, Probe } from "@holdfast/replica/internal";
-import { crc32 } from "@holdfast/replica/internal";
+import type { Packet, Probe } from "@holdfast/replica";
+import { crc32 } from "@holdfast/replica";
 import type { NodeAction, TraceStatus, TraceWrite } from "./trace-event.ts";
 import { bytesOf, runsOf, traceMessage } from "./trace-message.ts";
 import type { TraceRecorder, Who } from "./trace-recorder.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { crc32 } from "@holdfast/replica/internal";
+import { crc32 } from "@holdfast/replica";
 import { encodeTraceLine, readTrace, type TraceEvent, TraceLines } from "@holdfast/trace";
 import { TextBytes } from "../src/text-bytes.ts";
 import { HEADER, SAMPLES } from "./trace-samples.ts";

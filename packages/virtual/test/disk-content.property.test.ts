@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { DiskError, type DiskFile } from "@holdfast/replica";
-import { type AfterFailedSync, DiskFaults, SimDisk } from "@holdfast/virtual";
-import { SECTOR_BYTES } from "@holdfast/virtual/internal";
+import { type AfterFailedSync, DiskFaults, SECTOR_BYTES, SimDisk } from "@holdfast/virtual";
 import fc from "fast-check";
 import { manualClock } from "./disk-scene.ts";
 

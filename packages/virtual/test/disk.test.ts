@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { DiskError } from "@holdfast/replica";
 import { diskSuite } from "@holdfast/testkit";
-import { Random, SimDisk, type SimDiskOptions } from "@holdfast/virtual";
-import { SECTOR_BYTES } from "@holdfast/virtual/internal";
+import { Random, SECTOR_BYTES, SimDisk, type SimDiskOptions } from "@holdfast/virtual";
 import { bytes, manualClock } from "./disk-scene.ts";
 
 diskSuite("SimDisk", async () => ({ disk: makeDisk() }));

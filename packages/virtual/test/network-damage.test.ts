@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FRAME_HEADER_BYTES, FrameReader } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES, FrameReader } from "@holdfast/replica";
 import { type DamageKind, Random } from "@holdfast/virtual";
 import fc from "fast-check";
 import { DAMAGE_KINDS, damagedFrame } from "../src/network/damage.ts";

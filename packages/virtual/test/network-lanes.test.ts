@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lane } from "@holdfast/replica";
-import { FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES } from "@holdfast/replica";
 import type { Lift, SimNetwork } from "@holdfast/virtual";
-import { LANES } from "@holdfast/virtual/internal";
+import { LANES } from "@holdfast/virtual";
 import { CARRYING, Scene, TO_2 } from "./network-scene.ts";
 
 /** Number of packets that have arrived on each lane. */

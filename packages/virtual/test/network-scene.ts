@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network } from "@holdfast/replica";
-import { encodePacket } from "@holdfast/replica/internal";
+import { encodePacket } from "@holdfast/replica";
 import { receiver } from "@holdfast/testkit";
 import {
   hostPump,

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lane } from "@holdfast/replica";
 import type { Lift, Link, Weather } from "@holdfast/virtual";
-import { LANES } from "@holdfast/virtual/internal";
+import { LANES } from "@holdfast/virtual";
 import fc from "fast-check";
 import { Scene, type SceneOptions } from "./network-scene.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodePacket, FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
+import { encodePacket, FRAME_HEADER_BYTES } from "@holdfast/replica";
 import { allLinks, FAIR, type Loss, linksOf } from "@holdfast/virtual";
 import { CARRYING, CONSTANT_DELAY, RESPONSE, Scene, TO_2, upTo } from "./network-scene.ts";
 

@@ -2,8 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hostPump, Random, Scheduler, SchedulerError, VirtualClock } from "@holdfast/virtual";
-import { TimedEvent } from "@holdfast/virtual/internal";
+import {
+  hostPump,
+  Random,
+  Scheduler,
+  SchedulerError,
+  TimedEvent,
+  VirtualClock,
+} from "@holdfast/virtual";
 import fc from "fast-check";
 import { EventQueue } from "../src/time/event-queue.ts";
 

@@ -2,13 +2,7 @@
  * What the page knows about the cluster: the latest view, completed with what earlier ones showed.
  */
 
-import type {
-  ClusterView,
-  LogPage,
-  ServerView,
-  StatusPage,
-  TestView,
-} from "@holdfast/server/internal";
+import type { ClusterView, LogPage, ServerView, StatusPage, TestView } from "@holdfast/server";
 import { type Fault, faultOf, SILENT_MS } from "./faults.ts";
 import { isNewer, matchingEnd } from "./log-runs.ts";
 import { rememberSeconds, type SpeedSecond } from "./speed.ts";

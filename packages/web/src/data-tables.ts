@@ -7,7 +7,7 @@ import type {
   MachineState,
   StorePage,
   WatcherPage,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 import { fromBase64, keyLabel, prefixEnd, toBase64, toBytes } from "./bytes.ts";
 import { TEST_PREFIX } from "./kv-client.ts";
 import { previewOf } from "./state-lines.ts";

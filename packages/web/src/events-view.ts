@@ -1,6 +1,6 @@
 /** The list of events, newest first. */
 
-import type { ClusterEvent } from "@holdfast/server/internal";
+import type { ClusterEvent } from "@holdfast/server";
 import { byId, make } from "./dom.ts";
 import { termSlot } from "./rows-view.ts";
 import { formatClock, reworded } from "./words.ts";

@@ -1,6 +1,6 @@
 /** What is wrong with a single server, and what helps. */
 
-import type { ServerView } from "@holdfast/server/internal";
+import type { ServerView } from "@holdfast/server";
 import type { Step } from "./verdict.ts";
 import { clause, formatDuration } from "./words.ts";
 

@@ -3,7 +3,7 @@
  * page asks only when a schedule's status has changed, and only for a few schedules at a time.
  */
 
-import type { PastRun } from "@holdfast/server/internal";
+import type { PastRun } from "@holdfast/server";
 import { askAboutJob } from "./job-actions.ts";
 import { barsOf, type Schedule } from "./run-bars.ts";
 import type { Bar } from "./table.ts";

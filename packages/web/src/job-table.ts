@@ -1,6 +1,6 @@
 /** What the table of schedules says. */
 
-import type { ScheduleList, SchedulesPage } from "@holdfast/server/internal";
+import type { ScheduleList, SchedulesPage } from "@holdfast/server";
 import { keyLabel, toBytes } from "./bytes.ts";
 import type { JobHistory } from "./job-histories.ts";
 import { needsRetry, retryButton, type Schedule } from "./run-bars.ts";

@@ -1,6 +1,6 @@
 /** The bar above the table of schedules: the search, the filter, the pages and "Retry all". */
 
-import type { ScheduleList, ScheduleQuery } from "@holdfast/server/internal";
+import type { ScheduleList, ScheduleQuery } from "@holdfast/server";
 import { byId, setDisabled, setText } from "./dom.ts";
 import { RetryAll } from "./retry-all.ts";
 import { formatCount } from "./words.ts";

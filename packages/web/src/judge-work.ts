@@ -1,6 +1,6 @@
 /** The verdict if the members are well, but jobs or locks have problems. */
 
-import type { ScheduleTotals, WorkProblem } from "@holdfast/server/internal";
+import type { ScheduleTotals, WorkProblem } from "@holdfast/server";
 import type { Verdict } from "./verdict.ts";
 import { counted, formatCount } from "./words.ts";
 

@@ -3,7 +3,7 @@
  * claims only what the servers and the test report.
  */
 
-import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server/internal";
+import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server";
 import type { Cluster, KnownServer } from "./cluster.ts";
 import { judgeStopped } from "./judge-stopped.ts";
 import { judgeWork, withOpenFailures } from "./judge-work.ts";

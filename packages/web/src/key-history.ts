@@ -1,6 +1,6 @@
 /** The last changes of the open key. A click on one puts its value into the editor. */
 
-import type { ChangePage, HistoryPage } from "@holdfast/server/internal";
+import type { ChangePage, HistoryPage } from "@holdfast/server";
 import { fromBase64, valueLabel } from "./bytes.ts";
 import { byId, make, setChildren } from "./dom.ts";
 import { readHistory } from "./kv-client.ts";

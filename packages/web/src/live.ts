@@ -1,6 +1,6 @@
 /** Receives views and events of the cluster, and reconnects after a lost connection. */
 
-import type { ClusterEvent, ClusterView } from "@holdfast/server/internal";
+import type { ClusterEvent, ClusterView } from "@holdfast/server";
 
 export interface LiveHandlers {
   readonly onView: (view: ClusterView) => void;

@@ -3,7 +3,7 @@
  * equal up to there (§5.3).
  */
 
-import type { LogPage, TermRun } from "@holdfast/server/internal";
+import type { LogPage, TermRun } from "@holdfast/server";
 
 type Runs = Pick<LogPage, "first" | "last" | "runs">;
 

@@ -1,6 +1,6 @@
 /** The list of the leases that were lost lately. It is below the tables, whichever one is open. */
 
-import type { WorkProblem } from "@holdfast/server/internal";
+import type { WorkProblem } from "@holdfast/server";
 import { byId, make, setChildren, setText } from "./dom.ts";
 import { counted } from "./words.ts";
 

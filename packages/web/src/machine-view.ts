@@ -1,6 +1,6 @@
 /** The state of the application's machine and its timers, in the Machine tab. */
 
-import type { MachineState } from "@holdfast/server/internal";
+import type { MachineState } from "@holdfast/server";
 import { timerTable } from "./data-tables.ts";
 import { byId, make, setChildren, setText, setVariable } from "./dom.ts";
 import { linesOf, type StateLine } from "./state-lines.ts";

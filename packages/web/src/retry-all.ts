@@ -3,7 +3,7 @@
  * open. So the page stops it by ending the request.
  */
 
-import type { BacklogSummary, RetryProgress } from "@holdfast/server/internal";
+import type { BacklogSummary, RetryProgress } from "@holdfast/server";
 import { keyLabel, toBytes } from "./bytes.ts";
 import { byId, setDisabled, setText } from "./dom.ts";
 import { askAboutJob, confirms } from "./job-actions.ts";

@@ -1,6 +1,6 @@
 /** Turns the history of a schedule into a strip of bars, and into a table. */
 
-import type { PastRun, SchedulesPage } from "@holdfast/server/internal";
+import type { PastRun, SchedulesPage } from "@holdfast/server";
 import type { Bar, Cell, JobButton, Table } from "./table.ts";
 import { counted, formatDate, formatDuration, formatMs } from "./words.ts";
 

@@ -1,6 +1,6 @@
 /** Writes per second and how long they took: from the test's clients, or else from the leader. */
 
-import type { ClusterView, CommitSecond, TestSecond } from "@holdfast/server/internal";
+import type { ClusterView, CommitSecond, TestSecond } from "@holdfast/server";
 
 export type SpeedSecond = TestSecond;
 

@@ -1,6 +1,6 @@
 /** The outline of a machine's state as lines of a tree, with some of its parts unfolded. */
 
-import type { Outline } from "@holdfast/server/internal";
+import type { Outline } from "@holdfast/server";
 import { formatCount } from "./words.ts";
 
 export interface StateLine {

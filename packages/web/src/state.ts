@@ -1,6 +1,6 @@
 /** Everything that the page knows about the cluster, in one place. Only `page.ts` changes it. */
 
-import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server/internal";
+import type { ClusterEvent, ScheduleTotals, WorkProblem } from "@holdfast/server";
 import type { Cluster } from "./cluster.ts";
 
 export interface PageState {

@@ -1,6 +1,6 @@
 /** Follows jobs and locks whichever tab is open, so that the headline can name their problems. */
 
-import type { StorePage } from "@holdfast/server/internal";
+import type { StorePage } from "@holdfast/server";
 import { Pace } from "./pace.ts";
 import { fetchJson } from "./requests.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LeasePage, StorePage } from "@holdfast/server/internal";
+import type { LeasePage, StorePage } from "@holdfast/server";
 import { tableOf } from "../src/data-tables.ts";
 import type { Cell } from "../src/table.ts";
 import { base64, leaseOf } from "./fake-leases.ts";

@@ -3,13 +3,7 @@
  * snapshots, and can be broken like a real one.
  */
 
-import type {
-  ClusterEvent,
-  ClusterView,
-  ServerView,
-  StatusPage,
-  TermRun,
-} from "@holdfast/server/internal";
+import type { ClusterEvent, ClusterView, ServerView, StatusPage, TermRun } from "@holdfast/server";
 import { FakeWrites } from "./fake-writes.ts";
 
 const TICK_MS = 20;

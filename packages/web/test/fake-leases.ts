@@ -1,6 +1,6 @@
 /** Leases with locks, schedules, a machine and watchers, for the tables of the page. */
 
-import type { LeasePage, SchedulesPage } from "@holdfast/server/internal";
+import type { LeasePage, SchedulesPage } from "@holdfast/server";
 import type { FakeStore } from "./fake-store.ts";
 
 const NOW = Date.parse("2030-01-01T12:00:00Z");

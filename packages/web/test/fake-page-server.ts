@@ -3,7 +3,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { PAGE_POLICY, pageFile } from "@holdfast/server/internal";
+import { PAGE_POLICY, pageFile } from "@holdfast/server";
 import { FakeCluster } from "./fake-cluster.ts";
 import { fillLeases } from "./fake-leases.ts";
 import { FakeStore } from "./fake-store.ts";

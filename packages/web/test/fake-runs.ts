@@ -1,6 +1,6 @@
 /** Schedules with histories of every kind, and lost leases. */
 
-import type { PastRun, SchedulesPage } from "@holdfast/server/internal";
+import type { PastRun, SchedulesPage } from "@holdfast/server";
 import { SCHEDULES } from "./fake-leases.ts";
 import type { FakeStore } from "./fake-store.ts";
 

@@ -7,7 +7,7 @@ import type {
   PastRun,
   StorePage,
   WatcherPage,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 
 interface Change {
   readonly key: Buffer;

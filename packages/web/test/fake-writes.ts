@@ -1,6 +1,6 @@
 /** The writes of the made-up cluster's test: eight clients that each wait for their response. */
 
-import type { TestSecond } from "@holdfast/server/internal";
+import type { TestSecond } from "@holdfast/server";
 
 const CLIENTS = 8;
 const SECONDS_MAX = 90;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LogPage } from "@holdfast/server/internal";
+import type { LogPage } from "@holdfast/server";
 import { isNewer, matchingEnd, termAt } from "../src/log-runs.ts";
 
 /** A log from its terms, one for each entry. */

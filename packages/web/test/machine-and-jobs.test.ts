@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Outline } from "@holdfast/server/internal";
+import type { Outline } from "@holdfast/server";
 import { jobTable } from "../src/job-table.ts";
 import { linesOf } from "../src/state-lines.ts";
 import type { Cell } from "../src/table.ts";

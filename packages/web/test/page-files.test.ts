@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { pageFile } from "@holdfast/server/internal";
+import { pageFile } from "@holdfast/server";
 
 const BYTES_MAX = 60_000;
 

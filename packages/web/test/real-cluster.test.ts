@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { ClusterView, ServerView } from "@holdfast/server/internal";
+import type { ClusterView, ServerView } from "@holdfast/server";
 import { eventually, firstEvent, freeBasePort, startCli, tmpDir } from "@holdfast/testkit";
 import type { Page } from "playwright-core";
 import { POLL, withoutBrowser } from "./browser.ts";

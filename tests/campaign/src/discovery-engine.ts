@@ -1,7 +1,7 @@
 /** The engine that simulates replicas which find each other by one DNS name. */
 
-import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { REPLICA_DEFAULTS } from "@holdfast/replica";
+import { Dice } from "@holdfast/sim";
 import { Random, VirtualClock } from "@holdfast/virtual";
 import { runPods } from "./deployments/run.ts";
 import { DISCOVERY_CHECKS, type DiscoveryCheck } from "./discovery/checks.ts";

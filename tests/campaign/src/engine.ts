@@ -1,7 +1,6 @@
 /** The interface to the simulator. Tests replace it with a faster engine that has no cluster. */
 
-import type { Plan } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Plan, Profile } from "@holdfast/sim";
 import type { CountedOutcome } from "./job.ts";
 
 /** URL of the engine that simulates clusters. */

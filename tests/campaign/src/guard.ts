@@ -5,7 +5,7 @@
 
 import { createHook } from "node:async_hooks";
 import { syncBuiltinESMExports } from "node:module";
-import { isPumpYielding } from "@holdfast/virtual/internal";
+import { isPumpYielding } from "@holdfast/virtual";
 import { type Stub, stubs } from "./platform-stubs.ts";
 
 /** A use of the platform during a run. */

@@ -1,7 +1,6 @@
 /** A run for a worker thread, and its result. */
 
-import type { Failure, Plan } from "@holdfast/sim";
-import type { Outcome, Profile } from "@holdfast/sim/internal";
+import type { Failure, Outcome, Plan, Profile } from "@holdfast/sim";
 import type { ReachedLines } from "./coverage/code-lines.ts";
 import type { Usage } from "./run-usage.ts";
 

@@ -3,7 +3,7 @@
  * selects the command.
  */
 
-import { runCommand, runProgram, UsageError } from "@holdfast/cli/internal";
+import { runCommand, runProgram, UsageError } from "@holdfast/cli";
 import { etcd } from "./program/etcd.ts";
 import { explore } from "./program/explore.ts";
 import { netns } from "./program/netns.ts";

@@ -9,9 +9,8 @@ import {
   type MemberOptions,
   PeerPort,
   type PeerPortParts,
-} from "@holdfast/member/internal";
-import { makeConfig, type RaftConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+} from "@holdfast/member";
+import { makeConfig, membersOf, type RaftConfig } from "@holdfast/raft";
 import { type Clock, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 
 /** Slower than the default, as most events of a run would be heartbeats. */

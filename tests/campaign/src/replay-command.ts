@@ -1,8 +1,7 @@
 /** Replays a run and prints what happens in it. */
 
 import { closeSync, openSync, writeSync } from "node:fs";
-import type { Failure } from "@holdfast/sim";
-import type { Outcome, Profile } from "@holdfast/sim/internal";
+import type { Failure, Outcome, Profile } from "@holdfast/sim";
 import { checkPump, hostPump } from "@holdfast/virtual";
 import type { CommandContext } from "./command-context.ts";
 import { firstDifference } from "./determinism.ts";

@@ -1,7 +1,7 @@
 /** The results of a campaign, as a file with one line of JSON per run. */
 
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { CliError } from "@holdfast/cli/internal";
+import { CliError } from "@holdfast/cli";
 import type { RunResult } from "./job.ts";
 
 interface Line {

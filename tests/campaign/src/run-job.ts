@@ -1,9 +1,8 @@
 /** Runs a job on a worker thread: draws the plan and runs it with a guard, once or twice. */
 
 import { crc32 } from "node:zlib";
-import { useNativeCrc32 } from "@holdfast/replica/internal";
-import type { Plan } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import { useNativeCrc32 } from "@holdfast/replica";
+import type { Plan, Profile } from "@holdfast/sim";
 import { firstDifference } from "./determinism.ts";
 import type { Engine, Observer } from "./engine.ts";
 import { type GuardOptions, guarded } from "./guard.ts";

@@ -1,9 +1,8 @@
 /** Shrinks the plan of a failing run, and writes it to a file that can be replayed. */
 
 import { writeFile } from "node:fs/promises";
-import type { Failure, Plan } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
-import { type ShrinkProgress, shrink } from "@holdfast/sim/internal";
+import type { Failure, Plan, Profile } from "@holdfast/sim";
+import { type ShrinkProgress, shrink } from "@holdfast/sim";
 import type { CommandContext } from "./command-context.ts";
 import type { Engine } from "./engine.ts";
 import { counted, duration } from "./number-text.ts";

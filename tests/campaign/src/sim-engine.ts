@@ -1,14 +1,16 @@
 /** The engine that simulates clusters with the production code. */
 
-import { type Plan, planFromJson, planToJson } from "@holdfast/sim";
 import {
   describePlan,
   drawPlan,
   MAYBE_POINTS,
+  type Plan,
+  planFromJson,
+  planToJson,
   RAFT_MARKS,
   REPLICA_MARKS,
   runPlan,
-} from "@holdfast/sim/internal";
+} from "@holdfast/sim";
 import {
   encodeTraceLine,
   narrateTrace,

@@ -1,8 +1,7 @@
 /** Where a run comes from on the command line, and the command that replays it. */
 
 import { readFile } from "node:fs/promises";
-import type { Plan } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Plan, Profile } from "@holdfast/sim";
 import type { Engine } from "./engine.ts";
 
 /** A seed, or a file with a plan. */

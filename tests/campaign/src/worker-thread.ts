@@ -1,7 +1,7 @@
 /** Runs jobs on a worker thread. If the thread dies or hangs, only the current job fails. */
 
 import { Worker } from "node:worker_threads";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim";
 import { failedRun, type Job, type RunResult } from "./job.ts";
 import type { WorkerStart } from "./worker.ts";
 

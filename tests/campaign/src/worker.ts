@@ -1,7 +1,7 @@
 /** The worker thread of a campaign. It runs the jobs that it receives. */
 
 import { parentPort, workerData } from "node:worker_threads";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim";
 import { recordCoverage } from "./coverage/recorder.ts";
 import type { Engine } from "./engine.ts";
 import type { Job } from "./job.ts";

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim";
 import { engine } from "../src/deployments-engine.ts";
 import { replayCommand } from "../src/source.ts";
 import { runOnThread } from "./shared-thread.ts";

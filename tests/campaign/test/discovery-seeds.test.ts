@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim";
 import { engine } from "../src/discovery-engine.ts";
 import { FEATURES } from "../src/features.ts";
 import { replayCommand } from "../src/source.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
-import { GrpcClient, PUT } from "@holdfast/server/internal";
+import { GrpcClient, PUT } from "@holdfast/server";
 import { INSTALLED, missing } from "@holdfast/testkit";
 import { Comparison } from "../src/etcd/comparison.ts";
 import { Pair } from "../src/etcd/pair.ts";

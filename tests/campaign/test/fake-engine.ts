@@ -1,7 +1,6 @@
 /** An engine without a cluster. The seed determines how a run ends. */
 
-import type { Failure, Plan } from "@holdfast/sim";
-import type { Outcome } from "@holdfast/sim/internal";
+import type { Failure, Outcome, Plan } from "@holdfast/sim";
 import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine, Observer } from "../src/engine.ts";
 import { somePlan } from "./some-plan.ts";

@@ -18,7 +18,7 @@ const USES: readonly (readonly [line: string, check: string])[] = [
   ["AbortSignal.timeout(1)", "platform: a resource of the platform (Timeout)"],
 ];
 
-const ASSERT = 'import { assert } from "@holdfast/raft/internal";';
+const ASSERT = 'import { assert } from "@holdfast/raft";';
 const PLAN = "drawPlan(seed, profile)";
 
 /** The state machine of the simulated clients also runs the line that the seed stands for. */

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assert as invariant } from "@holdfast/raft/internal";
-import type { Profile } from "@holdfast/sim/internal";
+import { assert as invariant } from "@holdfast/raft";
+import type { Profile } from "@holdfast/sim";
 import { hostPump } from "@holdfast/virtual";
 import type { RunResult } from "../src/job.ts";
 import { CHECKS, RECIPE_MARKS } from "../src/library/checks/checks.ts";

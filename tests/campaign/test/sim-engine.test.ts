@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim/internal";
+import { MAYBE_POINTS, RAFT_MARKS, REPLICA_MARKS } from "@holdfast/sim";
 import { readTrace } from "@holdfast/trace";
 import { runPlanned } from "../src/run-job.ts";
 import { engine, UNREACHABLE_MARKS } from "../src/sim-engine.ts";

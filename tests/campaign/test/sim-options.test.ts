@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
-import { parseFlags } from "@holdfast/cli/internal";
+import { parseFlags } from "@holdfast/cli";
 import { INSTALLED } from "@holdfast/testkit";
 import { BUG_SEEDS_FILE } from "../src/bugs/kept-seeds.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "../src/program/sim-options.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { encodeCommand } from "@holdfast/kv/internal";
+import { type Command, type CommandResponse, encodeCommand, StoreMachine } from "@holdfast/kv";
 import { combineMachines, type VersionedMachine } from "@holdfast/replica";
 import { simulate } from "@holdfast/sim";
 import type { Random } from "@holdfast/virtual";

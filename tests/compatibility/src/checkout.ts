@@ -14,7 +14,7 @@ import {
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { CliError, printError } from "@holdfast/cli/internal";
+import { CliError, printError } from "@holdfast/cli";
 
 const run = promisify(execFile);
 

@@ -1,6 +1,6 @@
 /** The program behind `npm run pin`, `upgrade`, `consumers` and `release`. */
 
-import { runCommand, runProgram, UsageError } from "@holdfast/cli/internal";
+import { runCommand, runProgram, UsageError } from "@holdfast/cli";
 import { consumers } from "./consumers/consumers.ts";
 import { pin } from "./pin/pin.ts";
 import { release } from "./release/release.ts";

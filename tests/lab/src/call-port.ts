@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert, EMPTY } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft";
 import type { Lane, Network, Receiver } from "@holdfast/replica";
 import type { CallTarget, CourseNetwork, End } from "./course-network.ts";
 

@@ -1,6 +1,6 @@
 /** Which of the replica's packets are requests, and which response answers which request. */
 
-import { decodePacket, laneOf } from "@holdfast/replica/internal";
+import { decodePacket, laneOf } from "@holdfast/replica";
 import type { ReadFacts } from "./call-port.ts";
 
 export const packetFacts: ReadFacts = (bytes, from, to) => {

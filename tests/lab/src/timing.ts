@@ -1,7 +1,6 @@
 /** The Raft timings of the suite, and the reasons for them. */
 
-import { DEFAULTS, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { DEFAULTS, makeConfig, membersOf, type NodeId, type RaftConfig } from "@holdfast/raft";
 
 /**
  * Size of a log segment, in bytes. Small, because the course limits the log that is left after a

@@ -4,7 +4,7 @@
  */
 
 import { connect, type Socket } from "node:net";
-import type { Message } from "@holdfast/kv/internal";
+import type { Message } from "@holdfast/kv";
 
 const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8];
 const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];

@@ -1,8 +1,7 @@
 /** Writes and identities for the tests of stores. */
 
 import type { NodeId, Write } from "@holdfast/raft";
-import type { Founding } from "@holdfast/replica";
-import type { ClusterIdentity, StoreIdentity } from "@holdfast/replica/internal";
+import type { ClusterIdentity, Founding, StoreIdentity } from "@holdfast/replica";
 
 /** The identity in tests with a single store. */
 export const IDENTITY: StoreIdentity & ClusterIdentity = { nodeId: 3, storeId: 7, clusterId: 7 };

@@ -2,7 +2,7 @@
 
 import type { Entry } from "@holdfast/raft";
 import type { Machine } from "@holdfast/replica";
-import { decodeServiceCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand } from "@holdfast/replica";
 import type { Cell } from "./history.ts";
 
 export class Letters implements Machine<undefined> {

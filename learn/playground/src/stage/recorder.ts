@@ -1,7 +1,7 @@
 /** Turns the trace of the replicas into a history, and hashes all of it. */
 
 import type { NodeId, Raft } from "@holdfast/raft";
-import { joinProbes } from "@holdfast/replica/internal";
+import { joinProbes } from "@holdfast/replica";
 import { type TraceEvent, type TraceProbe, TraceRecorder, traceProbe } from "@holdfast/trace";
 import type { NetworkObserver, Scheduler } from "@holdfast/virtual";
 import { FlightLog } from "./flight-log.ts";

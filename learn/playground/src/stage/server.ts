@@ -1,9 +1,13 @@
 /** One member: a simulated disk, and the processes of the shipped replica that run on it. */
 
-import { makeConfig, type NodeId, type Raft, type RaftConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { type Founding, NotCommittedError, openReplica, type Replica } from "@holdfast/replica";
-import { readLog } from "@holdfast/replica/internal";
+import { makeConfig, membersOf, type NodeId, type Raft, type RaftConfig } from "@holdfast/raft";
+import {
+  type Founding,
+  NotCommittedError,
+  openReplica,
+  type Replica,
+  readLog,
+} from "@holdfast/replica";
 import type { Lift, Random, Scheduler, SimNetwork } from "@holdfast/virtual";
 import { NodeClock, Process, SimDisk, VirtualClock } from "@holdfast/virtual";
 import type { Call, Draft, MemberState, Peer, Status } from "./history.ts";

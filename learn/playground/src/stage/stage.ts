@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { hostPump, type Lift, Random, Scheduler, SimNetwork } from "@holdfast/virtual";
 import type { Call, Draft, History } from "./history.ts";
 import {

@@ -1,6 +1,6 @@
 /** Tells a failing run on one screen: what is broken, the lines involved, and how it happens. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Place, Subject } from "../subject.ts";
 import type { Run, RunEvent } from "../world/run.ts";
 import { cluesOf } from "./clues.ts";

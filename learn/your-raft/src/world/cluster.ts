@@ -1,6 +1,6 @@
 /** The servers of a run in virtual time. It passes their calls on, and records what they do. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { Random, Scheduler } from "@holdfast/virtual";
 import type { Body, Disk, Input, Origin, Output, Server, Subject } from "../subject.ts";
 import { CourseNetwork } from "./course-network.ts";

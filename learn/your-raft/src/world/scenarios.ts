@@ -4,7 +4,7 @@
  * Unlike a list of moves, a scenario reacts to the servers, so it is a fair test with any seed.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { Random } from "@holdfast/virtual";
 import type { Traits } from "../subject.ts";
 import type { Cluster } from "./cluster.ts";

@@ -1,7 +1,6 @@
 /** Twelve mistakes that students make, planted around the control. */
 
-import { NO_NODE, type Raft } from "@holdfast/raft";
-import { learnCommit } from "@holdfast/raft/internal";
+import { learnCommit, NO_NODE, type Raft } from "@holdfast/raft";
 import { explore } from "../../src/search/explore.ts";
 import { shrink } from "../../src/search/shrink.ts";
 import type { Hint } from "../../src/story/hints.ts";

@@ -1,6 +1,6 @@
 /** `holdfast activate`: switches the cluster to a version of the machine that waits for it. */
 
-import { shown } from "holdfast/internal";
+import { shown } from "@holdfast/node";
 import { UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";

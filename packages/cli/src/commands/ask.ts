@@ -2,7 +2,7 @@
 
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
-import { type MachineNames, shown } from "holdfast/internal";
+import { type MachineNames, shown } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";

@@ -3,10 +3,16 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { GradualSync, type Stored } from "@holdfast/replica/internal";
-import { fromEnv } from "holdfast";
-import { FILE_MODE, retryWhileHeld, streamAt, syncFolder } from "holdfast/internal";
-import { CallError, NodeConfigError } from "holdfast/replica";
+import {
+  CallError,
+  FILE_MODE,
+  fromEnv,
+  NodeConfigError,
+  retryWhileHeld,
+  streamAt,
+  syncFolder,
+} from "@holdfast/node";
+import { GradualSync, type Stored } from "@holdfast/replica";
 import { openBackupDisk } from "../directory/backup-file.ts";
 import { newestBackupIn } from "../directory/backup-folder.ts";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";

@@ -4,8 +4,8 @@
  */
 
 import { mkdirSync } from "node:fs";
-import { PageServer } from "@holdfast/server/internal";
-import { DIRECTORY_MODE, formatAddress } from "holdfast/internal";
+import { DIRECTORY_MODE, formatAddress } from "@holdfast/node";
+import { PageServer } from "@holdfast/server";
 import { openClusterData } from "../local-cluster/cluster-data.ts";
 import {
   CLUSTER_FLAGS,

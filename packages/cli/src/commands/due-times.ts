@@ -1,6 +1,6 @@
 /** The due times of schedules, as the commands print and read them. */
 
-import { shown } from "holdfast/internal";
+import { shown } from "@holdfast/node";
 import { UsageError } from "../program/cli-error.ts";
 import { utc } from "./jobs.ts";
 

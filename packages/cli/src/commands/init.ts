@@ -1,7 +1,6 @@
 /** `holdfast init`: founds a cluster among replicas that find each other by DNS. */
 
-import { callAt, mayBeDone, parseAddress } from "holdfast/internal";
-import { CallError } from "holdfast/replica";
+import { CallError, callAt, mayBeDone, parseAddress } from "@holdfast/node";
 import { CliError, failWith, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";

@@ -10,7 +10,7 @@ import {
   shown,
   storeOf,
   systemClock,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import { CliError, EXIT_FAILED, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Flag, Settings } from "../program/flags.ts";

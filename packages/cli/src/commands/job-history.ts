@@ -1,7 +1,7 @@
 /** `holdfast jobs history`: what became of each due time. */
 
-import type { PastRun } from "holdfast";
-import { duration, needsRetry, openFailuresIn, shown } from "holdfast/internal";
+import type { PastRun } from "@holdfast/node";
+import { duration, needsRetry, openFailuresIn, shown } from "@holdfast/node";
 import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
 import { cell, printLine, table } from "../program/output.ts";

@@ -1,7 +1,7 @@
 /** `holdfast jobs`: how the schedules are doing, and what an operator can do about one. */
 
-import type { ScheduleStatus } from "holdfast";
-import { duration, readRecord, shown, storeOf } from "holdfast/internal";
+import type { ScheduleStatus } from "@holdfast/node";
+import { duration, readRecord, shown, storeOf } from "@holdfast/node";
 import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";

@@ -1,8 +1,8 @@
 /** `holdfast get`, `put`, `del` and `watch`: the keys of the store, as `cluster.kv` sees them. */
 
 import { buffer } from "node:stream/consumers";
-import type { Keys, KvChange, KvItem } from "holdfast";
-import { shown, TTL_MAX_MS } from "holdfast/internal";
+import type { Keys, KvChange, KvItem } from "@holdfast/node";
+import { shown, TTL_MAX_MS } from "@holdfast/node";
 import { EXIT_NOT_FOUND, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";

@@ -8,7 +8,7 @@ import {
   type NameClaim,
   readHeldNames,
   storeOf,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
 import { cell, printLine, table } from "../program/output.ts";

@@ -1,6 +1,6 @@
 /** `holdfast page`: the live page of a cluster that runs elsewhere. It can't stop members. */
 
-import { PageServer } from "@holdfast/server/internal";
+import { PageServer } from "@holdfast/server";
 import { address } from "../program/addresses.ts";
 import { failWith } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";

@@ -1,6 +1,6 @@
 /** Tables of members show priorities only in a cluster that uses them. */
 
-import { PRIORITY_DEFAULT } from "holdfast/internal";
+import { PRIORITY_DEFAULT } from "@holdfast/node";
 import { table } from "../program/output.ts";
 
 /** The last of `header` is the title of that column. A row that is cut short stays so. */

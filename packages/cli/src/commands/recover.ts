@@ -1,6 +1,6 @@
 /** `holdfast recover`: makes a new cluster from what a lost majority has left. */
 
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { describePlan, planRecovery } from "../directory/recovery-plan.ts";
 import { dropsData } from "../directory/salvage-report.ts";

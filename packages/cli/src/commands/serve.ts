@@ -1,9 +1,9 @@
 /** `holdfast serve`: runs one node with its HTTP server until it is stopped or fails. */
 
+import type { Logger } from "@holdfast/node";
+import { claimPool, leaderIn } from "@holdfast/node";
 import { MachineVersionError } from "@holdfast/replica";
 import { openServer } from "@holdfast/server";
-import { claimPool, leaderIn } from "holdfast/internal";
-import type { Logger } from "holdfast/replica";
 import {
   isSupervised,
   notifySupervisor,

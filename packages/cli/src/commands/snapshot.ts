@@ -3,7 +3,7 @@
  * running.
  */
 
-import type { ExaminedSnapshots } from "@holdfast/replica/internal";
+import type { ExaminedSnapshots } from "@holdfast/replica";
 import { readSnapshots } from "../directory/snapshot-files.ts";
 import { membersText } from "../directory/store-report.ts";
 import { EXIT_FAILED, lineOf } from "../program/cli-error.ts";

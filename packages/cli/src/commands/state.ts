@@ -1,6 +1,6 @@
 /** `holdfast state`: prints the application's state, which a member sends as chunks of JSON. */
 
-import { type StateChunk, shown } from "holdfast/internal";
+import { type StateChunk, shown } from "@holdfast/node";
 import { CliError, EXIT_NOT_FOUND, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { harmlessJson, printError, write } from "../program/output.ts";

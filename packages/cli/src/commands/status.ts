@@ -1,7 +1,7 @@
 /** `holdfast status`: shows the leader and the progress of each node. */
 
-import { listed } from "@holdfast/replica/internal";
-import { PRIORITY_DEFAULT, type StatusSummary, type WorkNote } from "holdfast/internal";
+import { PRIORITY_DEFAULT, type StatusSummary, type WorkNote } from "@holdfast/node";
+import { listed } from "@holdfast/replica";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";

@@ -1,8 +1,8 @@
 /** `holdfast wal`: shows and checks the log of a node that isn't running. */
 
+import { openDryDisk, userOf } from "@holdfast/node";
 import type { Entry } from "@holdfast/raft";
-import { surveyLog } from "@holdfast/replica/internal";
-import { openDryDisk, userOf } from "holdfast/internal";
+import { surveyLog } from "@holdfast/replica";
 import { examineSetAside } from "../directory/set-aside.ts";
 import { changing, checkStoreDir, readStoreDir, requireIdle } from "../directory/store-dir.ts";
 import {

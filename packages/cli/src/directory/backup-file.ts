@@ -1,7 +1,7 @@
 /** Opens a backup file, whether `holdfast` or a client of etcd has saved it. */
 
+import { bytesBeforeTrailer, openDryDisk } from "@holdfast/node";
 import type { Disk, DiskFile } from "@holdfast/replica";
-import { bytesBeforeTrailer, openDryDisk } from "holdfast/internal";
 import { CliError } from "../program/cli-error.ts";
 
 /** Enough to know the format. */

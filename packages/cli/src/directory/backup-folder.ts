@@ -2,8 +2,8 @@
 
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { isStore } from "@holdfast/replica/internal";
-import { BackupFolder, candidatesIn, clustersText } from "holdfast/internal";
+import { BackupFolder, candidatesIn, clustersText } from "@holdfast/node";
+import { isStore } from "@holdfast/replica";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import { printError, printLine, showProgress } from "../program/output.ts";
 import { openBackupDisk } from "./backup-file.ts";

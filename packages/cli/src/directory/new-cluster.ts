@@ -1,6 +1,7 @@
 /** Writes the first node of a new cluster, for `snapshot restore` and `recover`. */
 
 import { randomInt } from "node:crypto";
+import { type DirectoryDisk, openDirectoryDisk } from "@holdfast/node";
 import type { NodeId } from "@holdfast/raft";
 import {
   type ClusterState,
@@ -8,8 +9,7 @@ import {
   foundCluster,
   isPlausibleDate,
   lastOf,
-} from "@holdfast/replica/internal";
-import { type DirectoryDisk, openDirectoryDisk } from "holdfast/internal";
+} from "@holdfast/replica";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";

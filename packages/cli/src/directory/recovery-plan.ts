@@ -3,8 +3,9 @@
  * may be missing from it.
  */
 
+import { type Salvaged, type SalvageOptions, salvage } from "@holdfast/node";
 import type { Entry, Index, NodeId } from "@holdfast/raft";
-import { isMajority, votersOf } from "@holdfast/raft/internal";
+import { isMajority, votersOf } from "@holdfast/raft";
 import {
   type ClusterState,
   type LogPoint,
@@ -12,8 +13,7 @@ import {
   newestFirst,
   type ReadableState,
   readableState,
-} from "@holdfast/replica/internal";
-import { type Salvaged, type SalvageOptions, salvage } from "holdfast/internal";
+} from "@holdfast/replica";
 import { CliError } from "../program/cli-error.ts";
 import { printable, table } from "../program/output.ts";
 import { describeSalvage } from "./salvage-report.ts";

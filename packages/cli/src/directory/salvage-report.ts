@@ -1,7 +1,7 @@
 /** What `holdfast recover` says about a state that it has put together from damaged snapshots. */
 
 import { join } from "node:path";
-import type { Loss, Salvaged } from "holdfast/internal";
+import type { Loss, Salvaged } from "@holdfast/node";
 import { printable } from "../program/output.ts";
 import type { Survivor } from "./survivors.ts";
 

@@ -1,14 +1,8 @@
 /** Reads the files that a node has set aside as `*.lost`. They may be the best copy left. */
 
+import { openDryDisk, packPatcher } from "@holdfast/node";
 import type { Disk } from "@holdfast/replica";
-import {
-  type ExaminedStore,
-  examineStore,
-  IDENTITY_NAME,
-  isStore,
-  LOST,
-} from "@holdfast/replica/internal";
-import { openDryDisk, packPatcher } from "holdfast/internal";
+import { type ExaminedStore, examineStore, IDENTITY_NAME, isStore, LOST } from "@holdfast/replica";
 
 /** Whether this is the name of a node's file that was set aside. */
 export function isSetAside(name: string): boolean {

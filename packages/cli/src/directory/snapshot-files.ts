@@ -2,6 +2,7 @@
 
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { openDryDisk, packPatcher } from "@holdfast/node";
 import type { Disk } from "@holdfast/replica";
 import {
   type ClusterState,
@@ -13,8 +14,7 @@ import {
   patchNewest,
   type Stored,
   streamImage,
-} from "@holdfast/replica/internal";
-import { openDryDisk, packPatcher } from "holdfast/internal";
+} from "@holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { showProgress, withProgress } from "../program/output.ts";
 import { openBackupDisk } from "./backup-file.ts";

@@ -5,8 +5,8 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type ExaminedStore, examineStore, isStore } from "@holdfast/replica/internal";
-import { describeDefeat, openDryDisk, packPatcher, userOf } from "holdfast/internal";
+import { describeDefeat, openDryDisk, packPatcher, userOf } from "@holdfast/node";
+import { type ExaminedStore, examineStore, isStore } from "@holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { isSetAside } from "./set-aside.ts";
 

@@ -1,8 +1,6 @@
 /** What `holdfast wal inspect` prints about the directory of a node: one screen. */
 
-import { type Members, NO_NODE } from "@holdfast/raft";
-import { receiversOf, votersOf } from "@holdfast/raft/internal";
-import { StoreGapError } from "@holdfast/replica";
+import { type Members, NO_NODE, receiversOf, votersOf } from "@holdfast/raft";
 import {
   type ExaminedStore,
   foundingMembers,
@@ -10,9 +8,10 @@ import {
   numberOf,
   readableState,
   remainsOf,
+  StoreGapError,
   type SurveyedLog,
   UnconvertedError,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { lineOf } from "../program/cli-error.ts";
 import { bytesText, table } from "../program/output.ts";
 import { setAsideName } from "./set-aside.ts";

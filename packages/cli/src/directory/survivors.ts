@@ -1,15 +1,17 @@
 /** Finds the copies of the log in a directory that is left of a cluster. */
 
-import { type Disk, StoreGapError, WalDamagedError } from "@holdfast/replica";
+import { openDryDisk, packPatcher, type SalvageSource } from "@holdfast/node";
 import {
+  type Disk,
   type ExaminedStore,
   examineStore,
   type Remains,
   remainsOf,
   restoreHeaderBits,
   restoreLogBits,
-} from "@holdfast/replica/internal";
-import { openDryDisk, packPatcher, type SalvageSource } from "holdfast/internal";
+  StoreGapError,
+  WalDamagedError,
+} from "@holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { printLine } from "../program/output.ts";
 import { examineSetAside, openSetAside, setAsideName } from "./set-aside.ts";

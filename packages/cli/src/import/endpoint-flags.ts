@@ -11,7 +11,7 @@ import {
   type TlsFile,
   trustIn,
   unusedListIn,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import { lineOf, UsageError } from "../program/cli-error.ts";
 import { type Flag, missing, required, type Settings } from "../program/flags.ts";
 import { printError } from "../program/output.ts";

@@ -2,14 +2,14 @@
 
 import type { SecureClientSessionOptions } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import {
   GrpcClient,
   GrpcStatusError,
   type Remote,
   SIGN_IN,
   type WithHeader,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 import { CliError } from "../program/cli-error.ts";
 import { oneLine, printError } from "../program/output.ts";
 

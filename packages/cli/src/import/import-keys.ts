@@ -1,6 +1,6 @@
 /** An import: copies the keys and leases of one cluster into another, and follows their changes. */
 
-import { COMPACT, type KeyValue, RANGE, SKIP } from "@holdfast/server/internal";
+import { COMPACT, type KeyValue, RANGE, SKIP } from "@holdfast/server";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { bytesText, printError, printLine, showProgress } from "../program/output.ts";
 import type { Endpoint } from "./endpoint.ts";

@@ -3,13 +3,7 @@
  * when one ends: until then they are renewed here, even while the source can't be reached.
  */
 
-import {
-  KEEP_ALIVE,
-  LEASE_GRANT,
-  LEASE_REVOKE,
-  LEASES,
-  TIME_TO_LIVE,
-} from "@holdfast/server/internal";
+import { KEEP_ALIVE, LEASE_GRANT, LEASE_REVOKE, LEASES, TIME_TO_LIVE } from "@holdfast/server";
 import { CliError } from "../program/cli-error.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { revisionOf } from "./source.ts";

@@ -1,7 +1,7 @@
 /** Reads the source of an import: all keys at one revision, and then their changes. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import {
   type GrpcClient,
   GrpcStatusError,
@@ -10,7 +10,7 @@ import {
   RANGE,
   WATCH,
   type WatchResponse,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 import { CliError } from "../program/cli-error.ts";
 import type { Endpoint } from "./endpoint.ts";
 

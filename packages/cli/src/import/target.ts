@@ -1,7 +1,7 @@
 /** Writes to the target of an import, in order, and each revision in one transaction if it fits. */
 
 import { randomUUID } from "node:crypto";
-import { IMPORT_WRITE, type KeyValue, type Operation, RANGE, TXN } from "@holdfast/server/internal";
+import { IMPORT_WRITE, type KeyValue, type Operation, RANGE, TXN } from "@holdfast/server";
 import { CliError } from "../program/cli-error.ts";
 import { type Endpoint, Refusal } from "./endpoint.ts";
 import { type Change, pagesOf, sizeOf } from "./source.ts";

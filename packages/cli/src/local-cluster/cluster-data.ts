@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DIRECTORY_MODE, FILE_MODE, namingOwner, retryWhileHeld } from "holdfast/internal";
+import { DIRECTORY_MODE, FILE_MODE, namingOwner, retryWhileHeld } from "@holdfast/node";
 import { CliError, lineOf } from "../program/cli-error.ts";
 
 const FILE = "cluster.json";

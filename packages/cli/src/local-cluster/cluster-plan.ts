@@ -1,7 +1,7 @@
 /** The settings of `holdfast cluster`, and the settings of each server that result from them. */
 
 import { join } from "node:path";
-import { type Address, formatAddress } from "holdfast/internal";
+import { type Address, formatAddress } from "@holdfast/node";
 import { UsageError } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { NUMBER_FLAGS } from "../serve/number-flags.ts";

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { pauseInRange } from "@holdfast/replica/internal";
+import { pauseInRange } from "@holdfast/replica";
 import { PauseGuard } from "./pause-guard.ts";
 import { type ChildMessage, parseChildMessage, type SupervisorMessage } from "./supervision.ts";
 

@@ -1,7 +1,7 @@
 /** One server of a local cluster: its process, and what the live page shows and does. */
 
-import type { ClusterControls, ProcessView, ServerAction } from "@holdfast/server/internal";
-import type { Address } from "holdfast/internal";
+import type { Address } from "@holdfast/node";
+import type { ClusterControls, ProcessView, ServerAction } from "@holdfast/server";
 import type { Color } from "../program/output.ts";
 import { ServerProcess, type ServerProcessOptions } from "./server-process.ts";
 

@@ -1,12 +1,7 @@
 /** Runs the servers of a local cluster: restarts them, reports events, and stops them in order. */
 
-import type {
-  ClusterControls,
-  ProcessView,
-  ServerAction,
-  ServerEvent,
-} from "@holdfast/server/internal";
-import { formatAddress } from "holdfast/internal";
+import { formatAddress } from "@holdfast/node";
+import type { ClusterControls, ProcessView, ServerAction, ServerEvent } from "@holdfast/server";
 import type { Color } from "../program/output.ts";
 import { type ServerCommand, SupervisedServer } from "./supervised-server.ts";
 import type { ChildMessage } from "./supervision.ts";

@@ -1,7 +1,7 @@
 /** Reads addresses from the command line, and checks that they are free. */
 
 import { createServer } from "node:net";
-import { type Address, addressIn, itemsIn, parseAddress, type Refuse } from "holdfast/internal";
+import { type Address, addressIn, itemsIn, parseAddress, type Refuse } from "@holdfast/node";
 import { UsageError } from "./cli-error.ts";
 import { required, type Settings } from "./flags.ts";
 

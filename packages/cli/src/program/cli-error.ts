@@ -1,6 +1,6 @@
 /** Errors of the commands: a one-line message for people and an exit code for scripts. */
 
-import { oneLine } from "holdfast/internal";
+import { oneLine } from "@holdfast/node";
 
 /** Exit code if the command failed. */
 export const EXIT_FAILED = 1;

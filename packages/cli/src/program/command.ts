@@ -1,6 +1,6 @@
 /** Defines and runs commands. Other programs of this repository use it, too. */
 
-import { framesOf, shown } from "holdfast/internal";
+import { framesOf, shown } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
 import { describeFlags, type Flag, parseArguments, type Settings, valueIn } from "./flags.ts";
 import { ignoreClosedPipes, printError, printLine } from "./output.ts";

@@ -1,7 +1,7 @@
 /** Parses command lines. Each flag must be known and may appear once. Errors name the flag. */
 
 import { parseArgs } from "node:util";
-import { pathIn, shown, trimmed } from "holdfast/internal";
+import { pathIn, shown, trimmed } from "@holdfast/node";
 import { UsageError } from "./cli-error.ts";
 
 export interface Flag {

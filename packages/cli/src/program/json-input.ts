@@ -1,6 +1,6 @@
 /** Decodes and parses the input of a command or query, and says where it is wrong. */
 
-import { escaped, textIn } from "holdfast/internal";
+import { escaped, textIn } from "@holdfast/node";
 import { UsageError } from "./cli-error.ts";
 
 const RULE = `The input must be JSON, like 7, '"ann"' or '{"id":7}'`;

@@ -1,6 +1,6 @@
 /** Output of the commands: lines, tables, and colors and progress on terminals. */
 
-import { oneLine, UNPRINTABLE } from "holdfast/internal";
+import { oneLine, UNPRINTABLE } from "@holdfast/node";
 
 export { oneLine };
 

@@ -8,7 +8,7 @@
 
 import { fstatSync } from "node:fs";
 import { addAbortSignal } from "node:stream";
-import { textIn } from "holdfast/internal";
+import { textIn } from "@holdfast/node";
 import { printError } from "./output.ts";
 
 /** The program before the pipe may have to start, or to fetch its data. */

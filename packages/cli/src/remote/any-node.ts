@@ -2,8 +2,7 @@
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { callAt } from "holdfast/internal";
-import { CallError, type TlsOptions } from "holdfast/replica";
+import { CallError, callAt, type TlsOptions } from "@holdfast/node";
 import { CliError, failWith } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
 import { addressesOf, clusterTls, isDiscovered, unreached } from "./cluster-flags.ts";

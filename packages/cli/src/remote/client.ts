@@ -1,7 +1,15 @@
 /** Runs a command as a client of the cluster. */
 
-import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknown } from "holdfast";
-import { redirect, troubleReasonsOf } from "holdfast/internal";
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  type Logger,
+  NotDone,
+  redirect,
+  troubleReasonsOf,
+  Unknown,
+} from "@holdfast/node";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
 import { printError } from "../program/output.ts";

@@ -1,5 +1,6 @@
 /** Where the cluster is: the same flags and variable for every command that talks to one. */
 
+import type { TlsOptions } from "@holdfast/node";
 import {
   addressesFromEnv,
   discoverFromEnv,
@@ -7,8 +8,7 @@ import {
   lookUpReplicas,
   parseAddress,
   tlsFor,
-} from "holdfast/internal";
-import type { TlsOptions } from "holdfast/replica";
+} from "@holdfast/node";
 import { addressesIn, refusing } from "../program/addresses.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";

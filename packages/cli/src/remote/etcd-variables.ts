@@ -1,6 +1,6 @@
 /** Finds the cluster of a server whose `ETCD_*` settings are in the environment. */
 
-import { addressOfUrl, itemsIn, trimmed } from "holdfast/internal";
+import { addressOfUrl, itemsIn, trimmed } from "@holdfast/node";
 
 export const ETCD_PEER_VARIABLES = ["ETCD_INITIAL_CLUSTER", "ETCD_LISTEN_PEER_URLS"] as const;
 

@@ -14,7 +14,7 @@ import {
   shown,
   userOf,
   variableIn,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import { oneLine } from "../program/output.ts";
 import { etcdPeers } from "./etcd-variables.ts";
 

@@ -1,7 +1,6 @@
 /** Asks a member about the application's state machine, as an operator. */
 
-import { streamAt } from "holdfast/internal";
-import { CallError } from "holdfast/replica";
+import { CallError, streamAt } from "@holdfast/node";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
 import { askAnyNode } from "./any-node.ts";

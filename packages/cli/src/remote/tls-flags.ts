@@ -1,6 +1,6 @@
 /** The flags for TLS between nodes. */
 
-import type { TlsOptions } from "holdfast/replica";
+import type { TlsOptions } from "@holdfast/node";
 import { type Flag, required, type Settings } from "../program/flags.ts";
 
 export const TLS_FLAGS: readonly Flag[] = [

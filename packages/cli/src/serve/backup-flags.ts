@@ -1,7 +1,7 @@
 /** The flags of `holdfast serve` for backups. They also work among the settings of etcd. */
 
-import type { BackupOptions } from "holdfast";
-import { BACKUP_DEFAULTS, backupFromEnv } from "holdfast/internal";
+import type { BackupOptions } from "@holdfast/node";
+import { BACKUP_DEFAULTS, backupFromEnv } from "@holdfast/node";
 import { lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
 

@@ -1,7 +1,7 @@
 /** The config file of `holdfast serve`: a JSON object with the names of the flags. */
 
 import { readFileSync } from "node:fs";
-import { escaped, shown, textIn } from "holdfast/internal";
+import { escaped, shown, textIn } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import { type Flag, type Settings, valueIn } from "../program/flags.ts";
 

@@ -5,8 +5,8 @@
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import { isImage } from "@holdfast/replica/internal";
-import { identityIn } from "holdfast/internal";
+import { identityIn } from "@holdfast/node";
+import { isImage } from "@holdfast/replica";
 
 const COPY = "member/snap/db";
 const START_BYTES = 16;

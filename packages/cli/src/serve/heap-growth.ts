@@ -1,7 +1,7 @@
 /** Makes full garbage collections rarer in a server whose heap holds no data. */
 
 import { setFlagsFromString } from "node:v8";
-import { usableBytes } from "holdfast/internal";
+import { usableBytes } from "@holdfast/node";
 
 /** With less memory, the extra garbage would take too much of it. */
 const MEMORY_BYTES_MIN = 2e9;

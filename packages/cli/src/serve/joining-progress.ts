@@ -1,6 +1,6 @@
 /** Shows on a terminal how far a server is that joins its cluster, or catches up with it. */
 
-import type { NodeStatus } from "holdfast";
+import type { NodeStatus } from "@holdfast/node";
 import { showProgress } from "../program/output.ts";
 
 const EVERY_MS = 500;

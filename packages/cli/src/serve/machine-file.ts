@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import type { Machine } from "holdfast";
-import { framesOf, shown } from "holdfast/internal";
+import type { Machine } from "@holdfast/node";
+import { framesOf, shown } from "@holdfast/node";
 import { CliError, lineOf } from "../program/cli-error.ts";
 
 type AnyMachine = Machine<object, object, object>;

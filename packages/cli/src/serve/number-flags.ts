@@ -1,7 +1,7 @@
 /** The flags of `holdfast serve` that set numbers, as the table of options declares them. */
 
+import { type NumberFlag, OPTIONS } from "@holdfast/node";
 import type { ServerOptions } from "@holdfast/server";
-import { type NumberFlag, OPTIONS } from "holdfast/internal";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 
 interface Row extends NumberFlag {

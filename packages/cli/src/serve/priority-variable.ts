@@ -1,6 +1,6 @@
 /** `HOLDFAST_PRIORITY`, for a server without `--priority`. */
 
-import { priorityFromEnv } from "holdfast/internal";
+import { priorityFromEnv } from "@holdfast/node";
 import { lineOf, UsageError } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
 

@@ -3,7 +3,6 @@
  * depend on each other.
  */
 
-import type { openServer, ServerOptions } from "@holdfast/server";
 import {
   formatAddress,
   itemsIn,
@@ -15,7 +14,8 @@ import {
   replicaNumberIn,
   shown,
   variableIn,
-} from "holdfast/internal";
+} from "@holdfast/node";
+import type { openServer, ServerOptions } from "@holdfast/server";
 import { address, refusing } from "../program/addresses.ts";
 import { UsageError } from "../program/cli-error.ts";
 import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";

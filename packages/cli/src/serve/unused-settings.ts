@@ -13,7 +13,7 @@ import {
   trimmed,
   VARIABLE_NAMES,
   variableIn,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import type { Settings } from "../program/flags.ts";
 import { fromVariable } from "../remote/cluster-flags.ts";
 import { dataDirIn } from "./etcd/etcd-options.ts";

@@ -1,6 +1,6 @@
 /** The error of a request to one member on its port for peers. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 
 /**
  * A request to another member has failed.

@@ -3,9 +3,9 @@
  * to, and again to the next one if the connection breaks.
  */
 
-import { LARGE_BYTES } from "@holdfast/raft/internal";
+import { LARGE_BYTES } from "@holdfast/raft";
 import type { Clock, Signal } from "@holdfast/replica";
-import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica/internal";
+import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica";
 import { Refused } from "../errors.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED, SUPERSEDED } from "../waiting/retry.ts";

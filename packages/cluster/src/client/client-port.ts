@@ -7,8 +7,8 @@ import {
   RANGE_REQUEST,
   WATCH_REQUEST,
   withoutExtras,
-} from "@holdfast/kv/internal";
-import { EMPTY } from "@holdfast/raft/internal";
+} from "@holdfast/kv";
+import { EMPTY } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";

@@ -3,8 +3,8 @@
  * to be sent, and to however many members (thesis §6.3, sessions-12).
  */
 
-import { sometimes } from "@holdfast/raft/internal";
-import { messageOf } from "@holdfast/replica/internal";
+import { sometimes } from "@holdfast/raft";
+import { messageOf } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { WindowSlot } from "../waiting/call-window.ts";
 import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { Clock, Timer } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import { NEXT_MS } from "./address-book.ts";
 
 const PAUSE_MS = 1000;

@@ -6,7 +6,7 @@
  */
 
 import type { Timer } from "@holdfast/replica";
-import { backoffMs } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica";
 import { AddressBook, NEXT_MS } from "./address-book.ts";
 import { type Attempt, attemptAt, isBetter, isUrgent, type Purpose } from "./attempt.ts";
 import { FailureDetector } from "./failure-detector.ts";

@@ -7,7 +7,7 @@
  */
 
 import type { Clock } from "@holdfast/replica";
-import { SlotMap } from "@holdfast/replica/internal";
+import { SlotMap } from "@holdfast/replica";
 import type { Waiting } from "./waiting-call.ts";
 
 /**

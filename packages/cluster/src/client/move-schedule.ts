@@ -1,7 +1,7 @@
 /** When a client tries to go from a follower to the leader: client-protocol.md, "Which member". */
 
 import type { Clock } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { Leader } from "./packets.ts";
 
 /**

@@ -8,7 +8,7 @@
  */
 
 import type { Clock } from "@holdfast/replica";
-import { Alarm } from "@holdfast/replica/internal";
+import { Alarm } from "@holdfast/replica";
 import type { Packet } from "./packets.ts";
 
 /** If it takes this much longer than two of the old member's usual answers, the client stays. */

@@ -5,7 +5,7 @@
  */
 
 import type { Clock } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { Attempt } from "./attempt.ts";
 import { CALLS_MIN } from "./move-schedule.ts";
 

@@ -7,7 +7,7 @@
  *   turns out to be older than the start, the keys are read again.
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import type { Clock, Signal } from "@holdfast/replica";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline, gaveUp } from "../waiting/deadline.ts";

@@ -1,7 +1,7 @@
 /** The handle on a cluster, over the port of a member or a client. */
 
 import { ConfigError } from "@holdfast/raft";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { FailedCalls } from "../failed-calls.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Compare, KeyRange, Operation } from "@holdfast/kv";
-import { compareBytes, keyAfter } from "@holdfast/kv/internal";
+import { compareBytes, keyAfter } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
 import { checkTtl } from "../keyspace/call-options.ts";
 import { NO_KEY } from "../keyspace/hidden-keys.ts";

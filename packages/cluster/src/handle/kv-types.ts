@@ -1,7 +1,7 @@
 /** What the calls of `kv` take and give. */
 
 import type { KeyValue } from "@holdfast/kv";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { textOf } from "../keyspace/keys.ts";
 import type { Lease } from "../recipes/lease.ts";

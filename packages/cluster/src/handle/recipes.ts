@@ -1,6 +1,6 @@
 /** Coordination between processes: locks, leaders, jobs, schedules and shared maps. */
 
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { readHolder } from "../keyspace/queue.ts";

@@ -1,7 +1,7 @@
 /** `cluster.schedules`: what programs and `holdfast jobs` do with the records of schedules. */
 
 import type { KeyValue } from "@holdfast/kv";
-import { keyAfter } from "@holdfast/kv/internal";
+import { keyAfter } from "@holdfast/kv";
 import { checkCallOptions } from "../keyspace/call-options.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
 import { knownArguments } from "../known-options.ts";

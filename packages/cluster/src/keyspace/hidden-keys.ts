@@ -4,8 +4,8 @@
  */
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
-import { isSingleKey } from "@holdfast/kv/internal";
-import { concatBytes, startsWith } from "@holdfast/replica/internal";
+import { isSingleKey } from "@holdfast/kv";
+import { concatBytes, startsWith } from "@holdfast/replica";
 import { bytesOf, queueKey, queueOf, textOf } from "./keys.ts";
 
 /** The leases of marks are the highest 2^36 ids. A random id is among them once in 2^27. */

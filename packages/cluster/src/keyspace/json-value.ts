@@ -1,6 +1,6 @@
 /** Values of shared maps, as JSON, so that people and other languages can read and set them. */
 
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { Refused } from "../errors.ts";
 import { bytesOf, textOf } from "./keys.ts";
 

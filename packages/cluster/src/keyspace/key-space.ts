@@ -11,8 +11,8 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@holdfast/kv";
-import { compareBytes, isSingleKey, keyText, mayBeMark } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
+import { compareBytes, isSingleKey, keyText, mayBeMark } from "@holdfast/kv";
+import { assert } from "@holdfast/raft";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";

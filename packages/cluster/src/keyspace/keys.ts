@@ -1,7 +1,7 @@
 /** The keys of recipes, in the layout of etcd's own clients, and text as bytes. */
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
-import { decodeUtf8, encodeUtf8 } from "@holdfast/kv/internal";
+import { decodeUtf8, encodeUtf8 } from "@holdfast/kv";
 import { pooledBytes } from "../values/pooled-bytes.ts";
 import { latin1Text } from "../values/value-bytes.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { KeyRange, KeyValue, Store } from "@holdfast/kv";
-import { isBlank, keyAfter, OWNER } from "@holdfast/kv/internal";
+import { isBlank, keyAfter, OWNER } from "@holdfast/kv";
 import type { Turns } from "../waiting/turns.ts";
 import { isHidden, isOfJob, isOldMark } from "./hidden-keys.ts";
 import { bytesOf, keysBelow, textOf } from "./keys.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { KeyValue, RangeRequest } from "@holdfast/kv";
-import { keyAfter } from "@holdfast/kv/internal";
+import { keyAfter } from "@holdfast/kv";
 import { Refused } from "../errors.ts";
 import { bytesOf, keysBelow, queueOf, textOf } from "./keys.ts";
 import { isTooLarge, pageOf, type Read } from "./read-keys.ts";

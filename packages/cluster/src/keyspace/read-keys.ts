@@ -1,7 +1,7 @@
 /** Reads any number of keys, in pages that fit into messages. */
 
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
-import { compareBytes, isWithoutEnd, keyAfter, memoryOfPairs } from "@holdfast/kv/internal";
+import { compareBytes, isWithoutEnd, keyAfter, memoryOfPairs } from "@holdfast/kv";
 import { NotDone, Refused } from "../errors.ts";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";

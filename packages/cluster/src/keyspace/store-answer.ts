@@ -7,7 +7,7 @@ import {
   type StoreErrorCode,
   storeErrorText,
 } from "@holdfast/kv";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { NotDone, Refused, Unknown } from "../errors.ts";
 
 type AnswerOf<K extends Command["kind"]> = Extract<CommandResponse, { readonly kind: K }>;

@@ -4,7 +4,7 @@
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { isSingleKey, keyAfter } from "@holdfast/kv/internal";
+import { isSingleKey, keyAfter } from "@holdfast/kv";
 import { isMarkCopy, NO_KEY } from "./hidden-keys.ts";
 
 /** What a read has found in a range that a transaction touches. */

@@ -6,7 +6,7 @@
  * A writer can't know which release will take its write, so it always brings one of these along.
  */
 
-import { TTL_MAX_S } from "@holdfast/kv/internal";
+import { TTL_MAX_S } from "@holdfast/kv";
 import type { Platform } from "../platform.ts";
 import { JUMP_MS, SPEED_RATIO } from "../recipes/lease.ts";
 import { MARK_LEASE_MIN } from "./hidden-keys.ts";

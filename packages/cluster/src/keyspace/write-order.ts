@@ -16,9 +16,9 @@
  */
 
 import type { KeyRange } from "@holdfast/kv";
-import { keyText } from "@holdfast/kv/internal";
+import { keyText } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
-import { Chain, Link } from "@holdfast/replica/internal";
+import { Chain, Link } from "@holdfast/replica";
 import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";

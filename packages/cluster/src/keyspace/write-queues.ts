@@ -1,7 +1,7 @@
 /** For each key and each range, the writes that later writes of those keys must wait for. */
 
 import type { KeyRange } from "@holdfast/kv";
-import { compareBytes, isSingleKey, isWithoutEnd, keyText } from "@holdfast/kv/internal";
+import { compareBytes, isSingleKey, isWithoutEnd, keyText } from "@holdfast/kv";
 import type { Found } from "./survey.ts";
 
 interface Queued {

@@ -3,8 +3,8 @@
  * ledger: the version and the commands that all members have agreed on, and the timers.
  */
 
+import type { EvolvingMachine } from "@holdfast/replica";
 import { MachineVersionError, type Moment, type ResultCodec } from "@holdfast/replica";
-import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { isRefused, NotDone, Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Holder } from "../port.ts";

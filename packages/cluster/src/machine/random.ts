@@ -1,6 +1,6 @@
 /** The random numbers of a command: the same on every member, and in every later release. */
 
-import { nextWord, seedWord } from "@holdfast/raft/internal";
+import { nextWord, seedWord } from "@holdfast/raft";
 
 /** Returns the next 32 bits. */
 export type Words = () => number;

@@ -1,8 +1,7 @@
 /** A declared machine in the form that `simulate` of `@holdfast/sim` tests. */
 
-import { EMPTY } from "@holdfast/raft/internal";
-import { type Machine as BytesMachine, combineMachines } from "@holdfast/replica";
-import { crc32 } from "@holdfast/replica/internal";
+import { EMPTY } from "@holdfast/raft";
+import { type Machine as BytesMachine, combineMachines, crc32 } from "@holdfast/replica";
 import { isRefused } from "../errors.ts";
 import { decodeValue, encodeValue } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { concatBytes, startsWith } from "@holdfast/replica/internal";
+import { concatBytes, startsWith } from "@holdfast/replica";
 import { isHidden, isOldMark } from "../keyspace/hidden-keys.ts";
 import { bytesOf, keysBelow, textOf } from "../keyspace/keys.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Compare, KeyValue, Operation } from "@holdfast/kv";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { keysBelow, queueOf, textOf } from "../keyspace/keys.ts";

@@ -1,7 +1,7 @@
 /** `once`: a task under a lock, and the mark which says that it is done. */
 
 import type { Signal } from "@holdfast/replica";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone, Refused } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { shown } from "../known-options.ts";

@@ -1,7 +1,7 @@
 /** `lead` with a task: runs it in each term, and outlives the end of a term. */
 
 import type { Signal } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import { pause } from "../waiting/signals.ts";

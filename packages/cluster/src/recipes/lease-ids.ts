@@ -4,7 +4,7 @@
  */
 
 import type { Store } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv/internal";
+import { OWNER } from "@holdfast/kv";
 import { isTermLease, leaseIdFor, queueOf } from "../keyspace/keys.ts";
 import { holderIn } from "../keyspace/queue.ts";
 

@@ -1,7 +1,7 @@
 /** Keeps all leases of a process alive with one timer, and one command for many (locks-9). */
 
 import type { CommandResponse } from "@holdfast/kv";
-import { type PartialRenewal, RENEWED_MAX } from "@holdfast/kv/internal";
+import { type PartialRenewal, RENEWED_MAX } from "@holdfast/kv";
 import type { Signal, Timer } from "@holdfast/replica";
 import { answerOf } from "../keyspace/store-answer.ts";
 import type { Platform } from "../platform.ts";

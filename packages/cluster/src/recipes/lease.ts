@@ -4,7 +4,7 @@
  */
 
 import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { LeaseSignal } from "../abort-signal.ts";
 import { NotDone, Unknown } from "../errors.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { KeyValue, Store } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv/internal";
+import { OWNER } from "@holdfast/kv";
 import { isOfRecipe, MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
 import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
 import { Meter, type Steps, sortInSteps } from "../waiting/steps.ts";

@@ -1,7 +1,7 @@
 /** The leases of one handle, each from its request until the store confirms its end (locks-5). */
 
 import type { Compare, RangeRequest } from "@holdfast/kv";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { readQueue } from "../keyspace/queue.ts";

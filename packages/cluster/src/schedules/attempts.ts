@@ -1,6 +1,6 @@
 /** How the record of a schedule changes when an attempt begins or ends. */
 
-import { pauseInRange } from "@holdfast/replica/internal";
+import { pauseInRange } from "@holdfast/replica";
 import type { TextLimit } from "../recipes/excerpt.ts";
 import { lastRunIn, type PastRun, pastRunOf, runWrite, stretchWrite } from "./history.ts";
 import type { Run, RunStop, ScheduleRecord } from "./record.ts";

@@ -3,7 +3,7 @@
  * because a process of an older version wouldn't keep a count in the record right (schedules-12).
  */
 
-import { keyAfter } from "@holdfast/kv/internal";
+import { keyAfter } from "@holdfast/kv";
 import { Refused } from "../errors.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
 import { shown } from "../known-options.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { KeyValue, Operation } from "@holdfast/kv";
-import { compareBytes } from "@holdfast/kv/internal";
+import { compareBytes } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";

@@ -1,9 +1,9 @@
 /** The one way in which the record of a schedule is written: a compare-and-swap. */
 
 import type { CommandResponse, Compare, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { TTL_MAX_S } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
-import { startsWith } from "@holdfast/replica/internal";
+import { TTL_MAX_S } from "@holdfast/kv";
+import { assert } from "@holdfast/raft";
+import { startsWith } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
 import { bytesOf } from "../keyspace/keys.ts";

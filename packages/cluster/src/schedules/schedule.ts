@@ -10,9 +10,9 @@
  * `share`, the one that runs the member first offers each run to the others (`delegation.ts`).
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
-import { backoffMs } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica";
 import type { RunOffer } from "../coworkers/run-offers.ts";
 import { readQueue } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";

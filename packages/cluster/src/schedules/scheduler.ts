@@ -3,9 +3,9 @@
  * so an idle schedule costs only its memory and a timer for its next due time.
  */
 
-import { seedWord } from "@holdfast/raft/internal";
+import { seedWord } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { RunOffer } from "../coworkers/run-offers.ts";
 import type { Platform } from "../platform.ts";
 import { checkName, checkTask } from "../recipes/lease-options.ts";

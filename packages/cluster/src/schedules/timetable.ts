@@ -1,7 +1,7 @@
 /** The due times of a schedule, in ms since 1970. */
 
 import { ConfigError } from "@holdfast/raft";
-import { crc32 } from "@holdfast/replica/internal";
+import { crc32 } from "@holdfast/replica";
 import { TTL_MAX_MS } from "../keyspace/call-options.ts";
 import { bytesOf } from "../keyspace/keys.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";

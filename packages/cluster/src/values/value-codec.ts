@@ -3,7 +3,7 @@
  * without loss. Format: docs/reference/value-format.md.
  */
 
-import { concatBytes } from "@holdfast/replica/internal";
+import { concatBytes } from "@holdfast/replica";
 import { readSmallValue } from "./small-value.ts";
 import { type Purpose, ValueBytesError } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";

@@ -1,6 +1,6 @@
 /** Errors of the value codec: unsupported values and invalid bytes. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import { ARRAY, classOf, MAP, SET, tagOf } from "./value-format.ts";
 
 /** Wording of error messages, which depends on what a value is encoded for. */

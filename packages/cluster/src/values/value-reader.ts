@@ -1,6 +1,6 @@
 /** Decodes values. Format: docs/reference/value-format.md. */
 
-import { concatBytes } from "@holdfast/replica/internal";
+import { concatBytes } from "@holdfast/replica";
 import { latin1Name, latin1Text, wideText } from "./value-bytes.ts";
 import { ValueBytesError } from "./value-errors.ts";
 import * as format from "./value-format.ts";

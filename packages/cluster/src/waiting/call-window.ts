@@ -6,9 +6,9 @@
  * left at its turn fails without being sent (overload-1, overload-2).
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { Alarm, Chain, Link, withoutStack } from "@holdfast/replica/internal";
+import { Alarm, Chain, Link, withoutStack } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { Deadline } from "./deadline.ts";
 import { OVERLOADED } from "./retry.ts";

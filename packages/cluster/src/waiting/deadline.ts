@@ -1,7 +1,7 @@
 /** The signal and the time limit of a call, and what is left of that limit. */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 
 export interface CallOptions {

@@ -1,7 +1,7 @@
 /** Which failures are worth another attempt, by the `reason` of `NotDone`. */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { backoffMs } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { type CallOptions, noTimeout } from "./deadline.ts";
 import { pause } from "./signals.ts";

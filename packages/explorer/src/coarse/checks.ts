@@ -3,8 +3,16 @@
  * members, hand-overs, reads and snapshots can break (thesis §3.10, §4, §6.4).
  */
 
-import { type Input, InvariantError, type Members, type Message, type Raft } from "@holdfast/raft";
-import { isVoter, membersText, type Voters } from "@holdfast/raft/internal";
+import {
+  type Input,
+  InvariantError,
+  isVoter,
+  type Members,
+  type Message,
+  membersText,
+  type Raft,
+  type Voters,
+} from "@holdfast/raft";
 import { recover } from "../disk.ts";
 import * as invariants from "../invariants.ts";
 import type { Committed, Past } from "../world.ts";

@@ -3,9 +3,16 @@
  * clock moves only when a timer of this server fires, so the search decides who times out.
  */
 
-import type { Effects, Input, Members, Message, NodeId, SnapshotMeta } from "@holdfast/raft";
+import type {
+  ChunkRequest,
+  Effects,
+  Input,
+  Members,
+  Message,
+  NodeId,
+  SnapshotMeta,
+} from "@holdfast/raft";
 import { deadlineOf, makeConfig, NO_NODE, step } from "@holdfast/raft";
-import type { ChunkRequest } from "@holdfast/raft/internal";
 import { cloneRaft } from "../clone.ts";
 import { EMPTY_DISK, store } from "../disk.ts";
 import { COMMAND } from "../scope.ts";

@@ -3,8 +3,7 @@
  * messages run until all is quiet. So one move can be a whole election or change of members.
  */
 
-import { type Input, NO_NODE, type NodeId } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { type Input, membersOf, NO_NODE, type NodeId } from "@holdfast/raft";
 import { COMMAND } from "../scope.ts";
 import type { History, Mailbox } from "./checks.ts";
 import { Host, type Stimulus } from "./host.ts";

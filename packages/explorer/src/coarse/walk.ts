@@ -1,7 +1,6 @@
 /** A random history of coarse moves, after which the cluster must recover. */
 
-import { deadlineOf } from "@holdfast/raft";
-import { nextWord, receiversOf, seedWord } from "@holdfast/raft/internal";
+import { deadlineOf, nextWord, receiversOf, seedWord } from "@holdfast/raft";
 import { fail } from "./checks.ts";
 import type { Host } from "./host.ts";
 import { type Cluster, type Move, movesOf, newCluster, PROPOSAL } from "./moves.ts";

@@ -5,17 +5,18 @@
  * every member must have the version, and be connected: an absent one may have been rolled back.
  */
 
-import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationMachine,
+  NotDone,
   OLD_MEMBERS,
+  Refused,
   type Release,
   type Releases,
   undoAdvice,
   upgradeFailed,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import type { NodeId } from "@holdfast/raft";
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 
 /** The versions of the application's machine, as one member knows them. */
 export interface Versions {

@@ -7,10 +7,10 @@
  * member has been upgraded, a3 and all later calls wait until a1 has gone on or given up.
  */
 
-import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
+import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { Chain, Link } from "@holdfast/replica/internal";
+import { Chain, Link } from "@holdfast/replica";
 
 const LEAVES_PER_TURN = 1000;
 

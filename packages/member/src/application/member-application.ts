@@ -1,6 +1,5 @@
 /** Commands and queries of the declared machine, on a member. */
 
-import { NotDone, Refused } from "@holdfast/cluster";
 import {
   type ApplicationPort,
   type Caller,
@@ -15,16 +14,18 @@ import {
   inputIn,
   isRefused,
   type JoinedSignal,
+  NotDone,
   noTimeout,
   OLD_MEMBERS,
   type PortCallOptions,
+  Refused,
   readFrom,
   settles,
   shown,
   upgradeFailed,
   type Valid,
   validated,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import type { Signal } from "@holdfast/replica";
 import { guard } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";

@@ -1,16 +1,17 @@
 /** Writes, verifies and removes the files of a member in the directory for backups (recovery-7). */
 
-import { assert } from "@holdfast/raft/internal";
-import { DiskError, type Signal } from "@holdfast/replica";
+import { assert } from "@holdfast/raft";
 import {
+  DiskError,
   GradualSync,
   type ImageHeader,
   isContentError,
   isFull,
   messageOf,
   readImageHeader,
+  type Signal,
   verifyImage,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { partsOfName } from "./backup-names.ts";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";
 import type { Catalog, Listed } from "./catalog.ts";

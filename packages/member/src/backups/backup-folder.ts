@@ -1,13 +1,13 @@
 /** Finds out what a folder of backups holds, for a restore. It only reads. */
 
-import { DiskError } from "@holdfast/replica";
 import {
+  DiskError,
   type ImageHeader,
   isSnapshotDamage,
   readImageHeader,
   readPayload,
   verifyImage,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { Holding, Verified } from "./backup-choice.ts";
 import { laterOf, partsOfName } from "./backup-names.ts";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";

@@ -3,7 +3,7 @@
  * it has only the backups of one cluster, no comparison shows that they are a stranger's.
  */
 
-import { type ImageHeader, isSameAddress } from "@holdfast/replica/internal";
+import { type ImageHeader, isSameAddress } from "@holdfast/replica";
 import { addressFlaw, isHidden } from "../basics/address.ts";
 import { partsOfName } from "./backup-names.ts";
 

@@ -5,7 +5,7 @@
 
 import type { Members, NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { backoffMs, numberOf, numbersOf } from "@holdfast/replica/internal";
+import { backoffMs, numberOf, numbersOf } from "@holdfast/replica";
 
 /** The place of a member among all, from 0. */
 export interface Turn {

@@ -1,8 +1,15 @@
 /** The backups that a member writes by itself (recovery-7, recovery-8). */
 
-import { JoinedSignal, settles } from "@holdfast/cluster/internal";
-import { DiskError, type DiskErrorCode, type Replica } from "@holdfast/replica";
-import { type HeldSnapshot, isFull, messageOf, numberOf } from "@holdfast/replica/internal";
+import { JoinedSignal, settles } from "@holdfast/cluster";
+import {
+  DiskError,
+  type DiskErrorCode,
+  type HeldSnapshot,
+  isFull,
+  messageOf,
+  numberOf,
+  type Replica,
+} from "@holdfast/replica";
 import type { Budget } from "../basics/budget.ts";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";

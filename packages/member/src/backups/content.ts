@@ -3,10 +3,9 @@
  * sessions, terms, log time, the deadlines of leases, and compactions.
  */
 
-import { decodeChunks } from "@holdfast/cluster";
-import { Hash, type Scheduled, Timers } from "@holdfast/cluster/internal";
-import { EMPTY_FRAME, encodeFrame, framesOf } from "@holdfast/kv/internal";
-import { crc32, readPart, statesIn } from "@holdfast/replica/internal";
+import { decodeChunks, Hash, type Scheduled, Timers } from "@holdfast/cluster";
+import { EMPTY_FRAME, encodeFrame, framesOf } from "@holdfast/kv";
+import { crc32, readPart, statesIn } from "@holdfast/replica";
 
 export interface Content {
   /** Checksums of the machine's state and timers, and of the store's revision, auth and alarms. */

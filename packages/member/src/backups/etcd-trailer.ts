@@ -3,7 +3,7 @@
  * bytes, and a SHA-256. A restore ignores the trailer, because the image has checksums of its own.
  */
 
-import { imageBytesIn } from "@holdfast/replica/internal";
+import { imageBytesIn } from "@holdfast/replica";
 import type { TargetFile } from "./backup-options.ts";
 
 const BLOCK_BYTES = 512;

@@ -3,7 +3,7 @@
  * Layout: docs/internals/member-calls.md.
  */
 
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 import { candidatesIn, clustersText, type Holding, type Verified } from "./backup-choice.ts";
 
 /** The answer to the call `backups`. A member without a folder for backups answers `null`. */

@@ -5,21 +5,23 @@
  * it, so that programs without backups, such as the playground, don't carry its code.
  */
 
-import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
-import { type Clock, DiskError, type Replica } from "@holdfast/replica";
+import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import {
   Backoff,
+  type Clock,
+  DiskError,
   type Finder,
   isError,
   isNumber,
   isPlausibleDate,
   listed,
   messageOf,
+  type Replica,
   type Restoring,
   type RestoringNode,
   restoreInPlace,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";

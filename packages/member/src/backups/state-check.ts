@@ -5,7 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import { PARTS } from "../consistency/ledger-entries.ts";
 import type { MemberMachine } from "../state/member-machine.ts";

@@ -1,6 +1,6 @@
 /** The addresses of members as text: `host:port`, `[::1]:7001`. */
 
-import { isNodeText, shareClasses } from "@holdfast/raft/internal";
+import { isNodeText, shareClasses } from "@holdfast/raft";
 
 export interface Address {
   readonly host: string;

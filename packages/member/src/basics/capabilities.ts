@@ -5,10 +5,9 @@
  * docs/reference/wire-format.md.
  */
 
-import { decodeRelease, encodeRelease } from "@holdfast/cluster/internal";
-import { ConfigError } from "@holdfast/raft";
-import { isCount } from "@holdfast/raft/internal";
-import { RELEASE_BYTES_MAX } from "@holdfast/replica/internal";
+import { decodeRelease, encodeRelease } from "@holdfast/cluster";
+import { ConfigError, isCount } from "@holdfast/raft";
+import { RELEASE_BYTES_MAX } from "@holdfast/replica";
 import { isPriority, PRIORITY_DEFAULT } from "./settings.ts";
 import { type ChainedRelease, decodeChain, encodeChain } from "./version-chain.ts";
 

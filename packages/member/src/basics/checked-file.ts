@@ -1,8 +1,8 @@
 /** A file in the member's directory that holds one list of values, with a checksum before it. */
 
-import { decodeValue, encodeValue, type Purpose } from "@holdfast/cluster/internal";
+import { decodeValue, encodeValue, type Purpose } from "@holdfast/cluster";
 import type { Disk } from "@holdfast/replica";
-import { ByteWriter, crc32, u32At } from "@holdfast/replica/internal";
+import { ByteWriter, crc32, u32At } from "@holdfast/replica";
 
 const CRC_BYTES = 4;
 const LIST: Purpose = { root: "file", refusal: "", remedy: "", takesBuffers: true };

@@ -1,6 +1,6 @@
 /** What each way in tells the member about a call: who makes it, and how long it may take. */
 
-import { type CallOptions, Deadline } from "@holdfast/cluster/internal";
+import { type CallOptions, Deadline } from "@holdfast/cluster";
 import type { Caller } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 

@@ -1,6 +1,5 @@
 /** Brings commands into the log, and turns the ways in which that ends into those for callers. */
 
-import { NotDone } from "@holdfast/cluster";
 import {
   type CallOptions,
   callError,
@@ -8,10 +7,17 @@ import {
   gaveUp,
   isBusy,
   JoinedSignal,
+  NotDone,
   noTimeout,
-} from "@holdfast/cluster/internal";
-import { type Clock, type Moment, NotCommittedError, type Signal } from "@holdfast/replica";
-import { backoffMs, TIMEOUT_MS } from "@holdfast/replica/internal";
+} from "@holdfast/cluster";
+import {
+  backoffMs,
+  type Clock,
+  type Moment,
+  NotCommittedError,
+  type Signal,
+  TIMEOUT_MS,
+} from "@holdfast/replica";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";
 import { Barrier, DIFFERS } from "../consistency/quarantine.ts";

@@ -1,11 +1,10 @@
 /** Proposes the commands of a member's callers no faster than they are applied (overload-1). */
 
-import { NotDone } from "@holdfast/cluster";
-import { type CallOptions, CallWindow } from "@holdfast/cluster/internal";
+import { type CallOptions, CallWindow, NotDone } from "@holdfast/cluster";
 import type { Command } from "@holdfast/kv";
-import { decodeKind } from "@holdfast/kv/internal";
+import { decodeKind } from "@holdfast/kv";
 import { NO_NODE } from "@holdfast/raft";
-import { splitCommand } from "@holdfast/replica/internal";
+import { splitCommand } from "@holdfast/replica";
 import { unmarked } from "../state/format-mark.ts";
 import type { MemberCalls } from "./member-calls.ts";
 

@@ -8,10 +8,10 @@
  * docs/reference/disk-format.md.
  */
 
-import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster/internal";
+import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica/internal";
+import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica";
 import type { Place } from "./difference.ts";
 import { hashOutcome } from "./result-hashes.ts";
 import { readSpans, SampledSpans, type Span } from "./sampled-spans.ts";

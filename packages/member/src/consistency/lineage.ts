@@ -6,8 +6,7 @@
  * docs/internals/consistency.md has the table of transitions.
  */
 
-import { NO_NODE, type NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert, NO_NODE, type NodeId } from "@holdfast/raft";
 import { type Basis, PARTS, type Part } from "./ledger-entries.ts";
 
 /** The member that took a snapshot, and the parts in it that this member had computed itself. */

@@ -7,7 +7,7 @@
  * format in `sampled-spans.ts`.
  */
 
-import { valueFormat as format, Hash } from "@holdfast/cluster/internal";
+import { valueFormat as format, Hash } from "@holdfast/cluster";
 
 export type Key = string | number;
 type Values = readonly unknown[];

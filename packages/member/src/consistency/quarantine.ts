@@ -1,7 +1,6 @@
 /** Keeps callers away from a state that this member knows to be wrong (application-15). */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
-import { firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
+import { firesWithin, JoinedSignal, NotDone, Unknown } from "@holdfast/cluster";
 import type { Clock, Signal } from "@holdfast/replica";
 import type { Part } from "./ledger-entries.ts";
 

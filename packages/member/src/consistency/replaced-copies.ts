@@ -3,10 +3,10 @@
  * one (application-16).
  */
 
-import type { Observe } from "@holdfast/cluster/internal";
-import { textOf } from "@holdfast/cluster/internal";
+import type { Observe } from "@holdfast/cluster";
+import { textOf } from "@holdfast/cluster";
 import type { Index } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { type CopyFiles, indexIn } from "./copy-files.ts";
 import type { Part } from "./ledger-entries.ts";

@@ -7,9 +7,9 @@
  * stored. A replay compares the spans that it has run from their first entry to their last.
  */
 
-import type { ApplicationMachine } from "@holdfast/cluster/internal";
+import type { ApplicationMachine } from "@holdfast/cluster";
 import type { Index } from "@holdfast/raft";
-import { type ByteReader, type ByteWriter, crc32 } from "@holdfast/replica/internal";
+import { type ByteReader, type ByteWriter, crc32 } from "@holdfast/replica";
 import { type Key, keysIn, NamedItems } from "./named-items.ts";
 
 export interface Span {

@@ -1,8 +1,8 @@
 /** The machines of a member, and second ones beside them in which a copy is prepared. */
 
-import { ApplicationMachine } from "@holdfast/cluster/internal";
+import { ApplicationMachine } from "@holdfast/cluster";
 import { StoreMachine } from "@holdfast/kv";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import { type Clock, combineMachines, type Machine } from "@holdfast/replica";
 import type { Part } from "./ledger-entries.ts";
 

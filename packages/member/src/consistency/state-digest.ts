@@ -3,8 +3,15 @@
  * the same state gives the same slice, also after a restore from a snapshot.
  */
 
-import { encodeChunks, ValueError } from "@holdfast/cluster";
-import { valueFormat as format, Hash, noteNames, pathOf, STATE } from "@holdfast/cluster/internal";
+import {
+  encodeChunks,
+  valueFormat as format,
+  Hash,
+  noteNames,
+  pathOf,
+  STATE,
+  ValueError,
+} from "@holdfast/cluster";
 
 /** A place in the state: for each object on the way to it, the number of values before. */
 export type Cursor = readonly number[];

@@ -4,11 +4,11 @@
  * docs/reference/disk-format.md.
  */
 
-import { type ApplicationMachine, Hash, STATE } from "@holdfast/cluster/internal";
+import { type ApplicationMachine, Hash, STATE } from "@holdfast/cluster";
 import type { Index } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
+import type { MachineStart } from "@holdfast/replica";
 import { combineMachines, DiskError } from "@holdfast/replica";
-import type { MachineStart } from "@holdfast/replica/internal";
 import { readChecked, writeChecked } from "../basics/checked-file.ts";
 import type { Results } from "./answer-record.ts";
 import type { Shadows } from "./shadows.ts";

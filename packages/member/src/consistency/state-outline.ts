@@ -4,7 +4,7 @@
  * the command names. They can be hashed before each answer, which the whole state can't.
  */
 
-import { valueFormat as format } from "@holdfast/cluster/internal";
+import { valueFormat as format } from "@holdfast/cluster";
 
 type Key = string | number;
 

@@ -5,8 +5,8 @@
  */
 
 import type { Members } from "@holdfast/raft";
-import { isMajority, votersOf } from "@holdfast/raft/internal";
-import { listed } from "@holdfast/replica/internal";
+import { isMajority, votersOf } from "@holdfast/raft";
+import { listed } from "@holdfast/replica";
 import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
 import type { Who } from "../survey/who.ts";
 

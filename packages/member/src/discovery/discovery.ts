@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import {
   crc32,
@@ -13,7 +13,7 @@ import {
   listed,
   type Neighborhood,
   numberOf,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { Restorer } from "../backups/restorer.ts";
 import { parseAddress } from "../basics/address.ts";
 import { guardTask } from "../basics/guard.ts";

@@ -3,9 +3,8 @@
  * `replica/src/store/phase.ts` decides what follows from that.
  */
 
-import { receiversOf } from "@holdfast/raft/internal";
-import type { Clock } from "@holdfast/replica";
-import type { DiscoveringNode, Finder, Finding } from "@holdfast/replica/internal";
+import { receiversOf } from "@holdfast/raft";
+import type { Clock, DiscoveringNode, Finder, Finding } from "@holdfast/replica";
 import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Who } from "../survey/who.ts";

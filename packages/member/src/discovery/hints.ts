@@ -1,8 +1,7 @@
 /** Tells the replica where the survey has found the members (discovery-3). */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Replica } from "@holdfast/replica";
-import type { DiscoveringNode } from "@holdfast/replica/internal";
+import type { DiscoveringNode, Replica } from "@holdfast/replica";
 import type { Survey } from "../survey/survey.ts";
 
 /** `starts` is undefined before the replica has heard any other node. */

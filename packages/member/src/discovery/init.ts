@@ -1,7 +1,7 @@
 /** `holdfast init`: an operator has one replica found a cluster alone (discovery-7). */
 
 import type { Clock, Replica } from "@holdfast/replica";
-import { acceptsInit, type DiscoveringNode } from "@holdfast/replica/internal";
+import { acceptsInit, type DiscoveringNode } from "@holdfast/replica";
 import type { Restorer } from "../backups/restorer.ts";
 import { MembersError, notYet } from "../membership/members-error.ts";
 import type { Survey } from "../survey/survey.ts";

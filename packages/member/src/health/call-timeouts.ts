@@ -5,7 +5,7 @@
 
 import { NO_NODE } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 import type { MemberReplica } from "../basics/member-replica.ts";
 
 type Kind = "writes" | "reads";

@@ -1,15 +1,15 @@
 /** Translates the commands and snapshots of a server of release fc882c7 into those of the store. */
 
 import type { Command, KeyValue } from "@holdfast/kv";
+import { CONVERTED, compactedAt, encodeCommand, encodeFrame, withCaller } from "@holdfast/kv";
 import {
-  CONVERTED,
-  compactedAt,
-  encodeCommand,
-  encodeFrame,
-  withCaller,
-} from "@holdfast/kv/internal";
-import { type CombinedMachine, combineMachines, MachineVersionError } from "@holdfast/replica";
-import { ByteReader, ByteWriter, type Translator } from "@holdfast/replica/internal";
+  ByteReader,
+  ByteWriter,
+  type CombinedMachine,
+  combineMachines,
+  MachineVersionError,
+  type Translator,
+} from "@holdfast/replica";
 
 const PUT = 1;
 const DELETE_RANGE = 2;

@@ -1,7 +1,7 @@
 /** The errors of changes of members. Their reasons travel on the port for peers. */
 
-import { CallError } from "@holdfast/cluster/internal";
-import { shareClasses } from "@holdfast/raft/internal";
+import { CallError } from "@holdfast/cluster";
+import { shareClasses } from "@holdfast/raft";
 
 export const MEMBERS_REASONS = [
   "not-found",

@@ -3,8 +3,7 @@
  * to the other members of its cluster, and keeps it in the file `gave-way.dat` for its next start.
  */
 
-import { type Disk, OldClusterAliveError, RestoredTwiceError } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
+import { type Disk, listed, OldClusterAliveError, RestoredTwiceError } from "@holdfast/replica";
 import { readChecked, writeChecked } from "../basics/checked-file.ts";
 
 /** Whether each side has writes since the two have parted; undefined if that isn't known. */

@@ -4,10 +4,10 @@
  * (restore-3). All its members then stop, and each remembers why (restore-12).
  */
 
-import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { OperatorRequest } from "@holdfast/cluster";
 import type { NodeId } from "@holdfast/raft";
 import type { Disk, Replica } from "@holdfast/replica";
-import { isSameAddress, type RestoredNode, type WatchOrigin } from "@holdfast/replica/internal";
+import { isSameAddress, type RestoredNode, type WatchOrigin } from "@holdfast/replica";
 import { errorOf, isFinal, readDefeat } from "./defeat.ts";
 import { ListedRivals } from "./listed-rivals.ts";
 import { watchOrigin } from "./origin-watch.ts";

@@ -8,7 +8,7 @@
  * are proof. One alone is a reason to ask again.
  */
 
-import { areOtherNames, isSameAddress } from "@holdfast/replica/internal";
+import { areOtherNames, isSameAddress } from "@holdfast/replica";
 
 /** What the member at an address says about its cluster. */
 export interface View {

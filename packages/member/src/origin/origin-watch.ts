@@ -5,8 +5,8 @@
  * asked, so a complete cluster makes no calls.
  */
 
-import { receiversOf } from "@holdfast/raft/internal";
-import { Backoff } from "@holdfast/replica/internal";
+import { receiversOf } from "@holdfast/raft";
+import { Backoff } from "@holdfast/replica";
 import { addressFlaw, isHidden } from "../basics/address.ts";
 import { type Asker, isRival, type Life, lifeIn, type View, verdictOn } from "./origin-rule.ts";
 import { catchesUp, REPLY_MS, type RestoredMember } from "./restored-member.ts";

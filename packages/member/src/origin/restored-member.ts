@@ -1,9 +1,8 @@
 /** What a member of a restored cluster says about itself, and how it gives way to another. */
 
-import { JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster/internal";
+import { JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster";
 import { NO_NODE } from "@holdfast/raft";
-import type { Clock, Replica } from "@holdfast/replica";
-import type { RestoredNode } from "@holdfast/replica/internal";
+import type { Clock, Replica, RestoredNode } from "@holdfast/replica";
 import { addressFlaw, isHidden } from "../basics/address.ts";
 import type { LastWrite, Point } from "../consistency/last-write.ts";
 import type { Survey } from "../survey/survey.ts";

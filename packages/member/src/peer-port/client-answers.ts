@@ -1,6 +1,5 @@
 /** What a member does for each call of a client: docs/reference/client-protocol.md. */
 
-import { NotDone } from "@holdfast/cluster";
 import {
   CLIENT_MIN,
   EXPIRED,
@@ -11,19 +10,15 @@ import {
   isRefused,
   LOST,
   malformed,
+  NotDone,
   noTimeout,
   type OperatorRequest,
   OUTSIDE,
   PACKET_BYTES_MAX,
   type PortCallOptions,
   SETTLED,
-} from "@holdfast/cluster/internal";
-import {
-  decodeCommand,
-  decodeKnownCommand,
-  RANGE_REQUEST,
-  WATCH_REQUEST,
-} from "@holdfast/kv/internal";
+} from "@holdfast/cluster";
+import { decodeCommand, decodeKnownCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv";
 import {
   type ClientAnswer,
   type ClientCommand,

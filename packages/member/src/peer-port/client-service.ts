@@ -1,7 +1,7 @@
 /** All clients of a member. */
 
-import { encodePacket, type Line } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
+import { encodePacket, type Line } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Guard } from "../peers/client-guard.ts";
 import type { ClientHost } from "./client-host.ts";

@@ -4,7 +4,7 @@
  * docs/reference/client-protocol.md.
  */
 
-import type { StoreEvents } from "@holdfast/cluster/internal";
+import type { StoreEvents } from "@holdfast/cluster";
 
 const PART_EVENTS = 2000;
 

@@ -1,7 +1,7 @@
 /** A call of a client that a member hasn't answered yet. */
 
-import { JoinedSignal } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
+import { JoinedSignal } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 
 /** The call is also the signal that fires when it has ended. */
 export class OpenCall extends JoinedSignal {

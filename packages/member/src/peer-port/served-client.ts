@@ -1,6 +1,5 @@
 /** One client of a member: its calls and watches, and the answers to them. */
 
-import { NotDone } from "@holdfast/cluster";
 import {
   CallError,
   CLIENT_PROTOCOL,
@@ -13,6 +12,7 @@ import {
   type Leader,
   type Line,
   LOST,
+  NotDone,
   type OperatorRequest,
   type Packet,
   REFUSED,
@@ -20,11 +20,10 @@ import {
   SMALL_BYTES,
   TOO_MANY_WATCHES,
   textOf,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import type { WatchEvent } from "@holdfast/kv";
-import { assert } from "@holdfast/raft/internal";
-import { NotCommittedError } from "@holdfast/replica";
-import { SlotMap } from "@holdfast/replica/internal";
+import { assert } from "@holdfast/raft";
+import { NotCommittedError, SlotMap } from "@holdfast/replica";
 import { stopIfBug } from "../basics/guard.ts";
 import { MembersError } from "../membership/members-error.ts";
 import type { Guard } from "../peers/client-guard.ts";

@@ -1,6 +1,6 @@
 /** Who is served on the port for peers while auth is enabled: members, and root by certificate. */
 
-import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { OperatorRequest } from "@holdfast/cluster";
 import type { StoreMachine } from "@holdfast/kv";
 import type { Replica } from "@holdfast/replica";
 import { addressFlaw, parseAddress } from "../basics/address.ts";

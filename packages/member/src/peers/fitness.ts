@@ -1,8 +1,7 @@
 /** Whether this member would make a good leader, as far as only it can know. */
 
 import type { Index, NodeId } from "@holdfast/raft";
-import type { Clock, Replica } from "@holdfast/replica";
-import type { CoreStatus } from "@holdfast/replica/internal";
+import type { Clock, CoreStatus, Replica } from "@holdfast/replica";
 import { type Condition, type Health, isDifference, leadershipWith } from "../health/health.ts";
 import { type LoopDelay, NOTICEABLE_MS } from "../health/loop-delay.ts";
 import type { Leadership } from "./report.ts";

@@ -1,9 +1,9 @@
 /** How a member reaches the other members. */
 
-import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
+import { numberOf } from "@holdfast/replica";
 import type { MemberReplica } from "../basics/member-replica.ts";
 
 /** What a node needs of its host to call other members. */

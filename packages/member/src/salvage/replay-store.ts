@@ -10,12 +10,11 @@
  * it. Otherwise the commands after it get another `at.index` than they had, and count as doubtful.
  */
 
-import { decodeChunks, encodeChunks } from "@holdfast/cluster";
-import { decodeCall, encodeCall, type Holder } from "@holdfast/cluster/internal";
+import { decodeCall, decodeChunks, encodeCall, encodeChunks, type Holder } from "@holdfast/cluster";
 import type { Command, StoreMachine } from "@holdfast/kv";
-import { decodeCommand, type IncompleteStore, OWNER, streamOf } from "@holdfast/kv/internal";
+import { decodeCommand, type IncompleteStore, OWNER, streamOf } from "@holdfast/kv";
 import type { Entry, Index } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import {
   applySkip,
@@ -24,7 +23,7 @@ import {
   type SavedState,
   Sessions,
   splitCommand,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { decodeEntry } from "../consistency/ledger-entries.ts";
 import { unmarked } from "../state/format-mark.ts";
 import type { SavedMember } from "./saved-member.ts";

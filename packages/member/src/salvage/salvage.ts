@@ -8,7 +8,7 @@
  */
 
 import type { Command } from "@holdfast/kv";
-import { DamagedStore, IncompleteStore, type StoreLoss, writeContent } from "@holdfast/kv/internal";
+import { DamagedStore, IncompleteStore, type StoreLoss, writeContent } from "@holdfast/kv";
 import type { Index } from "@holdfast/raft";
 import type { Disk } from "@holdfast/replica";
 import {
@@ -22,7 +22,7 @@ import {
   StoredEntries,
   snapshotIndexOf,
   streamImage,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { salvageTools } from "../state/patch-packs.ts";
 import { replayStore, requestIn } from "./replay-store.ts";
 import { payloadWith, readSaved, type SavedMember } from "./saved-member.ts";

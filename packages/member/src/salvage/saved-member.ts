@@ -1,6 +1,6 @@
 /** Reads a member's snapshot into memory, as far as its packs are sound. */
 
-import { type ContentOptions, readContent, type StoreContent } from "@holdfast/kv/internal";
+import { type ContentOptions, readContent, type StoreContent } from "@holdfast/kv";
 import type { SnapshotMeta } from "@holdfast/raft";
 import type { Disk } from "@holdfast/replica";
 import {
@@ -9,7 +9,7 @@ import {
   joinStates,
   type SavedState,
   statesIn,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { placed, salvageTools } from "../state/patch-packs.ts";
 
 export interface SavedMember {

@@ -7,14 +7,14 @@
  * `upkeep/headroom.ts` steps in if memory or disk space runs out before these limits.
  */
 
+import type { Observe } from "@holdfast/cluster";
 import { NotDone } from "@holdfast/cluster";
-import type { Observe } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
-import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv/internal";
+import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv";
 import type { NodeId } from "@holdfast/raft";
-import { assert, isCount } from "@holdfast/raft/internal";
+import { assert, isCount } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 import { type Capabilities, decodeCapabilities } from "../basics/capabilities.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";
 import type { OwnReport } from "../peers/report.ts";

@@ -6,9 +6,8 @@
  * space here, but they wait behind earlier writes, because the writes of a caller keep their order.
  */
 
-import { NotDone } from "@holdfast/cluster";
-import { type Deadline, gaveUp } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
+import { type Deadline, gaveUp, NotDone } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 
 interface Waiter {

@@ -1,10 +1,9 @@
 /** What callers and operators see of values that are on disk: waits, errors and warnings. */
 
-import { NotDone } from "@holdfast/cluster";
-import { shown } from "@holdfast/cluster/internal";
+import { NotDone, shown } from "@holdfast/cluster";
 import type { StoreMachine } from "@holdfast/kv";
-import { decodeUtf8, keyText, UnreadableValue } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
+import { decodeUtf8, keyText, UnreadableValue } from "@holdfast/kv";
+import { assert } from "@holdfast/raft";
 import { type Condition, raise } from "../health/health.ts";
 
 /** The `reason` of a call that needs a value which can't be read. */

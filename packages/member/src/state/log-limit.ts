@@ -4,7 +4,7 @@
  */
 
 import type { Store } from "@holdfast/kv";
-import type { LogLimit } from "@holdfast/replica/internal";
+import type { LogLimit } from "@holdfast/replica";
 
 /** Less log than this isn't worth a snapshot. */
 export const LOG_BYTES_MIN: number = 2 << 20;

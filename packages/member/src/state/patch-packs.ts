@@ -1,7 +1,7 @@
 /** Lets a member start with packs that are damaged only where it doesn't need them (packs-6). */
 
-import { type PatchedPack, patchedPacks, type SalvageTools } from "@holdfast/kv/internal";
-import { bitsFromEnd, crc32, type PatchPacks, statesIn } from "@holdfast/replica/internal";
+import { type PatchedPack, patchedPacks, type SalvageTools } from "@holdfast/kv";
+import { bitsFromEnd, crc32, type PatchPacks, statesIn } from "@holdfast/replica";
 
 /** The version of the store's snapshots from which on they may have packs. */
 const PACKS_VERSION = 3;

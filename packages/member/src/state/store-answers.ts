@@ -3,10 +3,10 @@
  * Each member encodes each answer, so those that differ only in their revision share that work.
  */
 
-import { decodeValue, encodeUpTo, encodeValue, KEPT_BYTES_MAX } from "@holdfast/cluster/internal";
+import { decodeValue, encodeUpTo, encodeValue, KEPT_BYTES_MAX } from "@holdfast/cluster";
 import type { CommandResponse, OperationResponse } from "@holdfast/kv";
 import type { ResultCodec } from "@holdfast/replica";
-import { ByteWriter } from "@holdfast/replica/internal";
+import { ByteWriter } from "@holdfast/replica";
 
 /**
  * A member builds responses up to this size whatever its quota is. It is far above

@@ -1,13 +1,8 @@
 /** The store as a machine on a member's log, with the limits on its data, history and log. */
 
-import {
-  compacted,
-  compactedPastDamage,
-  isHistoryKey,
-  type Observe,
-} from "@holdfast/cluster/internal";
+import { compacted, compactedPastDamage, isHistoryKey, type Observe } from "@holdfast/cluster";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
-import type { EvolvingMachine } from "@holdfast/replica/internal";
+import type { EvolvingMachine } from "@holdfast/replica";
 import { historyBytesFor, historyBytesWithin } from "../basics/budget.ts";
 import type { FilledSettings } from "../basics/settings.ts";
 import type { Copies } from "../consistency/copies.ts";

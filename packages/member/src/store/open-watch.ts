@@ -1,6 +1,6 @@
 /** A watch that a caller has open on this member. It checks the permission for each read. */
 
-import type { Turns } from "@holdfast/cluster/internal";
+import type { Turns } from "@holdfast/cluster";
 import type {
   Refusal,
   Store,
@@ -10,7 +10,7 @@ import type {
   WatchEvent,
   WatchRequest,
 } from "@holdfast/kv";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import type { Identity } from "../calls/call-context.ts";
 import type { AuthChanges } from "../state/auth-changes.ts";

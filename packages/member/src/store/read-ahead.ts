@@ -6,10 +6,9 @@
  * here too, because the writes of a caller must keep their order.
  */
 
-import { NotDone } from "@holdfast/cluster";
-import { gaveUp, settles } from "@holdfast/cluster/internal";
+import { gaveUp, NotDone, settles } from "@holdfast/cluster";
 import type { Command, StoreMachine } from "@holdfast/kv";
-import { ExcessiveRead } from "@holdfast/kv/internal";
+import { ExcessiveRead } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import type { CallContext } from "../calls/call-context.ts";
 import { rejectUnreadable } from "../state/disk-values.ts";

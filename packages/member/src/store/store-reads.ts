@@ -4,19 +4,19 @@
  * fill the memory together.
  */
 
-import { NotDone } from "@holdfast/cluster";
 import {
   type CallOptions,
   type Deadline,
   gaveUp,
   type KeysRequest,
+  NotDone,
   type RangeAnswer,
   type RangeOptions,
   type StoreEvents,
   settles,
   type Turns,
   type WatchStarts,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import type {
   CommandResponse,
   HistoryHash,
@@ -26,7 +26,7 @@ import type {
   TxnRequest,
   WatchRequest,
 } from "@holdfast/kv";
-import { memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv/internal";
+import { memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { CallContext, Identity } from "../calls/call-context.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";

@@ -3,10 +3,10 @@
  * several batches, and some of them may have no events.
  */
 
-import { pause, type StoreEvents, settles, type Turns } from "@holdfast/cluster/internal";
+import { pause, type StoreEvents, settles, type Turns } from "@holdfast/cluster";
 import type { Refusal, WatchEvent } from "@holdfast/kv";
 import type { Clock, Signal } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { Barrier } from "../consistency/quarantine.ts";
 import { type Paced, waitFor } from "../state/disk-values.ts";
 import type { OpenWatch, Overtaken } from "./open-watch.ts";

@@ -1,6 +1,6 @@
 /** The numbers of replicas that find each other by DNS (discovery-1). */
 
-import { NUMBER_LIMIT } from "@holdfast/replica/internal";
+import { NUMBER_LIMIT } from "@holdfast/replica";
 import type { Who } from "./who.ts";
 
 /** The numbers of the replicas that found a cluster by themselves. */

@@ -6,9 +6,9 @@
  * inherited it. So replicas act only on neighbors, which have each other in their answers.
  */
 
-import { CallError, JoinedSignal, type OperatorRequest } from "@holdfast/cluster/internal";
+import { CallError, JoinedSignal, type OperatorRequest } from "@holdfast/cluster";
 import type { Clock, Timer } from "@holdfast/replica";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { isWho, type Who } from "./who.ts";
 
 export interface SurveyOptions {

@@ -1,7 +1,7 @@
 /** The answer to the call `who`. Layout: docs/internals/member-calls.md. */
 
 import type { NodeId } from "@holdfast/raft";
-import { isNumber } from "@holdfast/replica/internal";
+import { isNumber } from "@holdfast/replica";
 import { addressFlaw } from "../basics/address.ts";
 import type { Restored } from "../origin/rival-rule.ts";
 

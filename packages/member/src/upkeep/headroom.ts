@@ -11,10 +11,10 @@
  * trying to save a snapshot, and catches up afterwards.
  */
 
-import { pause } from "@holdfast/cluster/internal";
+import { pause } from "@holdfast/cluster";
 import type { Store } from "@holdfast/kv";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
-import { Backoff, numberOf } from "@holdfast/replica/internal";
+import { Backoff, numberOf } from "@holdfast/replica";
 import { type Budget, historyBytesWithin } from "../basics/budget.ts";
 import type { PreferredLeader } from "../leadership/preferred-leader.ts";
 import type { Reports } from "../peers/reports.ts";

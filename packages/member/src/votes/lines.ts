@@ -1,8 +1,8 @@
 /** The lines in the log about changes of members, as predicates about the leader. */
 
 import type { Members } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
-import { listed, numbersOf, replacementsIn } from "@holdfast/replica/internal";
+import { receiversOf } from "@holdfast/raft";
+import { listed, numbersOf, replacementsIn } from "@holdfast/replica";
 import { recordsOf } from "../membership/member-changes.ts";
 import type { Decision } from "./policy.ts";
 

@@ -10,8 +10,8 @@
  */
 
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
-import { isMajority, isVoter, type MembersRequest } from "@holdfast/raft/internal";
-import { numberOf, replacementsIn } from "@holdfast/replica/internal";
+import { isMajority, isVoter, type MembersRequest } from "@holdfast/raft";
+import { numberOf, replacementsIn } from "@holdfast/replica";
 import { SEATS } from "../survey/numbers.ts";
 
 /**

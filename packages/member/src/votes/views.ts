@@ -1,7 +1,7 @@
 /** What the policy for votes makes of a leader's table of peers. */
 
 import type { Members, NodeId } from "@holdfast/raft";
-import { isMajority } from "@holdfast/raft/internal";
+import { isMajority } from "@holdfast/raft";
 import { STABLE_TIMEOUTS } from "../leadership/preferred-leader.ts";
 import { DIFFERING } from "../peers/fitness.ts";
 import {

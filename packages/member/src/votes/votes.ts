@@ -4,11 +4,11 @@
  * nothing from the old one.
  */
 
-import type { Observe, OperatorRequest, Release } from "@holdfast/cluster/internal";
+import type { Observe, OperatorRequest, Release } from "@holdfast/cluster";
 import type { Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";
-import { assert, isVoter, receiversOf } from "@holdfast/raft/internal";
+import { assert, isVoter, receiversOf } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
-import { Alarm, type CoreStatus, drawId, joinedId, nameOf } from "@holdfast/replica/internal";
+import { Alarm, type CoreStatus, drawId, joinedId, nameOf } from "@holdfast/replica";
 import { decodeCapabilities } from "../basics/capabilities.ts";
 import { guard, guardTask } from "../basics/guard.ts";
 import { isDifference } from "../health/health.ts";

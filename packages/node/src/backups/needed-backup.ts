@@ -1,7 +1,7 @@
 /** Tells the operator of a member that can't start which of its scheduled backups to restore. */
 
 import { existsSync } from "node:fs";
-import { Catalog, type HostedBackups } from "@holdfast/member/internal";
+import { Catalog, type HostedBackups } from "@holdfast/member";
 import { StoreGapError } from "@holdfast/replica";
 import { openDryDisk } from "../disk/dry-disk.ts";
 

@@ -5,7 +5,7 @@
 
 import { constants, type Stats, type StatsFs } from "node:fs";
 import { basename, join } from "node:path";
-import type { TargetDisk, TargetFile } from "@holdfast/member/internal";
+import type { TargetDisk, TargetFile } from "@holdfast/member";
 import { DiskError } from "@holdfast/replica";
 import { otherOwnerOf } from "../disk/data-owner.ts";
 import { attempt } from "../disk/disk-error.ts";

@@ -2,9 +2,9 @@
 
 import type { Socket } from "node:net";
 import type { networkInterfaces } from "node:os";
-import type { Address } from "@holdfast/member/internal";
+import type { Address } from "@holdfast/member";
 
-export { type Address, addressFlaw, isHidden, parseAddress } from "@holdfast/member/internal";
+export { type Address, addressFlaw, isHidden, parseAddress } from "@holdfast/member";
 
 export function formatAddress(address: Address): string {
   const host = address.host.includes(":") ? `[${address.host}]` : address.host;

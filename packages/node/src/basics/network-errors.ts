@@ -1,8 +1,8 @@
 /** Errors when a network opens: the address or the files for TLS can't be used. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 
-export { AddressError } from "@holdfast/member/internal";
+export { AddressError } from "@holdfast/member";
 
 /**
  * Another program listens on this address. Stop it, or choose another address.

@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { escaped, trimmed } from "@holdfast/member/internal";
+import { escaped, trimmed } from "@holdfast/member";
 
 export { escaped, trimmed };
 

@@ -1,8 +1,8 @@
 /** What happens to a client, for its logger and for the readers of its events. */
 
-import type { LinkEvent, MachineEvent } from "@holdfast/cluster/internal";
+import type { LinkEvent, MachineEvent } from "@holdfast/cluster";
 import { NO_NODE } from "@holdfast/raft";
-import { isError } from "@holdfast/replica/internal";
+import { isError } from "@holdfast/replica";
 import { type AnyLogger, writeLog } from "../basics/logger.ts";
 import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";

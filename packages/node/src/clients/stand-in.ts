@@ -1,7 +1,7 @@
 /** The client that keeps the names of tasks which are still working after `close`. */
 
 import { randomInt } from "node:crypto";
-import { ClientPort, type Dialer, type StandIn } from "@holdfast/cluster/internal";
+import { ClientPort, type Dialer, type StandIn } from "@holdfast/cluster";
 import { ClientDialer } from "../network/client-lane.ts";
 import { openTls } from "../network/open-tls.ts";
 import { PLAIN_TCP, type Transport } from "../network/transport.ts";

@@ -17,7 +17,7 @@ import {
   rmSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { IDENTITY_NAME, JOINING_NAME } from "@holdfast/replica/internal";
+import { IDENTITY_NAME, JOINING_NAME } from "@holdfast/replica";
 import { FILE_MODE } from "./permissions.ts";
 
 export interface Owner {

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { statfsSync, statSync } from "node:fs";
 import { createServer, type Server } from "node:net";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import { codeOf } from "../system/error-code.ts";
 import { sleep } from "../system/timers.ts";
 import {

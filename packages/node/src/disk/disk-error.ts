@@ -1,7 +1,6 @@
 /** Converts errors of the operating system into those of the Disk port. */
 
-import { DiskError, type DiskErrorCode } from "@holdfast/replica";
-import { messageOf } from "@holdfast/replica/internal";
+import { DiskError, type DiskErrorCode, messageOf } from "@holdfast/replica";
 import { codeOf } from "../system/error-code.ts";
 
 /** Runs `action`, and converts anything it throws into a {@link DiskError}. */

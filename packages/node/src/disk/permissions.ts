@@ -2,8 +2,7 @@
 
 import { existsSync, lstatSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { DiskError } from "@holdfast/replica";
-import { isError } from "@holdfast/replica/internal";
+import { DiskError, isError } from "@holdfast/replica";
 import { codeOf } from "../system/error-code.ts";
 
 /** The mode of each directory that Holdfast creates, as in etcd. A umask can only remove bits. */

@@ -6,8 +6,8 @@
 
 import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
-import type { RunOffer, WorkerReply } from "@holdfast/cluster/internal";
-import type { Condition } from "@holdfast/member/internal";
+import type { RunOffer, WorkerReply } from "@holdfast/cluster";
+import type { Condition } from "@holdfast/member";
 import type { NodeStatus } from "../observing/node-status.ts";
 import type { FailureReport } from "./failures.ts";
 

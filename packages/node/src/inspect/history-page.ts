@@ -1,6 +1,6 @@
 /** `POST /history`: the last changes of a key and its deletions, for which etcd has no request. */
 
-import { type MemberStore, rejectUnreadable } from "@holdfast/member/internal";
+import { type MemberStore, rejectUnreadable } from "@holdfast/member";
 
 const CHANGES_MAX = 20;
 const START_BYTES = 100;

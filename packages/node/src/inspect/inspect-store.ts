@@ -1,7 +1,7 @@
 /** What the live page shows of the store besides its keys. */
 
-import { MARK_LEASE_MIN, mapsOf, OWNER } from "@holdfast/cluster/internal";
-import type { MemberStore, OpenWatch } from "@holdfast/member/internal";
+import { MARK_LEASE_MIN, mapsOf, OWNER } from "@holdfast/cluster";
+import type { MemberStore, OpenWatch } from "@holdfast/member";
 import type { LeasedKey, LeasePage, StorePage, WatcherPage } from "./store-page.ts";
 
 type Store = MemberStore["local"];

@@ -1,8 +1,7 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import { NotDone } from "@holdfast/cluster";
-import { type OperatorRequest, OWNER } from "@holdfast/cluster/internal";
-import type { MemberCalls, MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
+import { NotDone, type OperatorRequest, OWNER } from "@holdfast/cluster";
+import type { MemberCalls, MemberMachine, MemberStore, OpenWatch } from "@holdfast/member";
 import { NotCommittedError, type TermRun } from "@holdfast/replica";
 import type { ApplicationHost } from "../member/application-host.ts";
 import type { ClusterMembers } from "../member/members.ts";

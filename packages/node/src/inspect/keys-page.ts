@@ -1,7 +1,7 @@
 /** `POST /keys`: the first keys of a range, without those of `once` and of schedules. */
 
-import { isOfJob, isOfRecipe } from "@holdfast/cluster/internal";
-import type { MemberStore } from "@holdfast/member/internal";
+import { isOfJob, isOfRecipe } from "@holdfast/cluster";
+import type { MemberStore } from "@holdfast/member";
 
 /** With the fields of a range's response in etcd's API. */
 export interface KeysPage {

@@ -8,8 +8,8 @@ import {
   type Turns,
   WorkLog,
   waitedMs,
-} from "@holdfast/cluster/internal";
-import type { MemberStore } from "@holdfast/member/internal";
+} from "@holdfast/cluster";
+import type { MemberStore } from "@holdfast/member";
 import type { Clock } from "@holdfast/replica";
 import { blockedProblem, lostProblem, type WorkProblem } from "./problems.ts";
 import type { ListPage, LockPage } from "./store-page.ts";

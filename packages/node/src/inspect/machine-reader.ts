@@ -1,7 +1,7 @@
 /** Answers `holdfast state`, and lists the commands and queries for `holdfast do` and `ask`. */
 
-import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster/internal";
-import type { MemberCalls, MemberMachine } from "@holdfast/member/internal";
+import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster";
+import type { MemberCalls, MemberMachine } from "@holdfast/member";
 import { nextTurn } from "../system/timers.ts";
 import { type InputUse, inputUseOf } from "./input-use.ts";
 import { jsonChunks } from "./json-chunks.ts";

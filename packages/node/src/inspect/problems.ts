@@ -1,7 +1,7 @@
 /** What is wrong with the user's jobs and locks, for `holdfast status` and the live page. */
 
 import type { ScheduleStatus } from "@holdfast/cluster";
-import { type SeenName, shown, waitedMs } from "@holdfast/cluster/internal";
+import { type SeenName, shown, waitedMs } from "@holdfast/cluster";
 import { duration } from "../observing/sentences.ts";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { shortText } from "./outline.ts";

@@ -12,8 +12,8 @@ import {
   type ScheduleRecord,
   scheduleName,
   scheduleStatus,
-} from "@holdfast/cluster/internal";
-import type { MemberStore } from "@holdfast/member/internal";
+} from "@holdfast/cluster";
+import type { MemberStore } from "@holdfast/member";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
 
 export type Store = MemberStore["local"];

@@ -1,6 +1,6 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
-import type { Condition, MemberInfo, Versions } from "@holdfast/member/internal";
+import type { Condition, MemberInfo, Versions } from "@holdfast/member";
 
 export interface StatusPage {
   readonly id: number;

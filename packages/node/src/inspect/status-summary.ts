@@ -1,6 +1,6 @@
 /** The status that `holdfast status` shows, served on the peer port and over HTTP. */
 
-import type { MemberInfo } from "@holdfast/member/internal";
+import type { MemberInfo } from "@holdfast/member";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { sentence } from "../observing/sentences.ts";
 import type { LogPage, StatusPage } from "./status-page.ts";

@@ -1,6 +1,6 @@
 /** What a running member says about itself at the socket in its directory. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { writeLog } from "../basics/logger.ts";
 import { DirectoryInUseError, userOf } from "../disk/directory-lock.ts";
 import { BlockedHost } from "../host/blocked-host.ts";

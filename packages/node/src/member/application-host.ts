@@ -1,7 +1,7 @@
 /** What a node says and does about the application that `open` has given it. */
 
-import type { MachineEvent } from "@holdfast/cluster/internal";
-import { type Condition, type MemberMachine, raise } from "@holdfast/member/internal";
+import type { MachineEvent } from "@holdfast/cluster";
+import { type Condition, type MemberMachine, raise } from "@holdfast/member";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 import { heapWarning } from "../system/memory.ts";

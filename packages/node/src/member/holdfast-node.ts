@@ -14,17 +14,17 @@ import {
   PeerPort,
   raise,
   troubleIn,
-} from "@holdfast/member/internal";
+} from "@holdfast/member";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
   CallOptions,
+  CoreStatus,
   Machine,
   OutcomeUnknownError,
   Replica,
   TermRun,
 } from "@holdfast/replica";
-import type { CoreStatus } from "@holdfast/replica/internal";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";

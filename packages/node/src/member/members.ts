@@ -6,7 +6,7 @@ import {
   type MemberInfo,
   MembersError,
   type Membership,
-} from "@holdfast/member/internal";
+} from "@holdfast/member";
 import type { NodeId } from "@holdfast/raft";
 import { checkObject } from "../settings/check-options.ts";
 

@@ -5,7 +5,7 @@
 
 import type { RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
-import { numberOf, numbersOf } from "@holdfast/replica/internal";
+import { numberOf, numbersOf } from "@holdfast/replica";
 
 export function numberedEvent(event: RaftEvent): RaftEvent {
   switch (event.kind) {

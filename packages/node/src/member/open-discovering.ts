@@ -2,7 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
-import { Discovery, DRAWN_MIN } from "@holdfast/member/internal";
+import { Discovery, DRAWN_MIN } from "@holdfast/member";
 import { addressFlaw, isHidden, parseAddress } from "../basics/address.ts";
 import { standardErrorLog, writeLog } from "../basics/logger.ts";
 import { NodeConfigError } from "../errors.ts";

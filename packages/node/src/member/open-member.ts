@@ -3,8 +3,7 @@
 import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Machine } from "@holdfast/cluster";
-import type { Observe } from "@holdfast/cluster/internal";
+import type { Machine, Observe } from "@holdfast/cluster";
 import {
   type BackupOptions,
   type Budget,
@@ -16,10 +15,10 @@ import {
   type MemberHost,
   type MemberSettings,
   Restorer,
-} from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+} from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import type { Machine as ReplicaMachine } from "@holdfast/replica";
-import { messageOf, type ReplayHook, VERIFY_NAME } from "@holdfast/replica/internal";
+import { messageOf, type ReplayHook, VERIFY_NAME } from "@holdfast/replica";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { routineLog, standardErrorLog, writeLog } from "../basics/logger.ts";

@@ -1,10 +1,17 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
-import { Meetings } from "@holdfast/member/internal";
+import { Meetings } from "@holdfast/member";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
-import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
-import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
+import {
+  joinProbes,
+  type Machine,
+  openReplica,
+  type ReplayHook,
+  type Replica,
+  type ReplicaHooks,
+  type ReplicaOptions,
+} from "@holdfast/replica";
 import type { TraceProbe } from "@holdfast/trace";
 import { standardErrorLog } from "../basics/logger.ts";
 import { type DirectoryDisk, openDirectoryDisk } from "../disk/disk.ts";

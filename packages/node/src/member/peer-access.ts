@@ -1,7 +1,7 @@
 /** How a node calls other members over TCP. */
 
 import { createHash, randomInt } from "node:crypto";
-import type { PeerAccess } from "@holdfast/member/internal";
+import type { PeerAccess } from "@holdfast/member";
 
 export function peerAccess(call: PeerAccess["call"], ignoresCertificateNames = false): PeerAccess {
   return {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
-import { isNumber } from "@holdfast/replica/internal";
+import { isNumber } from "@holdfast/replica";
 import { createForOwner } from "../disk/data-owner.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";

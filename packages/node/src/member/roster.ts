@@ -6,11 +6,11 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
-import { type MemberInfo, partOf, recordsOf } from "@holdfast/member/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { type MemberInfo, partOf, recordsOf } from "@holdfast/member";
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
+import { numberOf } from "@holdfast/replica";
 import type { TcpNetwork } from "../network/network.ts";
 import { performance } from "../system/performance.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";

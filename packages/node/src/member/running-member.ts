@@ -7,8 +7,8 @@ import {
   checkSignal,
   knownArguments,
   type QueriesOf,
-} from "@holdfast/cluster/internal";
-import type { Member as MemberPort } from "@holdfast/member/internal";
+} from "@holdfast/cluster";
+import type { Member as MemberPort } from "@holdfast/member";
 import type { Logger } from "../basics/logger.ts";
 import type { Announcer } from "../host/announcer.ts";
 import type { Inspector } from "../inspect/inspector.ts";

@@ -27,8 +27,8 @@ import {
 import { createServer, type Server } from "node:net";
 import { uptime } from "node:os";
 import { join } from "node:path";
-import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/cluster/internal";
-import { freeFormerLeases, type Member } from "@holdfast/member/internal";
+import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/cluster";
+import { freeFormerLeases, type Member } from "@holdfast/member";
 import { createForOwner } from "../disk/data-owner.ts";
 import {
   isListening,

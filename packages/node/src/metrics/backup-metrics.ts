@@ -1,6 +1,6 @@
 /** The metrics of backups. `docs/reference/metrics.md` has the same table, as a test checks. */
 
-import type { BackupStatus } from "@holdfast/member/internal";
+import type { BackupStatus } from "@holdfast/member";
 
 type Metric = readonly [help: string, read: (status: BackupStatus) => number];
 

@@ -3,7 +3,7 @@
  * `docs/reference/metrics.md` has the same table, and a test compares the two.
  */
 
-import { CONDITIONS, isDifference } from "@holdfast/member/internal";
+import { CONDITIONS, isDifference } from "@holdfast/member";
 import type { Index } from "@holdfast/raft";
 import type { ApplicationHost } from "../member/application-host.ts";
 import { familyText, type MetricType, type Sample } from "../observing/exposition.ts";

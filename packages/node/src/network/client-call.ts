@@ -1,6 +1,6 @@
 /** Requests of operators to one node: the same on the command line and between nodes. */
 
-import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster/internal";
+import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster";
 import { systemClock } from "../system/clock.ts";
 import type { TlsOptions } from "../tls/credentials.ts";
 import { ClientDialer } from "./client-lane.ts";

@@ -5,15 +5,10 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster/internal";
-import type { PeerPort } from "@holdfast/member/internal";
-import { EMPTY } from "@holdfast/raft/internal";
-import {
-  FRAME_HEADER_BYTES,
-  FrameReader,
-  useNativeCrc32,
-  writeFrame,
-} from "@holdfast/replica/internal";
+import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster";
+import type { PeerPort } from "@holdfast/member";
+import { EMPTY } from "@holdfast/raft";
+import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32, writeFrame } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
 import { performance } from "../system/performance.ts";
 import { setImmediate } from "../system/timers.ts";

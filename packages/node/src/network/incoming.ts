@@ -2,9 +2,9 @@
 
 import type { Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import type { Greeting, Lane, Receiver } from "@holdfast/replica";
-import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
+import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica";
 import { formatRemote, sourceOf } from "../basics/address.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { endSocket } from "./end.ts";

@@ -7,8 +7,8 @@
  * sockets on which all leases depend. The limits below do what the buffers of a socket would do.
  */
 
-import { type Line, type LineEvents, latch } from "@holdfast/cluster/internal";
-import type { PeerPort } from "@holdfast/member/internal";
+import { type Line, type LineEvents, latch } from "@holdfast/cluster";
+import type { PeerPort } from "@holdfast/member";
 import { systemClock } from "../system/clock.ts";
 import { contexts } from "../system/contexts.ts";
 

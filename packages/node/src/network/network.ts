@@ -5,11 +5,11 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { Line, LineEvents, OperatorRequest } from "@holdfast/cluster/internal";
-import type { PeerPort } from "@holdfast/member/internal";
+import type { Line, LineEvents, OperatorRequest } from "@holdfast/cluster";
+import type { PeerPort } from "@holdfast/member";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
-import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
+import { listed, useNativeCrc32 } from "@holdfast/replica";
 import { type Address, formatAddress, isLoopback, parseAddress } from "../basics/address.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";

@@ -5,9 +5,9 @@
 
 import { isIP, type Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
-import { backoffMs, FRAME_HEADER_BYTES, NOT_YET } from "@holdfast/replica/internal";
+import { backoffMs, FRAME_HEADER_BYTES, NOT_YET } from "@holdfast/replica";
 import type { Address } from "../basics/address.ts";
 import { performance } from "../system/performance.ts";
 import { clearTimeout, nextTick, setTimeout } from "../system/timers.ts";

@@ -1,7 +1,7 @@
 /** Sends packets on a socket, each in its frame, with one system call. */
 
 import type { Socket } from "node:net";
-import { FRAME_HEADER_BYTES, writeFrame, writeFrameHeader } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES, writeFrame, writeFrameHeader } from "@holdfast/replica";
 
 /** Packets of this mean size aren't copied: the new buffers would cause garbage collections. */
 const LARGE_BYTES = 64 << 10;

@@ -1,6 +1,6 @@
 /** The status of a running node: plain data. */
 
-import type { BackupStatus, Condition, Versions } from "@holdfast/member/internal";
+import type { BackupStatus, Condition, Versions } from "@holdfast/member";
 import type { NodeId } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
 import type { PeerStats } from "../network/peer.ts";

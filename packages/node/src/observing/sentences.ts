@@ -5,13 +5,13 @@
 
 import {
   type MemberLists,
+  membersText,
   NO_NODE,
   type NodeId,
   type RaftEvent,
   type StepDownReason,
 } from "@holdfast/raft";
-import { membersText } from "@holdfast/raft/internal";
-import { listed } from "@holdfast/replica/internal";
+import { listed } from "@holdfast/replica";
 import { oneLine } from "../basics/plain-text.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
 

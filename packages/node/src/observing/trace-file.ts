@@ -5,7 +5,7 @@
 
 import { writeSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { type TraceHeader, TraceLines, type TraceOutput, type TraceStamp } from "@holdfast/trace";
 import { FILE_MODE } from "../disk/permissions.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";

@@ -2,7 +2,7 @@
 
 import { crc32 } from "node:zlib";
 import type { RaftConfig } from "@holdfast/raft";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import {
   TRACE_FORMAT,
   TRACE_VERSION,

@@ -1,7 +1,7 @@
 /** Reads addresses and lists of members from options, flags, variables and files. */
 
-import { addressFlaw, bareAddress } from "@holdfast/member/internal";
-import { NUMBER_LIMIT } from "@holdfast/replica/internal";
+import { addressFlaw, bareAddress } from "@holdfast/member";
+import { NUMBER_LIMIT } from "@holdfast/replica";
 import { itemsIn, shown, trimmed } from "../basics/written.ts";
 
 /** Makes the error for a setting. `problem` continues a sentence that starts with its name. */

@@ -1,7 +1,7 @@
 /** Checks the option `backup`, and reads it from flags and variables. */
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
-import type { BackupOptions } from "@holdfast/member/internal";
+import type { BackupOptions } from "@holdfast/member";
 import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 import { checkObject, need } from "./check-options.ts";

@@ -1,10 +1,9 @@
 /** Checks options by their table before anything is opened. All checks throw `NodeConfigError`. */
 
-import { checkNames } from "@holdfast/cluster/internal";
-import type { NumberOption } from "@holdfast/member/internal";
-import { ConfigError, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica/internal";
+import { checkNames } from "@holdfast/cluster";
+import type { NumberOption } from "@holdfast/member";
+import { ConfigError, makeConfig, membersOf, type NodeId, type RaftConfig } from "@holdfast/raft";
+import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
 import { isLogger } from "../basics/logger.ts";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";

@@ -8,7 +8,7 @@ import {
   type IdentityContent,
   JOINING_NAME,
   LOST,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { namingOwner } from "../disk/permissions.ts";
 
 /** The identity that the start will use, also after a crash while files were set aside. */

@@ -2,8 +2,8 @@
 
 import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
-import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member/internal";
-import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
+import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member";
+import { isNumber, NUMBER_RULE } from "@holdfast/replica";
 import { standardErrorLog } from "../basics/logger.ts";
 import { itemsIn, shown, trimmed } from "../basics/written.ts";
 import type { TlsOptions } from "../tls/credentials.ts";

@@ -1,6 +1,6 @@
 /** Options from the environment, so that all members run the same image. */
 
-import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member/internal";
+import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member";
 import { standardErrorLog } from "../basics/logger.ts";
 import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";

@@ -1,9 +1,9 @@
 /** The options of `openNode`, and the table of all options of nodes, members and servers. */
 
-import { MEMBER_OPTIONS, type NumberOption } from "@holdfast/member/internal";
+import { MEMBER_OPTIONS, type NumberOption } from "@holdfast/member";
 import { DEFAULTS, type NodeId, type RaftConfig, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaOptions } from "@holdfast/replica";
-import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
+import { REPLICA_DEFAULTS } from "@holdfast/replica";
 import type { Logger } from "../basics/logger.ts";
 import type { NetworkReport } from "../network/report.ts";
 import type { TlsOptions } from "../tls/credentials.ts";

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { IDENTITY_NAME } from "@holdfast/replica/internal";
+import { IDENTITY_NAME } from "@holdfast/replica";
 import { type Logger, writeLog } from "../basics/logger.ts";
 import { lineEndFlaw, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /** Trims options like flags and variables, which is where they often come from. */
 
-import { bareAddress } from "@holdfast/member/internal";
+import { bareAddress } from "@holdfast/member";
 import { pathIn } from "../basics/written.ts";
 
 const ADDRESSES = ["listen", "peers", "members"];

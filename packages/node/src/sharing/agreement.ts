@@ -1,6 +1,6 @@
 /** Any worker may run the member next, so all must describe the same member in their options. */
 
-import { DRAWN_MIN } from "@holdfast/member/internal";
+import { DRAWN_MIN } from "@holdfast/member";
 import { shown } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 import type { MemberNotice } from "../host/notices.ts";

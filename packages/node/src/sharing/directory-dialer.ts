@@ -5,7 +5,7 @@
  * Other members are dialed at their ports, and so is a host of release 0.8.
  */
 
-import type { Dialer } from "@holdfast/cluster/internal";
+import type { Dialer } from "@holdfast/cluster";
 import { dialHost } from "../host/host-socket.ts";
 import { networkId } from "../host/network-id.ts";
 import { type MemberNotice, type Notice, readMessages, writeMessage } from "../host/notices.ts";

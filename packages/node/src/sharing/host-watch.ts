@@ -5,9 +5,9 @@
  */
 
 import type { Socket } from "node:net";
-import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster/internal";
+import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster";
 import type { Clock, Timer } from "@holdfast/replica";
-import { backoffMs } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica";
 import { userOf } from "../disk/directory-lock.ts";
 import { dialHost } from "../host/host-socket.ts";
 import { type Hello, type Notice, readMessages, writeMessage } from "../host/notices.ts";

@@ -1,6 +1,6 @@
 /** Points a client at whichever process runs the member of a directory. */
 
-import type { ClientPort, StandIn } from "@holdfast/cluster/internal";
+import type { ClientPort, StandIn } from "@holdfast/cluster";
 import { openBackgroundPort } from "../clients/stand-in.ts";
 import type { MemberNotice } from "../host/notices.ts";
 import type { TlsOptions } from "../tls/credentials.ts";

@@ -6,9 +6,9 @@
  */
 
 import type { CloseOptions } from "@holdfast/cluster";
-import { latch } from "@holdfast/cluster/internal";
+import { latch } from "@holdfast/cluster";
 import type { Clock } from "@holdfast/replica";
-import { backoffMs, isError } from "@holdfast/replica/internal";
+import { backoffMs, isError } from "@holdfast/replica";
 import { isOutOfReach } from "../disk/directory-lock.ts";
 import { isDenied } from "../disk/permissions.ts";
 import type { Notice } from "../host/notices.ts";

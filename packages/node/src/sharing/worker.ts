@@ -4,13 +4,7 @@
  */
 
 import type { CloseOptions } from "@holdfast/cluster";
-import {
-  type ClientPort,
-  Coworker,
-  type LinkEvent,
-  latch,
-  settles,
-} from "@holdfast/cluster/internal";
+import { type ClientPort, Coworker, type LinkEvent, latch, settles } from "@holdfast/cluster";
 import type { Clock, Timer } from "@holdfast/replica";
 import { shown } from "../basics/written.ts";
 import type { ClientLog } from "../clients/client-log.ts";

@@ -1,7 +1,7 @@
 /** Codes of operating system errors. */
 
 import { constants } from "node:os";
-import { isError } from "@holdfast/replica/internal";
+import { isError } from "@holdfast/replica";
 
 /** For example `ENOENT`; empty if the error has no code. */
 export function codeOf(error: unknown): string {

@@ -2,7 +2,7 @@
 
 import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
-import { quotaBytesFor } from "@holdfast/member/internal";
+import { quotaBytesFor } from "@holdfast/member";
 import { cgroupMemoryBytes } from "./cgroup.ts";
 import { reservedCodeBytes, softLimit } from "./soft-limit.ts";
 

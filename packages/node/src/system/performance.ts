@@ -4,7 +4,7 @@
  */
 
 import { performance as shared } from "node:perf_hooks";
-import { isFakeTimer } from "@holdfast/replica/internal";
+import { isFakeTimer } from "@holdfast/replica";
 
 /** A fake is a property of the object itself, so the prototype still has the real function. */
 const realNow: () => number = (Object.getPrototypeOf(shared).now ?? shared.now).bind(shared);

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { tracingChannel } from "node:diagnostics_channel";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster/internal";
+import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster";
 import { systemClock } from "./clock.ts";
 import { contexts } from "./contexts.ts";
 import { usableBytes } from "./memory.ts";

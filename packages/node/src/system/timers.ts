@@ -5,7 +5,7 @@
  */
 
 import * as builtIn from "node:timers";
-import { isFakeTimer } from "@holdfast/replica/internal";
+import { isFakeTimer } from "@holdfast/replica";
 import { NodeConfigError } from "../errors.ts";
 
 const NAMES = [

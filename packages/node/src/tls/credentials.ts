@@ -9,8 +9,8 @@ import {
   type Server,
   type TLSSocket,
 } from "node:tls";
-import { assert } from "@holdfast/raft/internal";
-import { messageOf } from "@holdfast/replica/internal";
+import { assert } from "@holdfast/raft";
+import { messageOf } from "@holdfast/replica";
 import { TlsError } from "../basics/network-errors.ts";
 import {
   chainFault,

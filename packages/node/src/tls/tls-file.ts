@@ -2,7 +2,7 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { TlsError } from "../basics/network-errors.ts";
 import { pathIn } from "../basics/written.ts";
 import { nextTurn } from "../system/timers.ts";

@@ -6,7 +6,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import { messageOf } from "@holdfast/replica/internal";
+import { messageOf } from "@holdfast/replica";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
 import { allowedFault } from "./certificate.ts";
 import { certificatesIn, chainOf, fromDer, type Link, presentedBy } from "./chain.ts";

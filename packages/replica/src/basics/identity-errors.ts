@@ -1,7 +1,7 @@
 /** Errors about directories that don't fit the node or the cluster. */
 
 import type { Index, NodeId, Term } from "@holdfast/raft";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import { numberOf } from "./node-id.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Reads integers and byte strings: the counterpart of `byte-writer.ts`. */
 
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import { COUNT_BYTES_MAX } from "./byte-writer.ts";
 
 const OUT_OF_RANGE = "Number out of range";

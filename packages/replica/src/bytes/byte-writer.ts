@@ -3,7 +3,7 @@
  * docs/reference/wire-format.md, "Field types".
  */
 
-import { assert, isCount } from "@holdfast/raft/internal";
+import { assert, isCount } from "@holdfast/raft";
 import { crc32Of } from "./crc32.ts";
 
 /** Maximum length of an encoded count: 2^53 - 1 has 53 bits, 7 per byte. */

@@ -4,7 +4,7 @@
  */
 
 import type { Entry, EntryKind, Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";
-import { EMPTY, flawOf, isNodeText, NODE_TEXT_MAX } from "@holdfast/raft/internal";
+import { EMPTY, flawOf, isNodeText, NODE_TEXT_MAX } from "@holdfast/raft";
 import { ByteReader } from "./byte-reader.ts";
 import { ByteWriter } from "./byte-writer.ts";
 

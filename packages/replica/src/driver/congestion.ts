@@ -11,7 +11,7 @@
  */
 
 import type { AppendRequest, Raft } from "@holdfast/raft";
-import { isCongested, LARGE_BYTES } from "@holdfast/raft/internal";
+import { isCongested, LARGE_BYTES } from "@holdfast/raft";
 import type { Network } from "../ports.ts";
 import type { Packet } from "../wire/packet.ts";
 

@@ -3,7 +3,7 @@
  * handled first (fault:process-pause, C19).
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import type { Clock, Timer } from "../ports.ts";
 
 /**

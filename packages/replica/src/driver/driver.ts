@@ -9,6 +9,7 @@
  */
 
 import {
+  collectEffects,
   deadlineOf,
   type Effects,
   type Input,
@@ -17,10 +18,10 @@ import {
   type Raft,
   type RaftEvent,
   type StepResult,
+  sometimes,
   step,
   type Write,
 } from "@holdfast/raft";
-import { collectEffects, sometimes } from "@holdfast/raft/internal";
 import { BrokenInvariantError, DiskFailedError } from "../errors.ts";
 import { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";

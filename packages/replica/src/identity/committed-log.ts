@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index, Message, Raft, SnapshotMeta, Term } from "@holdfast/raft";
-import { learnTerm } from "@holdfast/raft/internal";
+import { learnTerm } from "@holdfast/raft";
 import { LogDivergedError } from "../basics/identity-errors.ts";
 import { payloadOf } from "../bytes/members.ts";
 import { DiskError } from "../ports.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Members, NodeId } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
+import { receiversOf } from "@holdfast/raft";
 import { isNumber, nameOf, numberOf } from "../basics/node-id.ts";
 import type { Network } from "../ports.ts";
 import type { Identity } from "../store/identity.ts";

@@ -4,7 +4,7 @@
  * it has found, and is never called back.
  */
 
-import { assert, holdElectionUntil, receiversOf } from "@holdfast/raft/internal";
+import { assert, holdElectionUntil, receiversOf } from "@holdfast/raft";
 import { type Founding, foundingMembers, isFounder } from "../store/founding.ts";
 import { markedId } from "../store/founding-mark.ts";
 import {

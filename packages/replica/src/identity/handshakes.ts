@@ -4,8 +4,7 @@
  * directory is refused, so it neither votes nor counts, and the core never sees its messages.
  */
 
-import { type Message, NO_NODE, type NodeId } from "@holdfast/raft";
-import { isVoter } from "@holdfast/raft/internal";
+import { isVoter, type Message, NO_NODE, type NodeId } from "@holdfast/raft";
 import { FORMATS, type Formats, isCompatible } from "../basics/formats.ts";
 import { SecondClusterError, StoreOutdatedError } from "../basics/identity-errors.ts";
 import { nameOf, numberOf } from "../basics/node-id.ts";

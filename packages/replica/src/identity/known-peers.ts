@@ -5,7 +5,7 @@
  */
 
 import type { Index, Members, Message, NodeId, Term } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
+import { receiversOf } from "@holdfast/raft";
 import { type Formats, lowestFormat } from "../basics/formats.ts";
 import type { FormatsFile } from "../store/formats-file.ts";
 import type { Start } from "../store/identity.ts";

@@ -4,8 +4,7 @@
  * number. That only chooses the words of `trouble`: no decision depends on it.
  */
 
-import { type Index, NO_NODE } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
+import { type Index, NO_NODE, receiversOf } from "@holdfast/raft";
 import { numberOf } from "../basics/node-id.ts";
 import type { Core } from "../turn/core.ts";
 import type { Hello } from "./hello.ts";

@@ -3,8 +3,15 @@
  * that is gone (identity-7), and members that have moved get their new address (identity-6).
  */
 
-import { type Members, NO_NODE, type NodeId, type NodeRecord, type Raft } from "@holdfast/raft";
-import { receiversOf, sometimes } from "@holdfast/raft/internal";
+import {
+  type Members,
+  NO_NODE,
+  type NodeId,
+  type NodeRecord,
+  type Raft,
+  receiversOf,
+  sometimes,
+} from "@holdfast/raft";
 import { joinedId } from "../basics/node-id.ts";
 import type { Verdict } from "../basics/verdict.ts";
 import type { Clock } from "../ports.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";
-import { assert, beginFromSnapshot } from "@holdfast/raft/internal";
+import { assert, beginFromSnapshot } from "@holdfast/raft";
 import type { Disk } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import { RESTORING_NAME } from "../store/finish-restore.ts";

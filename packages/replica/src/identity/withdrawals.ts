@@ -5,7 +5,7 @@
  */
 
 import type { Members, NodeId, Raft } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { Backoff } from "../backoff.ts";
 import { numberOf } from "../basics/node-id.ts";
 import type { Network } from "../ports.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index, SnapshotMeta } from "@holdfast/raft";
-import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
+import { assert, entryBytes, sometimes } from "@holdfast/raft";
 import type { Moment } from "../basics/machine.ts";
 import { BrokenInvariantError, machineFailure } from "../errors.ts";
 import { ENTRY_DELAY_MS, maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";

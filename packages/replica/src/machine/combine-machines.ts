@@ -3,8 +3,7 @@
  * has the states of all of them.
  */
 
-import { ConfigError } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { ConfigError, EMPTY } from "@holdfast/raft";
 import type { Machine, Moment, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";

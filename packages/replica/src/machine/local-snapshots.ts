@@ -4,7 +4,7 @@
  */
 
 import type { Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
-import { assert, sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft";
 import type { Moment, Position } from "../basics/machine.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
 import { maybe } from "../maybe.ts";

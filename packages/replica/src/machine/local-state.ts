@@ -4,7 +4,7 @@
  */
 
 import type { Index, Raft, Term } from "@holdfast/raft";
-import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
+import { learnCommit, sometimes, votersOf } from "@holdfast/raft";
 import type { Position } from "../basics/machine.ts";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";

@@ -1,7 +1,7 @@
 /** Brings the state machine and the sessions up to date at the start. */
 
 import type { Index, Raft, SnapshotMeta } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import type { Machine, Position } from "../basics/machine.ts";
 import { MachineAheadError, machineFailure } from "../errors.ts";
 import type { Sessions } from "../sessions/sessions.ts";

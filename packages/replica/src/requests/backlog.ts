@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index, Input, Raft, StepResult } from "@holdfast/raft";
-import { LARGE_BYTES } from "@holdfast/raft/internal";
+import { LARGE_BYTES } from "@holdfast/raft";
 import type { Moment } from "../basics/machine.ts";
 import { encodeServiceCommand } from "../wire/service-command.ts";
 import type { ReadIndex } from "./read-index.ts";

@@ -4,8 +4,7 @@
  * enough to do the best for each, and to report what its entry comes to (sessions-12).
  */
 
-import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
-import { isCount } from "@holdfast/raft/internal";
+import { type Index, isCount, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
 import type { Signal } from "../basics/machine.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import { Chain, Link } from "../pending/chain.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index, Term } from "@holdfast/raft";
-import { assert, sometimes, unreachable } from "@holdfast/raft/internal";
+import { assert, sometimes, unreachable } from "@holdfast/raft";
 import type { Position } from "../basics/machine.ts";
 import { NotCommittedError, ResultLostError } from "../errors.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";

@@ -3,7 +3,7 @@
  * committed. If its caller stops waiting earlier, the outcome is unknown to it (I4, I5).
  */
 
-import { EMPTY, sometimes } from "@holdfast/raft/internal";
+import { EMPTY, sometimes } from "@holdfast/raft";
 import type { Position, Signal } from "../basics/machine.ts";
 import {
   NotCommittedError,

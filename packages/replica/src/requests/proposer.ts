@@ -4,8 +4,7 @@
  * it may be lost (thesis §6.3, sessions-8).
  */
 
-import { leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { leaderOf, NO_NODE, type NodeId, sometimes, type Term } from "@holdfast/raft";
 import { NotCommittedError } from "../errors.ts";
 import type { Clock } from "../ports.ts";
 import type { Core } from "../turn/core.ts";

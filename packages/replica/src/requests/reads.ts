@@ -4,8 +4,7 @@
  * up to there.
  */
 
-import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { type Index, leaderOf, NO_NODE, type NodeId, sometimes, type Term } from "@holdfast/raft";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import { Chain } from "../pending/chain.ts";
 import type { Clock } from "../ports.ts";

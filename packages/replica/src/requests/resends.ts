@@ -1,7 +1,7 @@
 /** How requests get to the leader, and when they are sent again (sessions-8). */
 
 import type { NodeId } from "@holdfast/raft";
-import { LARGE_BYTES } from "@holdfast/raft/internal";
+import { LARGE_BYTES } from "@holdfast/raft";
 import { backoffMs } from "../backoff.ts";
 import { transitMsMax } from "../driver/congestion.ts";
 import type { Core } from "../turn/core.ts";

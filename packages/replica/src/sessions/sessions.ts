@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { assert, sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft";
 import type { Position, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
 import { SnapshotRefusedError } from "../errors.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index } from "@holdfast/raft";
-import { assert, EMPTY } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft";
 import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index, SnapshotMeta, Write } from "@holdfast/raft";
-import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
+import { assert, entryBytes, sometimes } from "@holdfast/raft";
 
 /** The log and the snapshot store that do the work. */
 export interface DiskTargets {

@@ -4,7 +4,7 @@
  */
 
 import type { Members, NodeId } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { nameOf } from "../basics/node-id.ts";
 
 /** A node of the new cluster. */

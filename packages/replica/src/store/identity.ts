@@ -5,7 +5,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { joinedId } from "../basics/node-id.ts";
 import type { Disk } from "../ports.ts";

@@ -4,7 +4,7 @@
  * a new node.
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import { SecondClusterError } from "../basics/identity-errors.ts";
 import { type Disk, DiskError } from "../ports.ts";
 import { isDataFile } from "./data-files.ts";

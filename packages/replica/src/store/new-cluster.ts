@@ -4,13 +4,14 @@
  */
 
 import {
+  assert,
+  EMPTY,
   type Entry,
   type HardState,
   NO_NODE,
   type NodeId,
   type SnapshotMeta,
 } from "@holdfast/raft";
-import { assert, EMPTY } from "@holdfast/raft/internal";
 import type { Moment } from "../basics/machine.ts";
 import type { Disk } from "../ports.ts";
 import { type Founder, type Founding, foundingMembers, type Origin } from "./founding.ts";

@@ -4,8 +4,7 @@
  */
 
 import type { HardState, NodeId, RaftConfig, Restored, SnapshotMeta, Write } from "@holdfast/raft";
-import { NO_NODE } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { NO_NODE, sometimes } from "@holdfast/raft";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";

@@ -1,7 +1,7 @@
 /** Errors about the log and the snapshots on disk. */
 
 import type { Index } from "@holdfast/raft";
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import { IdentityDamagedError } from "../basics/identity-errors.ts";
 import { messageOf } from "../errors.ts";
 import type { DiskErrorCode } from "../ports.ts";

@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { assert, sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft";
 import { Backoff } from "../backoff.ts";
 import { type Clock, DiskError } from "../ports.ts";
 import { describeDamage } from "../store/store-errors.ts";

@@ -8,7 +8,7 @@
  */
 
 import type { Index } from "@holdfast/raft";
-import { assert, sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft";
 import { Backoff } from "../backoff.ts";
 import type { LocalSnapshots } from "../machine/local-snapshots.ts";
 import { type Clock, DiskError, isFull } from "../ports.ts";

@@ -11,7 +11,7 @@
  */
 
 import type { Index, Raft, Write } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Moment } from "../basics/machine.ts";
 import { type OpenStore, writeOf } from "../store/open-store.ts";
 import type { Core } from "../turn/core.ts";

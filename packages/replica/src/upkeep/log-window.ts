@@ -8,7 +8,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { ENTRY_MEMORY_BYTES } from "../store/wal/kept-entries.ts";
 import { EntryLoader, type LoaderOptions } from "./entry-loader.ts";
 

@@ -3,7 +3,7 @@
  * next. Those after it are sent ahead, so that a long round trip doesn't leave the link idle.
  */
 
-import { type ChunkRequest, EMPTY, LARGE_BYTES, sometimes } from "@holdfast/raft/internal";
+import { type ChunkRequest, EMPTY, LARGE_BYTES, sometimes } from "@holdfast/raft";
 import type { Chunk } from "../store/snapshots/read-chunk.ts";
 import type { Core } from "../turn/core.ts";
 

@@ -3,7 +3,7 @@
  * in memory can still make up for it, not at the next start (fault:bit-rot).
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { IDENTITY_NAME } from "../store/identity.ts";
 import { decodeIdentity } from "../store/identity-bytes.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import { Backoff } from "../backoff.ts";
 import type { Clock, Disk } from "../ports.ts";
 import { verifyPack } from "../store/packs/checkpoint.ts";

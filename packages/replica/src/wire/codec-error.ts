@@ -1,6 +1,6 @@
 /** The error for bytes that are not a valid packet. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 
 /**
  * The bytes are not a valid packet or hello of this version: cut short, too long, out of

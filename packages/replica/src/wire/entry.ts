@@ -4,7 +4,7 @@
  */
 
 import type { Entry, EntryKind, Index, Term } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { ByteReader } from "../bytes/byte-reader.ts";
 import { type ByteWriter, COUNT_BYTES_MAX } from "../bytes/byte-writer.ts";
 import { entryWith, payloadOf } from "../bytes/members.ts";

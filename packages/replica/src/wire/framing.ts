@@ -1,6 +1,6 @@
 /** Frames, which separate packets in a byte stream. Layout: docs/reference/wire-format.md. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 import { concatBytes } from "../bytes/byte-arrays.ts";
 import { u32At } from "../bytes/byte-reader.ts";
 import { putU32At } from "../bytes/byte-writer.ts";

@@ -1,7 +1,7 @@
 /** Encodes and decodes packets: the messages of the core, forwarded commands, and reads. */
 
 import type { Message, NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import type { Lane } from "../ports.ts";

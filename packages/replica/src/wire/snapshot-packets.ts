@@ -1,7 +1,7 @@
 /** Encoding of InstallSnapshot, one chunk per packet (§7, Fig. 13). */
 
 import type { SnapshotRequest, SnapshotResponse } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import { decodeMembers, encodeMembers } from "../bytes/members.ts";
 import type { PacketCodec } from "./packet-codec.ts";
 

@@ -3,7 +3,7 @@
  * which all members have and which goes with the password or the user.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Host } from "../service/host.ts";
 import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 

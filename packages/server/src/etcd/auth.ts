@@ -10,7 +10,7 @@ import {
   AUTHENTICATE_REQUEST,
   AUTHENTICATE_RESPONSE,
   EMPTY_REQUEST,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import type { Gate } from "../auth/gate.ts";
 import type { Access } from "../rpc/call.ts";
 import { type Decoding, type Encoding, type Method, unary } from "../rpc/method.ts";

@@ -10,7 +10,7 @@ import {
   STRING,
   single,
   UINT64,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 
 export interface EtcdMember {
   readonly id: number;

@@ -1,9 +1,15 @@
 /** Carries out etcd's requests about members, with etcd's errors. A member's ID is its number. */
 
-import { settles } from "@holdfast/cluster/internal";
-import type { MemberChange, Membership, MembersReason } from "@holdfast/member/internal";
-import { CallError, MembersError } from "holdfast";
-import { addressOfUrl, type ListedMember, NUMBER_LIMIT, type Roster } from "holdfast/internal";
+import { settles } from "@holdfast/cluster";
+import type { MemberChange, Membership, MembersReason } from "@holdfast/member";
+import {
+  addressOfUrl,
+  CallError,
+  type ListedMember,
+  MembersError,
+  NUMBER_LIMIT,
+  type Roster,
+} from "@holdfast/node";
 import type { KvService } from "../service/kv-service.ts";
 import { noLeader, RpcError, TIMED_OUT } from "../service/rpc-error.ts";
 import type { EtcdMember, MembersReply } from "./cluster-messages.ts";

@@ -1,7 +1,7 @@
 /** The service Election: a lock whose holder publishes a value. Its errors have etcd's code, 2. */
 
 import type { KeyValue, Operation } from "@holdfast/kv";
-import { compareBytes, type WithHeader } from "@holdfast/kv/internal";
+import { compareBytes, type WithHeader } from "@holdfast/kv";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { onlyRequest } from "../rpc/only-request.ts";

@@ -1,6 +1,6 @@
 /** The messages of gRPC's own health service, with the names and numbers of its health.proto. */
 
-import { enumeration, Message, STRING, single } from "@holdfast/kv/internal";
+import { enumeration, Message, STRING, single } from "@holdfast/kv";
 
 export type Serving = "unknown" | "serving" | "not-serving" | "service-unknown";
 

@@ -3,14 +3,7 @@
  * source can be: the import adds to it, and deleted ranges and the library write more at once.
  */
 
-import {
-  BYTES,
-  Message,
-  repliesOf,
-  single,
-  TXN_REQUEST,
-  TXN_RESPONSE,
-} from "@holdfast/kv/internal";
+import { BYTES, Message, repliesOf, single, TXN_REQUEST, TXN_RESPONSE } from "@holdfast/kv";
 import type { Remote } from "../grpc/grpc-client.ts";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming } from "../rpc/method.ts";

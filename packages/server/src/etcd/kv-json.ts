@@ -1,7 +1,7 @@
 /** Responses about keys, as JSON. They can be large, so they are sent in parts. */
 
-import type { OperationReply } from "@holdfast/kv/internal";
-import type { StreamedRange } from "@holdfast/member/internal";
+import type { OperationReply } from "@holdfast/kv";
+import type { StreamedRange } from "@holdfast/member";
 import {
   headerJson,
   type JsonParts,

@@ -9,8 +9,8 @@ import {
   pairBytes,
   RANGE_RESPONSE,
   TXN_RESPONSE,
-} from "@holdfast/kv/internal";
-import type { Paced, SizeLimit } from "@holdfast/member/internal";
+} from "@holdfast/kv";
+import type { Paced, SizeLimit } from "@holdfast/member";
 import type { LongMessage } from "../rpc/method.ts";
 import type { RangeReply, Reply } from "./kv-json.ts";
 

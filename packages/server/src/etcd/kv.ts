@@ -12,7 +12,7 @@ import {
   repliesOf,
   TXN_REQUEST,
   TXN_RESPONSE,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import { type Encoding, type Method, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { type Reply, rangeBody, replyBody } from "./kv-json.ts";

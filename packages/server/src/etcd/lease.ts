@@ -12,7 +12,7 @@ import {
   LEASE_REVOKE_RESPONSE,
   LEASE_TIME_TO_LIVE_REQUEST,
   LEASE_TIME_TO_LIVE_RESPONSE,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { pipelined } from "../rpc/pipelined.ts";
 import type { Host } from "../service/host.ts";

@@ -11,7 +11,7 @@ import {
   optional,
   single,
   type WithHeader,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 
 interface Named {
   readonly name: Uint8Array;

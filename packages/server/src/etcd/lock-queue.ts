@@ -3,12 +3,16 @@
  * etcd's clients and of our library have the same keys, so all of them wait for each other.
  */
 
-import { Unknown } from "@holdfast/cluster";
-import { JoinedSignal, retry, settles } from "@holdfast/cluster/internal";
-import type { Command, CommandResponse, KeyRange, RangeRequest } from "@holdfast/kv";
-import type { ResponseHeader } from "@holdfast/kv/internal";
-import type { OpenWatch } from "@holdfast/member/internal";
-import { collect } from "@holdfast/member/internal";
+import { JoinedSignal, retry, settles, Unknown } from "@holdfast/cluster";
+import type {
+  Command,
+  CommandResponse,
+  KeyRange,
+  RangeRequest,
+  ResponseHeader,
+} from "@holdfast/kv";
+import type { OpenWatch } from "@holdfast/member";
+import { collect } from "@holdfast/member";
 import { ResultLostError } from "@holdfast/replica";
 import { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";

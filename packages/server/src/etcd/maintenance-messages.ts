@@ -12,7 +12,7 @@ import {
   single,
   UINT64,
   type WithHeader,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 
 /** Unlike numbers of 64 bits, it isn't text in JSON. */
 const UINT32: typeof UINT64 = {

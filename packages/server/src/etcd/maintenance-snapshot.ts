@@ -3,8 +3,8 @@
  * and followed by its SHA-256.
  */
 
-import { paddingAfter } from "@holdfast/member/internal";
-import { imageBytesIn, messageOf } from "@holdfast/replica/internal";
+import { paddingAfter } from "@holdfast/member";
+import { imageBytesIn, messageOf } from "@holdfast/replica";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import type { SnapshotResponse } from "./maintenance-messages.ts";

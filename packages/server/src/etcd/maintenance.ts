@@ -1,13 +1,8 @@
 /** The service Maintenance, for operators. */
 
 import type { Alarm, Command, HistoryHash } from "@holdfast/kv";
-import {
-  ALARM_REQUEST,
-  ALARM_RESPONSE,
-  EMPTY_REQUEST,
-  type WithHeader,
-} from "@holdfast/kv/internal";
-import { messageOf } from "@holdfast/replica/internal";
+import { ALARM_REQUEST, ALARM_RESPONSE, EMPTY_REQUEST, type WithHeader } from "@holdfast/kv";
+import { messageOf } from "@holdfast/replica";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";

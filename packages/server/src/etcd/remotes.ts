@@ -1,7 +1,7 @@
 /** The methods that our own programs call on etcd, or on a server of ours. */
 
 import type { Command, Operation } from "@holdfast/kv";
-import * as kv from "@holdfast/kv/internal";
+import * as kv from "@holdfast/kv";
 import type { Remote } from "../grpc/grpc-client.ts";
 import { SKIP_REQUEST } from "./import-messages.ts";
 import { HEADER_RESPONSE } from "./maintenance-messages.ts";

@@ -7,8 +7,8 @@ import {
   spanBytes,
   WATCH_RESPONSE,
   type WatchResponse,
-} from "@holdfast/kv/internal";
-import type { Paced } from "@holdfast/member/internal";
+} from "@holdfast/kv";
+import type { Paced } from "@holdfast/member";
 import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
 import type { StreamEncoding } from "../rpc/method.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";

@@ -5,9 +5,9 @@
  */
 
 import type { WatchBatch, WatchEvent, WatchRequest } from "@holdfast/kv";
-import { keyText, type WatchId } from "@holdfast/kv/internal";
-import type { OpenWatch, Revisions } from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+import { keyText, type WatchId } from "@holdfast/kv";
+import type { OpenWatch, Revisions } from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import type { KvService } from "../service/kv-service.ts";
 import { bytesOf, type Label, type WatchReply } from "./watch-encoding.ts";
 

@@ -3,18 +3,18 @@
  * the next events are read from the history, once it has received the last responses.
  */
 
+import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv";
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
-import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import {
   type OpenWatch,
   type Paced,
   type Revisions,
   rejectUnreadable,
   WatchReader,
-} from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+} from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
-import { Chain } from "@holdfast/replica/internal";
+import { Chain } from "@holdfast/replica";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Send } from "../rpc/method.ts";

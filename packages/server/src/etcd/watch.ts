@@ -1,6 +1,6 @@
 /** The service Watch. */
 
-import { WATCH_REQUEST, type WatchStreamRequest } from "@holdfast/kv/internal";
+import { WATCH_REQUEST, type WatchStreamRequest } from "@holdfast/kv";
 import type { Streaming } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { WATCH_ENCODING, type WatchReply } from "./watch-encoding.ts";

@@ -1,9 +1,8 @@
 /** One watch of a stream. */
 
-import type { WatchRequest } from "@holdfast/kv";
-import type { WatchCreateRequest, WatchId } from "@holdfast/kv/internal";
-import type { OpenWatch, WatchReader } from "@holdfast/member/internal";
-import { Link } from "@holdfast/replica/internal";
+import type { WatchCreateRequest, WatchId, WatchRequest } from "@holdfast/kv";
+import type { OpenWatch, WatchReader } from "@holdfast/member";
+import { Link } from "@holdfast/replica";
 import { Label, type WatchReply } from "./watch-encoding.ts";
 import type { Feed, Subscriber } from "./watch-feeds.ts";
 

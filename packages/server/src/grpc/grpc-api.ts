@@ -1,8 +1,8 @@
 /** Serves the table of methods by gRPC, on the streams of HTTP/2 that ask for it. */
 
 import type { Socket } from "node:net";
-import { Chain } from "@holdfast/replica/internal";
-import { clearInterval, performance, setInterval } from "holdfast/internal";
+import { clearInterval, performance, setInterval } from "@holdfast/node";
+import { Chain } from "@holdfast/replica";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Peer } from "../rpc/call.ts";
 import type { Method } from "../rpc/method.ts";

@@ -1,8 +1,8 @@
 /** One call by gRPC: reads its requests, runs its method, and sends as fast as the client reads. */
 
-import type { Turns } from "@holdfast/cluster/internal";
-import { Link } from "@holdfast/replica/internal";
-import { performance } from "holdfast/internal";
+import type { Turns } from "@holdfast/cluster";
+import { performance } from "@holdfast/node";
+import { Link } from "@holdfast/replica";
 import { ENHANCE_YOUR_CALM } from "../http2/frames.ts";
 import type { Allowance, Backlog, Debtor } from "../rpc/backlog.ts";
 import { Call, type Peer } from "../rpc/call.ts";

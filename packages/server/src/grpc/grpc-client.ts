@@ -9,7 +9,7 @@ import {
   type SecureClientSessionOptions,
 } from "node:http2";
 import { unescape as percentDecoded } from "node:querystring";
-import type { Message } from "@holdfast/kv/internal";
+import type { Message } from "@holdfast/kv";
 import { framed, Inbox } from "./messages.ts";
 
 /** A method: its name, as in `etcdserverpb.KV/Put`, and its messages. */

@@ -8,7 +8,7 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import type { Socket } from "node:net";
-import { clearInterval, setImmediate, setInterval } from "holdfast/internal";
+import { clearInterval, setImmediate, setInterval } from "@holdfast/node";
 import {
   ACCEPTED_ENCODINGS,
   type Engine,

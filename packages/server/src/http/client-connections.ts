@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { commonNameOf, formatAddress } from "holdfast/internal";
+import { commonNameOf, formatAddress } from "@holdfast/node";
 import type { Peer } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 

@@ -2,7 +2,6 @@
 
 import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
-import { TlsError, type TlsRules } from "holdfast";
 import {
   checkServerPem,
   clientFault,
@@ -11,9 +10,11 @@ import {
   performance,
   protocolOf,
   serverWith,
+  TlsError,
+  type TlsRules,
   trustIn,
   WatchedTls,
-} from "holdfast/internal";
+} from "@holdfast/node";
 
 /** Paths of PEM files. They are read again when they change. */
 export interface ClientTls extends TlsRules {

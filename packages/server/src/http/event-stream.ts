@@ -1,7 +1,7 @@
 /** `GET /events`: the events of a node as server-sent events. */
 
+import { type EventLog, HIDDEN_EVENTS } from "@holdfast/node";
 import type { Signal } from "@holdfast/replica";
-import { type EventLog, HIDDEN_EVENTS } from "holdfast/internal";
 import type { StreamedResponse } from "./response-writer.ts";
 
 /** Events are sent in chunks of about this length. */

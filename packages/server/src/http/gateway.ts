@@ -1,7 +1,7 @@
 /** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
 
 import { STATUS_CODES } from "node:http";
-import { EMPTY_REQUEST } from "@holdfast/kv/internal";
+import { EMPTY_REQUEST } from "@holdfast/kv";
 import type { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";

@@ -1,8 +1,8 @@
 /** `/version`, `/health`, `/livez` and `/readyz`, with the parameters and answers of etcd. */
 
-import { messageOf } from "@holdfast/replica/internal";
-import type { NodeStatus } from "holdfast";
-import { arrivals, oneLine, sentence } from "holdfast/internal";
+import type { NodeStatus } from "@holdfast/node";
+import { arrivals, oneLine, sentence } from "@holdfast/node";
+import { messageOf } from "@holdfast/replica";
 import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "../etcd/standing.ts";
 import type { KvService } from "../service/kv-service.ts";
 import type { HttpRequest } from "./http-messages.ts";

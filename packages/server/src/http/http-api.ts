@@ -5,7 +5,7 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { Address } from "holdfast/internal";
+import type { Address } from "@holdfast/node";
 import {
   clearInterval,
   clearTimeout,
@@ -13,7 +13,7 @@ import {
   setInterval,
   setTimeout,
   sleep,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import type { Engine } from "../grpc/engine.ts";
 import type { GrpcApi } from "../grpc/grpc-api.ts";
 import { ownHttp2 } from "../http2/own-http2.ts";

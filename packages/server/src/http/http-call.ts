@@ -1,7 +1,7 @@
 /** The call that a request to a route makes. Its metadata is in headers, as in etcd's gateway. */
 
 import type { IncomingHttpHeaders } from "node:http";
-import { systemClock } from "holdfast/internal";
+import { systemClock } from "@holdfast/node";
 import { Call, type Metadata } from "../rpc/call.ts";
 import { peerOf } from "./client-connections.ts";
 import type { HttpRequest, HttpResponse } from "./http-messages.ts";

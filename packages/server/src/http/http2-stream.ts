@@ -3,7 +3,7 @@
 import { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
-import { clearTimeout, setTimeout } from "holdfast/internal";
+import { clearTimeout, setTimeout } from "@holdfast/node";
 import type { Exchange, ExchangeEvents } from "../grpc/engine.ts";
 import { tooManyRequests } from "../grpc/grpc-call.ts";
 import type { Allowance, Backlog, Debtor } from "../rpc/backlog.ts";

@@ -3,11 +3,11 @@
  * also have `dueAt`. The requests about the open failures of many schedules are in `retry-all.ts`.
  */
 
-import { Refused } from "@holdfast/cluster";
 import {
   type CallOptions,
   cancelRun,
   noSuchSchedule,
+  Refused,
   readHistory,
   readRecord,
   requestRetry,
@@ -16,7 +16,7 @@ import {
   setPaused,
   shown,
   shownRuns,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import { RpcError } from "../service/rpc-error.ts";
 
 export const JOB_PATHS = [

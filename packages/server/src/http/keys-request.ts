@@ -1,6 +1,6 @@
 /** The body of `POST /keys`: a range as in etcd's API, and optionally `hide_locks`. */
 
-import { RANGE_REQUEST } from "@holdfast/kv/internal";
+import { RANGE_REQUEST } from "@holdfast/kv";
 import { readJson } from "./request-json.ts";
 
 interface KeysRequest {

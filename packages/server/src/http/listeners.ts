@@ -1,7 +1,7 @@
 /** Listens for clients, and hands each connection over once it has shown its protocol. */
 
 import { type AddressInfo, Server, type Socket } from "node:net";
-import { type Address, clearTimeout, formatAddress, listen, setTimeout } from "holdfast/internal";
+import { type Address, clearTimeout, formatAddress, listen, setTimeout } from "@holdfast/node";
 import type { ClientConnections } from "./client-connections.ts";
 import { type ClientTls, TlsAcceptor } from "./client-tls.ts";
 import { sniff } from "./sniff.ts";

@@ -1,7 +1,7 @@
 /** The routes that are not methods of etcd's API: what a member says about itself. */
 
 import type { Caller } from "@holdfast/kv";
-import { RANGE_REQUEST } from "@holdfast/kv/internal";
+import { RANGE_REQUEST } from "@holdfast/kv";
 import type { KvService } from "../service/kv-service.ts";
 import { rpcError, storeError } from "../service/rpc-error.ts";
 import { eventStream } from "./event-stream.ts";

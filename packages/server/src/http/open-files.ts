@@ -3,7 +3,7 @@
  * and peers need files, too.
  */
 
-import { softLimit } from "holdfast/internal";
+import { softLimit } from "@holdfast/node";
 
 /** Used if the limit can't be read. */
 const DEFAULT_FILES_MAX = 1024;

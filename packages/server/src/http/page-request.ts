@@ -1,7 +1,7 @@
 /** Reads the bodies of the live page's requests about many schedules. */
 
-import { shown } from "@holdfast/cluster/internal";
-import type { ScheduleQuery } from "holdfast/internal";
+import { shown } from "@holdfast/cluster";
+import type { ScheduleQuery } from "@holdfast/node";
 import { RpcError } from "../service/rpc-error.ts";
 
 interface Types {

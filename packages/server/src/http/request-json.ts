@@ -1,6 +1,6 @@
 /** Converts messages from and to the JSON form of etcd's gateway. */
 
-import { MessageFormatError } from "@holdfast/kv/internal";
+import { MessageFormatError } from "@holdfast/kv";
 import type { Decoding } from "../rpc/method.ts";
 import { RpcError } from "../service/rpc-error.ts";
 

@@ -3,9 +3,8 @@
  * as a whole.
  */
 
-import type { KeyValue } from "@holdfast/kv";
-import type { ResponseHeader } from "@holdfast/kv/internal";
-import type { Paced } from "@holdfast/member/internal";
+import type { KeyValue, ResponseHeader } from "@holdfast/kv";
+import type { Paced } from "@holdfast/member";
 
 /**
  * Larger keys and values are split into parts of this size. A multiple of 3, so that base64 needs

@@ -1,7 +1,7 @@
 /** Sends responses of any size in chunks, as fast as the client reads them, within a time limit. */
 
-import { Turns } from "@holdfast/cluster/internal";
-import { clearTimeout, performance, setTimeout, systemClock } from "holdfast/internal";
+import { Turns } from "@holdfast/cluster";
+import { clearTimeout, performance, setTimeout, systemClock } from "@holdfast/node";
 import type { Backlog } from "../rpc/backlog.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import type { HttpResponse } from "./http-messages.ts";

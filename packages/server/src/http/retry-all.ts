@@ -3,16 +3,16 @@
  * page can ask. The second retries them for as long as its caller stays, and reports its progress.
  */
 
-import { Refused } from "@holdfast/cluster";
 import {
   type Backlog,
   type CallOptions,
   type FailureSelection,
   findBacklog,
+  Refused,
   retryAll,
   type StorePort,
-} from "@holdfast/cluster/internal";
-import { systemClock } from "holdfast/internal";
+} from "@holdfast/cluster";
+import { systemClock } from "@holdfast/node";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { fieldsOf } from "./page-request.ts";
 

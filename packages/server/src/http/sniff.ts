@@ -1,7 +1,7 @@
 /** Looks at the first bytes of a connection, before it is served. */
 
 import type { Socket } from "node:net";
-import { clearTimeout, setTimeout } from "holdfast/internal";
+import { clearTimeout, setTimeout } from "@holdfast/node";
 import { FRAME_HEAD_BYTES, HEADERS, PREFACE } from "../http2/frames.ts";
 
 /** The preface of HTTP/2 begins with this, and no method of HTTP/1 does. */

@@ -9,7 +9,7 @@ import {
   setImmediate,
   setInterval,
   setTimeout,
-} from "holdfast/internal";
+} from "@holdfast/node";
 import type { Engine, Http2Connection } from "../grpc/engine.ts";
 import type { Backlog, Debtor } from "../rpc/backlog.ts";
 import { recycle } from "./byte-list.ts";

@@ -1,6 +1,6 @@
 /** The open streams of a connection, which take turns at its window (RFC 9113, 5.2 and 6.9). */
 
-import { SerialMap } from "@holdfast/replica/internal";
+import { SerialMap } from "@holdfast/replica";
 import { assertTransport } from "../grpc/assert-transport.ts";
 import type { Credit } from "./credit.ts";
 import type { RequestHead } from "./fields.ts";

@@ -1,6 +1,6 @@
 /** Metrics under etcd's names, for its dashboards and alerts: see `docs/reference/metrics.md`. */
 
-import { familyText, type MetricType } from "holdfast/internal";
+import { familyText, type MetricType } from "@holdfast/node";
 import { CLUSTER_VERSION, isLearner, quotaBytesOf, SERVER_VERSION } from "../etcd/standing.ts";
 import type { CallCounts } from "../rpc/call-counts.ts";
 import type { Method } from "../rpc/method.ts";

@@ -1,6 +1,6 @@
 /** The metrics `grpc_server_*`. Labels come from the table of methods, never from a client. */
 
-import { familyText, type Sample } from "holdfast/internal";
+import { familyText, type Sample } from "@holdfast/node";
 import { type CallCounts, CODE_NAMES } from "../rpc/call-counts.ts";
 import type { Method } from "../rpc/method.ts";
 

@@ -5,7 +5,7 @@
 
 import { readdirSync } from "node:fs";
 import { performance } from "node:perf_hooks";
-import { familyText, residentBytes, softLimit } from "holdfast/internal";
+import { familyText, residentBytes, softLimit } from "@holdfast/node";
 
 export function processMetrics(): string {
   const { user, system } = process.cpuUsage();

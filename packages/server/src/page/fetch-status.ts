@@ -1,7 +1,7 @@
 /** Asks an HTTP port for its status, for the live page and for the commands. */
 
-import { isError } from "@holdfast/replica/internal";
-import type { StatusPage } from "holdfast/internal";
+import type { StatusPage } from "@holdfast/node";
+import { isError } from "@holdfast/replica";
 
 /** Enough to recognize a Holdfast server. */
 const FIELDS = ["id", "role", "term", "leader", "log"];

@@ -3,8 +3,8 @@
  * only the server that it came from. It works whichever members are down.
  */
 
-import type { TlsOptions } from "holdfast";
-import { type Credentials, EventLog } from "holdfast/internal";
+import type { TlsOptions } from "@holdfast/node";
+import { type Credentials, EventLog } from "@holdfast/node";
 import { ClusterClient } from "./cluster-client.ts";
 import type { ClusterControls } from "./cluster-controls.ts";
 import { LiveStream } from "./live-stream.ts";

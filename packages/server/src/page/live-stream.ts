@@ -1,8 +1,8 @@
 /** `GET /live`: sends views and events to browsers, each as fast as it reads them. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { EventLog, NumberedEvent } from "@holdfast/node";
 import type { Signal } from "@holdfast/replica";
-import type { EventLog, NumberedEvent } from "holdfast/internal";
 import type { ClusterView } from "./view.ts";
 
 /** Interval between views. */

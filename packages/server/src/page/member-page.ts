@@ -1,6 +1,6 @@
 /** The live page on the HTTP port of a member. It costs nothing until a browser opens it. */
 
-import { type Address, formatAddress, type MemberParts } from "holdfast/internal";
+import { type Address, formatAddress, type MemberParts } from "@holdfast/node";
 import type { Routes } from "../http/routes.ts";
 import { stopped } from "../service/rpc-error.ts";
 import { LivePage } from "./live-page.ts";

@@ -1,6 +1,6 @@
 /** The routes of the page server: files, live stream, controls, and the key-value API. */
 
-import { DELETE_RANGE_REQUEST } from "@holdfast/kv/internal";
+import { DELETE_RANGE_REQUEST } from "@holdfast/kv";
 import { EVENT_STREAM } from "../http/event-stream.ts";
 import { JOB_PATHS } from "../http/job-actions.ts";
 import { readJson } from "../http/request-json.ts";

@@ -1,6 +1,6 @@
 /** The live page on a port of its own. */
 
-import { type Address, formatAddress } from "holdfast/internal";
+import { type Address, formatAddress } from "@holdfast/node";
 import { HttpApi } from "../http/http-api.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
 import { pageRoutes } from "./page-routes.ts";

@@ -1,10 +1,20 @@
 /** Answers the requests of the page over peer ports, for members without an HTTP port. */
 
-import type { OperatorRequest, StorePort } from "@holdfast/cluster/internal";
+import type { OperatorRequest, StorePort } from "@holdfast/cluster";
 import type { Command } from "@holdfast/kv";
-import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
-import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
-import { type Credentials, callAt, type Look, storeOf } from "holdfast/internal";
+import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv";
+import {
+  CallError,
+  type Client,
+  type Credentials,
+  callAt,
+  connect,
+  type Look,
+  NotDone,
+  Refused,
+  storeOf,
+  type TlsOptions,
+} from "@holdfast/node";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { actOnJob, isJobPath } from "../http/job-actions.ts";
 import { readKeysRequest } from "../http/keys-request.ts";

@@ -1,7 +1,7 @@
 /** Follows the events of one server (`GET /events`), also across its restarts. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff } from "@holdfast/replica/internal";
+import { Backoff } from "@holdfast/replica";
 import type { ServerEvent } from "./view.ts";
 
 /** Time between attempts to connect. */

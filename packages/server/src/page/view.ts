@@ -1,7 +1,6 @@
 /** What the live page is sent: the state of a whole cluster, and its events. */
 
-import type { StatusPage } from "holdfast/internal";
-import type { NodeEvent } from "holdfast/replica";
+import type { NodeEvent, StatusPage } from "@holdfast/node";
 
 /** An event of a server, or of its process. */
 export type ServerEvent = NodeEvent;

@@ -1,7 +1,7 @@
 /** One server as the page server sees it: its latest status, and whether it still answers. */
 
-import { CallError, NotDone } from "holdfast";
-import type { Inspector, MachineState, StatusPage, StorePage } from "holdfast/internal";
+import type { Inspector, MachineState, StatusPage, StorePage } from "@holdfast/node";
+import { CallError, NotDone } from "@holdfast/node";
 import { fetchStatus, hasHungUp, NEEDS_AUTH } from "./fetch-status.ts";
 import type { PeerPorts } from "./peer-ports.ts";
 import type { ServerEvent } from "./view.ts";

@@ -1,7 +1,7 @@
 /** All servers of a cluster, and which of them to send a request to. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { isHidden } from "holdfast/internal";
+import { isHidden } from "@holdfast/node";
 import { type ServerAddress, WatchedServer, type Watching } from "./watched-server.ts";
 
 /** Statuses older than this are refreshed before a choice depends on them. */

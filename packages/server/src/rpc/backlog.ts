@@ -3,7 +3,7 @@
  * that has kept the server waiting longest loses its call, so slow ones can't keep out the others.
  */
 
-import { Chain, Link } from "@holdfast/replica/internal";
+import { Chain, Link } from "@holdfast/replica";
 
 /** The call that some bytes belong to. */
 export interface Debtor {

@@ -1,6 +1,6 @@
 /** Counts the calls of each method, for the metrics `grpc_server_*`. */
 
-import { Histogram } from "holdfast/internal";
+import { Histogram } from "@holdfast/node";
 import type { RpcError } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
 import type { Method } from "./method.ts";

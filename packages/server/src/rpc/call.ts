@@ -1,6 +1,6 @@
 /** One call of a method, whether it came by gRPC or through the JSON gateway. */
 
-import { Deadline, JoinedSignal } from "@holdfast/cluster/internal";
+import { Deadline, JoinedSignal } from "@holdfast/cluster";
 import type { Caller } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import type { Session } from "../auth/session.ts";

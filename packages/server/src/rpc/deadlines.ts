@@ -1,7 +1,7 @@
 /** Ends each call at the deadline that its client has set with `grpc-timeout`. */
 
 import type { Clock } from "@holdfast/replica";
-import { Alarm, Chain, Link } from "@holdfast/replica/internal";
+import { Alarm, Chain, Link } from "@holdfast/replica";
 import { deadlineExceeded, type RpcError } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
 

@@ -1,7 +1,7 @@
 /** The rows of the table of methods, from which both gRPC and the JSON gateway are made. */
 
-import type { Message } from "@holdfast/kv/internal";
-import type { Paced } from "@holdfast/member/internal";
+import type { Message } from "@holdfast/kv";
+import type { Paced } from "@holdfast/member";
 import type { Access, Call } from "./call.ts";
 
 /** A message that is encoded while it is sent, so that it never exists as a whole. */

@@ -1,7 +1,7 @@
 /** Sends the responses of a stream in their order, without a promise while the client keeps up. */
 
-import type { Paced } from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+import type { Paced } from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import { rpcError } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
 import type { Send } from "./method.ts";

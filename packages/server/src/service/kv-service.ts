@@ -5,24 +5,24 @@ import {
   type Command,
   type CommandResponse,
   checkRequest,
+  memoryOfResponse,
   type Operation,
   type RangeRequest,
+  type ResponseHeader,
   type Store,
   type TxnRequest,
   type WatchRequest,
 } from "@holdfast/kv";
-import { memoryOfResponse, type ResponseHeader } from "@holdfast/kv/internal";
 import type {
   CallContext,
   MemberStore,
   OpenWatch,
   SizeLimit,
   StreamedRange,
-} from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+} from "@holdfast/member";
+import type { HoldfastNode, Inspector } from "@holdfast/node";
+import { assert } from "@holdfast/raft";
 import type { Clock, Signal } from "@holdfast/replica";
-import type { Inspector } from "holdfast/internal";
-import type { HoldfastNode } from "holdfast/replica";
 import { Backlog } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Host } from "./host.ts";

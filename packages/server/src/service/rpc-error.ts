@@ -1,17 +1,16 @@
 /** Errors that clients see, with gRPC's codes and etcd's messages. */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
-import { oversizedError } from "@holdfast/cluster/internal";
+import { NotDone, oversizedError, Unknown } from "@holdfast/cluster";
 import {
+  ExcessiveRead,
   type OversizedResponse,
   type StoreErrorCode,
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
-import { ExcessiveRead } from "@holdfast/kv/internal";
-import { DIFFERS, StoreRefused, UNREADABLE } from "@holdfast/member/internal";
+import { DIFFERS, StoreRefused, UNREADABLE } from "@holdfast/member";
+import { oneLine } from "@holdfast/node";
 import { ResultLostError } from "@holdfast/replica";
-import { oneLine } from "holdfast/internal";
 
 /** The number of each code in gRPC, and its HTTP status in etcd's gateway. */
 const CODES = {

@@ -1,8 +1,7 @@
 /** Rebuilds the log from durable records, and tracks which segment holds which entry. */
 
-import { type Entry, type HardState, type Index, NO_NODE } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
-import { type LogPoint, type WalRecord, withData } from "@holdfast/replica/internal";
+import { assert, type Entry, type HardState, type Index, NO_NODE } from "@holdfast/raft";
+import { type LogPoint, type WalRecord, withData } from "@holdfast/replica";
 
 interface FoldedSegment {
   readonly sequence: number;

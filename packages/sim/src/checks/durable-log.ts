@@ -3,8 +3,9 @@
  * is read from the simulated device, and doesn't rely on what the store reports.
  */
 
-import type { DurableState } from "@holdfast/explorer/internal";
+import type { DurableState } from "@holdfast/explorer";
 import {
+  assert,
   type Entry,
   type HardState,
   type Index,
@@ -13,7 +14,6 @@ import {
   type Raft,
   type SnapshotMeta,
 } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
 import {
   type PlacedHeader,
   readImage,
@@ -21,7 +21,7 @@ import {
   recordAt,
   snapshotIndexOf,
   type WalRecord,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { DiskWatcher, SimDisk } from "@holdfast/virtual";
 import {
   headerOf,
@@ -31,7 +31,7 @@ import {
   recordsIn,
   type SegmentFile,
   SegmentNames,
-} from "@holdfast/virtual/internal";
+} from "@holdfast/virtual";
 import { DurableFold } from "./durable-fold.ts";
 import { hasWholePacks } from "./durable-packs.ts";
 

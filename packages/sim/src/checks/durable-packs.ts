@@ -10,9 +10,9 @@ import {
   packName,
   readImage,
   snapshotIndexOf,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
-import { type Inode, readable } from "@holdfast/virtual/internal";
+import { type Inode, readable } from "@holdfast/virtual";
 
 export class DurablePacks {
   readonly #disk: SimDisk;

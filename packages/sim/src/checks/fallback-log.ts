@@ -4,7 +4,7 @@
  */
 
 import type { Index, Write } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { DurableLog } from "./durable-log.ts";
 
 /** Follows one process of a node that keeps at least two snapshots. */

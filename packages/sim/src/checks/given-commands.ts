@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { decodeServiceCommand, withData } from "@holdfast/replica/internal";
+import { decodeServiceCommand, withData } from "@holdfast/replica";
 import { CheckFailed } from "../check-failed.ts";
 
 const DIFFERS = "sessions: only some state machines are given a command";

@@ -4,14 +4,15 @@
  */
 
 import {
+  assert,
   type Input,
+  isMajority,
   leaderOf,
   type Message,
   type NodeId,
   type Raft,
   type Term,
 } from "@holdfast/raft";
-import { assert, isMajority } from "@holdfast/raft/internal";
 
 const UNSEATS = "stickiness: a node raises its term without a majority of pre-votes";
 const DESERTS = "stickiness: a node that hears its leader helps to replace it";

@@ -1,6 +1,6 @@
 /** A crash at a chosen moment: a disk operation, or a packet that is sent. */
 
-import type { Packet } from "@holdfast/replica/internal";
+import type { Packet } from "@holdfast/replica";
 import type { DiskOperation } from "@holdfast/virtual";
 
 export type MessageKind = Packet["kind"];

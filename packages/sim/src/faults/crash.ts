@@ -1,6 +1,6 @@
 /** Crashes of one or all nodes, at any time or at a chosen moment. */
 
-import { PACKET_KINDS } from "@holdfast/replica/internal";
+import { PACKET_KINDS } from "@holdfast/replica";
 import type { Keep } from "@holdfast/virtual";
 import { readable } from "../plan/dice.ts";
 import { type Check, either, type Fields, flag, oneOf, optional, shape } from "../plan/fields.ts";

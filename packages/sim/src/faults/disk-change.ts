@@ -4,9 +4,9 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { IDENTITY_NAME } from "@holdfast/replica/internal";
+import { IDENTITY_NAME } from "@holdfast/replica";
 import type { Damage, DiskArea, DiskPlace } from "@holdfast/virtual";
-import { isInArea } from "@holdfast/virtual/internal";
+import { isInArea } from "@holdfast/virtual";
 import type { Dice } from "../plan/dice.ts";
 import { oneOf, optional } from "../plan/fields.ts";
 import { type DiskChange, eitherOf } from "../world/disk-state.ts";

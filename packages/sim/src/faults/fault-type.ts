@@ -1,6 +1,6 @@
 /** The definition of a kind of fault: its fields, description, effect, and how it is drawn. */
 
-import type { DurableState } from "@holdfast/explorer/internal";
+import type { DurableState } from "@holdfast/explorer";
 import type { NodeId } from "@holdfast/raft";
 import type { Random, Scheduler, Shape, SimNetwork, Who } from "@holdfast/virtual";
 import type { CheckFailed } from "../check-failed.ts";

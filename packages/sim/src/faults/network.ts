@@ -1,10 +1,9 @@
 /** Faults of the network. Each ends by itself, or when the cluster heals. */
 
 import type { Lane } from "@holdfast/replica";
-import { PACKET_KINDS } from "@holdfast/replica/internal";
+import { PACKET_KINDS } from "@holdfast/replica";
 import type { Weather } from "@holdfast/virtual";
-import { allLinks, type Lift, type Link, linksOf, type Shape } from "@holdfast/virtual";
-import { LANES } from "@holdfast/virtual/internal";
+import { allLinks, LANES, type Lift, type Link, linksOf, type Shape } from "@holdfast/virtual";
 import type { Dice } from "../plan/dice.ts";
 import { amount, listOf, measure, oneOf, optional, someOf, whole } from "../plan/fields.ts";
 import type { MessageKind } from "./crash-trigger.ts";

@@ -1,7 +1,7 @@
 /** Binary format of key-value commands: a fixed header, then padding up to the wanted size. */
 
-import { assert } from "@holdfast/raft/internal";
-import { putU32At, u32At } from "@holdfast/replica/internal";
+import { assert } from "@holdfast/raft";
+import { putU32At, u32At } from "@holdfast/replica";
 
 const KINDS = ["get", "put", "delete", "cas"] as const;
 

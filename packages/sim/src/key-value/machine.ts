@@ -1,9 +1,9 @@
 /** The state machine of campaigns: a key-value store with an incremental hash of its state. */
 
 import type { Index } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Machine, Position, ResultCodec } from "@holdfast/replica";
-import { putU32At } from "@holdfast/replica/internal";
+import { putU32At } from "@holdfast/replica";
 import { decodeCommand } from "./command.ts";
 
 /** `get` returns the value, `put` null, `delete` and `cas` whether they changed anything. */

@@ -1,6 +1,6 @@
 /** Random choices for drawing plans. None uses a logarithm, as engines differ in its last bit. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Random } from "@holdfast/virtual";
 
 /** A random stream with ways to choose from it. */

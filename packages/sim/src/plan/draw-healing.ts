@@ -1,7 +1,7 @@
 /** Draws which nodes heal in the end, how the others stay broken, and which are expendable. */
 
 import type { NodeId } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { majorityOf } from "@holdfast/raft";
 import type { Dice } from "./dice.ts";
 import type { Pace } from "./pace.ts";
 import type { Healing, Knobs, LastingFault } from "./settings.ts";

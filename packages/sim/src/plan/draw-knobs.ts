@@ -3,8 +3,7 @@
  * one (fault:options-differ). Fig. 8, for example, needs one entry per message.
  */
 
-import { makeConfig, type NodeId } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { makeConfig, membersOf, type NodeId } from "@holdfast/raft";
 import type { Dice } from "./dice.ts";
 import { commandBytes, operationsPerSecond, stateBytes } from "./draw-load.ts";
 import type { Pace } from "./pace.ts";

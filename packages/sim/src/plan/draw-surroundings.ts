@@ -1,7 +1,6 @@
 /** Draws the environment of the whole run: network, disks, clocks and rare paths. */
 
-import type { Weather } from "@holdfast/virtual";
-import type { ClockSkew } from "@holdfast/virtual/internal";
+import type { ClockSkew, Weather } from "@holdfast/virtual";
 import { MAYBE_POINTS } from "../marks/maybe-points.ts";
 import { type Dice, readable } from "./dice.ts";
 import { type Pace, REPLAY_TIMEOUTS } from "./pace.ts";

@@ -1,7 +1,7 @@
 /** Draws a plan from a seed. Each purpose has its own random stream, so changes stay local. */
 
 import type { NodeId } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { majorityOf } from "@holdfast/raft";
 import { Random } from "@holdfast/virtual";
 import { type Draft, FAULT_KINDS, FAULTS, type Fault, type FaultKind } from "../faults/faults.ts";
 import type { Scene } from "../faults/scene.ts";

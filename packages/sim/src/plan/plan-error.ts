@@ -1,6 +1,6 @@
 /** The error for invalid plans and profiles. */
 
-import { shareClasses } from "@holdfast/raft/internal";
+import { shareClasses } from "@holdfast/raft";
 
 /** A plan or a profile is invalid. Correct the named field, or draw another plan. */
 export class PlanError extends Error {

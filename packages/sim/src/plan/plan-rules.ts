@@ -1,7 +1,6 @@
 /** Rules about several fields of a plan: the core, the healing and the fault budget. */
 
-import { ConfigError, type NodeId } from "@holdfast/raft";
-import { majorityOf } from "@holdfast/raft/internal";
+import { ConfigError, majorityOf, type NodeId } from "@holdfast/raft";
 import { destroyedNodes, renameNodes } from "../faults/faults.ts";
 import { checkKnobs } from "./draw-knobs.ts";
 import { need } from "./fields.ts";

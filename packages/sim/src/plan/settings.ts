@@ -2,8 +2,7 @@
 
 import type { NodeId, RaftConfig } from "@holdfast/raft";
 import type { ReplicaOptions } from "@holdfast/replica";
-import type { Weather } from "@holdfast/virtual";
-import type { ClockSkew } from "@holdfast/virtual/internal";
+import type { ClockSkew, Weather } from "@holdfast/virtual";
 
 /** Options of the core and the replica that plans set. */
 export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> &

@@ -10,7 +10,7 @@ import {
   NO_CONTEXTS,
   type Platform,
   type ResourceClass,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 
 type Controller = ReturnType<Platform["createController"]>;
 

@@ -16,10 +16,9 @@ import {
   knownArguments,
   type MachineEvent,
   type QueriesOf,
-} from "@holdfast/cluster/internal";
-import { createMember, type MemberHost, troubleIn } from "@holdfast/member/internal";
-import { ConfigError, makeConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+} from "@holdfast/cluster";
+import { createMember, type MemberHost, troubleIn } from "@holdfast/member";
+import { ConfigError, makeConfig, membersOf } from "@holdfast/raft";
 import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
 import { contexts, createController, tracingChannel } from "./host-controller.ts";

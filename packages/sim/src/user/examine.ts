@@ -5,7 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
-import { isError } from "@holdfast/replica/internal";
+import { isError } from "@holdfast/replica";
 import { thrownText } from "../check-failed.ts";
 import type { Failure, Outcome } from "../outcome.ts";
 import { canonical } from "./canonical.ts";

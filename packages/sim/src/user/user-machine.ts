@@ -1,7 +1,7 @@
 /** A user's state machine, in the forms that `simulate` accepts. */
 
 import type { Machine, Moment } from "@holdfast/replica";
-import { concatBytes } from "@holdfast/replica/internal";
+import { concatBytes } from "@holdfast/replica";
 import { canonical, canonicalBytes } from "./canonical.ts";
 
 /** A machine over bytes with its command encoding, as `simulated` of `holdfast` returns it. */

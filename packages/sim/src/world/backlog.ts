@@ -1,8 +1,8 @@
 /** Estimates how long a server needs, at most, to catch up with the leader. */
 
 import type { Index, Raft } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
-import { snapshotIndexOf } from "@holdfast/replica/internal";
+import { entryBytes } from "@holdfast/raft";
+import { snapshotIndexOf } from "@holdfast/replica";
 import type { DurableLog } from "../checks/durable-log.ts";
 import type { Server } from "./server.ts";
 import type { World } from "./world.ts";

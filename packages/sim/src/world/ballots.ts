@@ -1,7 +1,7 @@
 /** Counts granted votes as they are sent: a leader needs a majority (paper §5.2, A7). */
 
 import type { Members, Message, NodeId, Term } from "@holdfast/raft";
-import { assert, isMajority } from "@holdfast/raft/internal";
+import { assert, isMajority } from "@holdfast/raft";
 
 export class Ballots {
   /** By term: who voted, and for which candidate. */

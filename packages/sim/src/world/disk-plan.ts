@@ -6,8 +6,8 @@
  */
 
 import type { Raft, Write } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
-import { type Probe, REPLICA_DEFAULTS } from "@holdfast/replica/internal";
+import { entryBytes } from "@holdfast/raft";
+import { type Probe, REPLICA_DEFAULTS } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import type { Knobs, Settings } from "../plan/settings.ts";
 

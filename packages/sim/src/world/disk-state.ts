@@ -1,6 +1,6 @@
 /** Changes to a stopped server's disk, and what it holds durably afterwards. */
 
-import type { DurableState } from "@holdfast/explorer/internal";
+import type { DurableState } from "@holdfast/explorer";
 import type { DiskArea } from "@holdfast/virtual";
 
 /** After these a server must not take part as before. */

@@ -4,7 +4,7 @@
  */
 
 import type { Raft } from "@holdfast/raft";
-import { sortedIds } from "@holdfast/raft/internal";
+import { sortedIds } from "@holdfast/raft";
 import { CheckFailed } from "../check-failed.ts";
 import type { Clients } from "../clients/clients.ts";
 import { linksIn } from "../faults/network.ts";

@@ -1,6 +1,7 @@
 /** One process of a server, from its start to its end. */
 
 import type { Index, NodeId, Raft } from "@holdfast/raft";
+import type { PackingMachine } from "@holdfast/replica";
 import {
   type Machine,
   NotCommittedError,
@@ -8,7 +9,6 @@ import {
   type Replica,
   ResultLostError,
 } from "@holdfast/replica";
-import type { PackingMachine } from "@holdfast/replica/internal";
 import type { NodeClock, Process } from "@holdfast/virtual";
 import type { SimulatedMachine } from "../application.ts";
 import type { Answer } from "../clients/cluster.ts";

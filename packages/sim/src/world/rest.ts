@@ -4,9 +4,9 @@
  */
 
 import type { Index, NodeId, Raft } from "@holdfast/raft";
-import { isSendingSnapshot } from "@holdfast/raft/internal";
+import { isSendingSnapshot } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
-import { snapshotIndexOf } from "@holdfast/replica/internal";
+import { snapshotIndexOf } from "@holdfast/replica";
 import { snapshotsNamedIn, unlistedPacksOn } from "../checks/durable-packs.ts";
 import { entryBytesOn } from "./backlog.ts";
 import type { Server } from "./server.ts";

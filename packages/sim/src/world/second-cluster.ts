@@ -4,16 +4,18 @@
  */
 
 import type { NodeId, Raft } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
+import { receiversOf } from "@holdfast/raft";
 import {
   type Clock,
+  IDENTITY_NAME,
+  JOINING_NAME,
   type Machine,
   type Network,
   openReplica,
   type Replica,
   type ReplicaOptions,
+  sleep,
 } from "@holdfast/replica";
-import { IDENTITY_NAME, JOINING_NAME, sleep } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
 import { latin } from "../clients/requests.ts";

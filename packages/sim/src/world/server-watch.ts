@@ -1,17 +1,19 @@
 /** Checks one server after every step, and every packet that it sends. */
 
 import {
+  assert,
   type Before,
+  checkShape,
   checkState,
   checkStep,
   InvariantError,
+  isVoter,
   type NodeId,
   type Raft,
   type RaftEvent,
   remember,
 } from "@holdfast/raft";
-import { assert, checkShape, isVoter } from "@holdfast/raft/internal";
-import { isMessage, type Packet, type Probe } from "@holdfast/replica/internal";
+import { isMessage, type Packet, type Probe } from "@holdfast/replica";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
 import { type DurableLog, LACKS_SNAPSHOT } from "../checks/durable-log.ts";

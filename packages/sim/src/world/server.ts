@@ -1,18 +1,17 @@
 /** A simulated server: its disk, and the processes of the production replica that run on it. */
 
-import type { DurableState } from "@holdfast/explorer/internal";
-import { makeConfig, type NodeId, type Raft } from "@holdfast/raft";
-import { assert, membersOf } from "@holdfast/raft/internal";
+import type { DurableState } from "@holdfast/explorer";
+import { assert, makeConfig, membersOf, type NodeId, type Raft } from "@holdfast/raft";
 import {
   type Disk,
   type Founding,
+  joinProbes,
   type Machine,
   OutcomeUnknownError,
   openReplica,
   type Replica,
   type ReplicaOptions,
 } from "@holdfast/replica";
-import { joinProbes } from "@holdfast/replica/internal";
 import type { Keep, Random, Scheduler, SimDisk, SimNetwork } from "@holdfast/virtual";
 import { NodeClock, Process } from "@holdfast/virtual";
 import type { SimulatedMachine } from "../application.ts";

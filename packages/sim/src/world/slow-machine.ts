@@ -3,8 +3,7 @@
  * its speed (E3, E8, G8, G10).
  */
 
-import type { Clock, Machine } from "@holdfast/replica";
-import type { PackingMachine } from "@holdfast/replica/internal";
+import type { Clock, Machine, PackingMachine } from "@holdfast/replica";
 
 /** Delays the results of `machine`. `nextMs` returns the next delay; 0 for none. */
 export function slowed<R>(

@@ -1,6 +1,6 @@
 /** Applies the checks that concern the whole cluster, and keeps the first failure. */
 
-import { ClusterInvariants, type DurableState } from "@holdfast/explorer/internal";
+import { ClusterInvariants, type DurableState } from "@holdfast/explorer";
 import {
   type Entry,
   type Index,

@@ -1,6 +1,6 @@
 /** The simulated world of a run: servers, network, time, and the checks. */
 
-import type { DurableState } from "@holdfast/explorer/internal";
+import type { DurableState } from "@holdfast/explorer";
 import { NO_NODE, type NodeId, type Raft } from "@holdfast/raft";
 import type { Disk, Founding } from "@holdfast/replica";
 import type { TraceSink } from "@holdfast/trace";

@@ -1,11 +1,6 @@
 /** Silent damage to stored files, which no crash could cause. */
 
-import {
-  IDENTITY_NAME,
-  packIdOf,
-  segmentSequenceOf,
-  snapshotIndexOf,
-} from "@holdfast/replica/internal";
+import { IDENTITY_NAME, packIdOf, segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import type { DirectoryState } from "./directory.ts";
 import { type Inode, SECTOR_BYTES } from "./inode.ts";

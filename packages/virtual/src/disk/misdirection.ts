@@ -3,8 +3,8 @@
  * another (fault:write-misdirected).
  */
 
-import { assert } from "@holdfast/raft/internal";
-import { packIdOf, segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica/internal";
+import { assert } from "@holdfast/raft";
+import { packIdOf, segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import { type Inode, SECTOR_BYTES } from "./inode.ts";
 import { headerOf, recordsIn } from "./segments.ts";

@@ -7,7 +7,7 @@ import {
   readSegmentHeader,
   recordAt,
   segmentSequenceOf,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { Inode } from "./inode.ts";
 import { readable } from "./readable.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Lane, Timer } from "@holdfast/replica";
-import { FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
+import { FRAME_HEADER_BYTES } from "@holdfast/replica";
 import { TimedEvent } from "../time/event-queue.ts";
 import type { Scheduler } from "../time/scheduler.ts";
 import type { DamageKind } from "./damage.ts";

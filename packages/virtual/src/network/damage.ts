@@ -1,6 +1,6 @@
 /** Damage to the bytes of one frame in transit (fault:packet-damaged). */
 
-import { concatBytes, FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
+import { concatBytes, FRAME_HEADER_BYTES } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 
 /**

@@ -2,7 +2,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Lane } from "@holdfast/replica";
-import { type Packet, peekKind } from "@holdfast/replica/internal";
+import { type Packet, peekKind } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import { DAMAGE_KINDS, type DamageKind } from "./damage.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Lane, Network } from "@holdfast/replica";
 import type { Lift } from "../active-faults.ts";
 import type { Random } from "../random.ts";

@@ -1,7 +1,7 @@
 /** The `Network` port of one node process on the simulated network. */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Lane, Network, Receiver } from "@holdfast/replica";
 import type { Process } from "../time/process.ts";
 

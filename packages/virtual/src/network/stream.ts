@@ -4,14 +4,14 @@
  * connection delivers whole packets, which is equivalent and cheaper.
  */
 
-import { assert, EMPTY } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft";
 import {
   concatBytes,
   FRAME_HEADER_BYTES,
   FrameError,
   FrameReader,
   writeFrame,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import type { Scheduler } from "../time/scheduler.ts";
 import { type DamageKind, damagedFrame } from "./damage.ts";

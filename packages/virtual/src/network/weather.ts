@@ -1,6 +1,6 @@
 /** Delay, loss and repetition of packets on links without faults. */
 
-import { peekKind } from "@holdfast/replica/internal";
+import { peekKind } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 
 /**

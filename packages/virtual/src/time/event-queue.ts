@@ -3,7 +3,7 @@
  * events are removed in bulk.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
 
 /**

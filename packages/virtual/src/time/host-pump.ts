@@ -3,8 +3,8 @@
  * of the package that depends on the platform.
  */
 
-import { shareClasses } from "@holdfast/raft/internal";
-import { isFakeTimer } from "@holdfast/replica/internal";
+import { shareClasses } from "@holdfast/raft";
+import { isFakeTimer } from "@holdfast/replica";
 import type { Pump } from "./scheduler.ts";
 
 /** The host can't run all promise jobs before the next step. Pass a `pump` that can. */

@@ -3,7 +3,7 @@
  * early or late. Timers wait while the process is paused, and never fire once it is dead.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import { TimedEvent } from "./event-queue.ts";

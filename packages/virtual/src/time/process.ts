@@ -3,7 +3,7 @@
  * is dead it receives nothing: its promises stay pending and its timers never fire.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Scheduler } from "./scheduler.ts";
 
 /**

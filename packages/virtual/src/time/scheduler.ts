@@ -1,6 +1,6 @@
 /** Virtual time: a queue of events whose order depends only on the inputs of the run. */
 
-import { assert, shareClasses } from "@holdfast/raft/internal";
+import { assert, shareClasses } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
 import type { Random } from "../random.ts";
 import { EventQueue, TimedEvent } from "./event-queue.ts";

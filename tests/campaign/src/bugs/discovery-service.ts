@@ -1,6 +1,6 @@
 /** Planted bugs that the program of replicas must find: `npm run sim -- --discovery`. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { PlantedBug } from "./bug.ts";
 
 type Hunt = readonly [recipe: string, ...expect: string[]];

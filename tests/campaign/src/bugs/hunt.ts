@@ -1,7 +1,6 @@
 /** Hunts for a planted bug: runs a campaign with a build that has the bug. */
 
-import type { Failure } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Failure, Profile } from "@holdfast/sim";
 import type { runCampaign } from "../campaign.ts";
 import { type CoveringTest, DEFAULT_ENGINE, type PlantedBug } from "./bug.ts";
 import { testFails } from "./covering-test.ts";

@@ -1,7 +1,6 @@
 /** A deployment releases versions with manual activation, and takes some back (application-21). */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
-import { ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
+import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/cluster";
 import { BackupVolume } from "./backup-volume.ts";
 import { isComplete } from "./episodes.ts";
 import {

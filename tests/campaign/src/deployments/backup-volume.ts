@@ -6,10 +6,9 @@ import {
   type HostedBackups,
   partsOfName,
   type TargetFile,
-} from "@holdfast/member/internal";
-import { type Clock, DiskError } from "@holdfast/replica";
-import { foundCluster } from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+} from "@holdfast/member";
+import { type Clock, DiskError, foundCluster } from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import { SimDisk } from "@holdfast/virtual";
 import { DATE_MS, type Program } from "../library/world/program.ts";
 

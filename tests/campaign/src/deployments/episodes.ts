@@ -1,9 +1,9 @@
 /** What happens to two deployments, and what their operators must see. */
 
-import { CallError } from "@holdfast/cluster/internal";
-import { MembersError } from "@holdfast/member/internal";
-import { votersOf } from "@holdfast/raft/internal";
-import { numberOf } from "@holdfast/replica/internal";
+import { CallError } from "@holdfast/cluster";
+import { MembersError } from "@holdfast/member";
+import { votersOf } from "@holdfast/raft";
+import { numberOf } from "@holdfast/replica";
 import type { Episode } from "./plan.ts";
 import type { OpenPod, Pod } from "./pod.ts";
 import type { Deployment, Stage } from "./stage.ts";

@@ -1,6 +1,6 @@
 /** The disks of the pods of one run, the ways in which they lose power, and the rare paths. */
 
-import { Dice } from "@holdfast/sim/internal";
+import { Dice } from "@holdfast/sim";
 import { type Process, Random, type Scheduler, type SimDisk } from "@holdfast/virtual";
 import type { Judge } from "../library/checks/judge.ts";
 import { type RaftHooks, RaftWatch } from "../members/raft-watch.ts";

@@ -5,7 +5,7 @@
  * Or the operator restores on several members, of which exactly one must stay.
  */
 
-import { examineStore, foundCluster, readableState, streamImage } from "@holdfast/replica/internal";
+import { examineStore, foundCluster, readableState, streamImage } from "@holdfast/replica";
 import { SimDisk } from "@holdfast/virtual";
 import { ANY_CLUSTER } from "../library/disasters/backups.ts";
 import { DATE_MS } from "../library/world/program.ts";

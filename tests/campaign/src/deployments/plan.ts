@@ -1,8 +1,7 @@
 /** The plan of a run with two deployments on one network. */
 
-import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
-import { PlanError } from "@holdfast/sim";
-import { Dice, type Profile } from "@holdfast/sim/internal";
+import { REPLICA_DEFAULTS } from "@holdfast/replica";
+import { Dice, PlanError, type Profile } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import { assumes } from "../exemptions.ts";
 import { drawRealism } from "../members/realism.ts";

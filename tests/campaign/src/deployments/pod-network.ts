@@ -5,7 +5,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Lane, Network, Receiver } from "@holdfast/replica";
-import { NOT_YET } from "@holdfast/replica/internal";
+import { NOT_YET } from "@holdfast/replica";
 import type { Process, Scheduler } from "@holdfast/virtual";
 
 const LATENCY_MS = 2;

@@ -7,7 +7,7 @@ import {
   type Dialer,
   type Observe,
   type OperatorRequest,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import {
   type Discovery,
   type HostedBackups,
@@ -16,10 +16,10 @@ import {
   type MemberOptions,
   type PeerPort,
   Restorer,
-} from "@holdfast/member/internal";
+} from "@holdfast/member";
 import type { ReplicaOptions } from "@holdfast/replica";
-import { joinProbes, type Probe } from "@holdfast/replica/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { joinProbes, type Probe } from "@holdfast/replica";
+import { Dice } from "@holdfast/sim";
 import type { Random, Scheduler, SimDisk } from "@holdfast/virtual";
 import { Program } from "../library/world/program.ts";
 import { openSimulated, PEER_CALL_MS, TRAILING_ENTRIES } from "../open-simulated.ts";

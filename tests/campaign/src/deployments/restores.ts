@@ -1,6 +1,6 @@
 /** A deployment loses all its disks again and again, and comes back from its backups. */
 
-import { partsOfName } from "@holdfast/member/internal";
+import { partsOfName } from "@holdfast/member";
 import { assumes } from "../exemptions.ts";
 import { DATE_MS } from "../library/world/program.ts";
 import { amidRestore, BackupVolume, restoredDisk } from "./backup-volume.ts";

@@ -1,7 +1,7 @@
 /** Runs a scenario with pods, and counts what they have done. */
 
-import { onFailedAssertion } from "@holdfast/raft/internal";
-import { decideMaybe } from "@holdfast/replica/internal";
+import { onFailedAssertion } from "@holdfast/raft";
+import { decideMaybe } from "@holdfast/replica";
 import { TraceRecorder, WORLD } from "@holdfast/trace";
 import { hostPump, Scheduler } from "@holdfast/virtual";
 import type { Observer } from "../engine.ts";

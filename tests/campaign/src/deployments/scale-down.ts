@@ -3,9 +3,9 @@
  * learner, all other members restart with a changed command (application-20).
  */
 
+import type { ClusterHandle } from "@holdfast/cluster";
 import { type Machine, machine } from "@holdfast/cluster";
-import type { ClusterHandle } from "@holdfast/cluster/internal";
-import { troubleIn } from "@holdfast/member/internal";
+import { troubleIn } from "@holdfast/member";
 import { SimDisk } from "@holdfast/virtual";
 import type { Departure } from "./plan.ts";
 import type { Deployment, Stage } from "./stage.ts";

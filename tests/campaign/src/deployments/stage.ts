@@ -1,10 +1,10 @@
 /** Two deployments with their pods and their DNS, and the checks that hold at all times. */
 
-import { Discovery, type MemberInfo } from "@holdfast/member/internal";
+import { Discovery, type MemberInfo } from "@holdfast/member";
 import type { Entry, Members, Raft } from "@holdfast/raft";
-import { votersOf } from "@holdfast/raft/internal";
-import { openIdentity } from "@holdfast/replica/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { votersOf } from "@holdfast/raft";
+import { openIdentity } from "@holdfast/replica";
+import { Dice } from "@holdfast/sim";
 import { Random, type Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import type { Judge } from "../library/checks/judge.ts";
 import type { Hardware } from "./hardware.ts";

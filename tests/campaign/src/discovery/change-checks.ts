@@ -1,11 +1,11 @@
 /** Checks each automatic change of members against what the replicas really do. */
 
-import type { Release } from "@holdfast/cluster/internal";
-import { DRAWN_MIN } from "@holdfast/member/internal";
+import type { Release } from "@holdfast/cluster";
+import { DRAWN_MIN } from "@holdfast/member";
 import type { Members, NodeId } from "@holdfast/raft";
-import { isMajority, membersOf, receiversOf } from "@holdfast/raft/internal";
+import { isMajority, membersOf, receiversOf } from "@holdfast/raft";
 import type { PeerStatus } from "@holdfast/replica";
-import { numberOf, numbersOf } from "@holdfast/replica/internal";
+import { numberOf, numbersOf } from "@holdfast/replica";
 import type { CheckedFleet, DiscoveryCheck } from "./checks.ts";
 import type { Instance } from "./instance.ts";
 

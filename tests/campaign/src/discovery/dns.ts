@@ -1,7 +1,7 @@
 /** The DNS name of one deployment, with the faults of real resolvers (fault:dns-wrong). */
 
 import type { Clock } from "@holdfast/replica";
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 
 export const DNS_FAULTS = ["late", "cached", "partial", "empty", "failing"] as const;
 

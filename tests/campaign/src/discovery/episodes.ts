@@ -1,6 +1,6 @@
 /** What happens to a deployment with discovery. Each episode begins with a healthy cluster. */
 
-import { isMajority } from "@holdfast/raft/internal";
+import { isMajority } from "@holdfast/raft";
 import { assumes } from "../exemptions.ts";
 import type { Fleet, Site } from "./fleet.ts";
 import type { Operator } from "./operator.ts";

@@ -1,10 +1,10 @@
 /** One deployment of identical replicas, as its platform runs it. */
 
-import type { MachineEvent } from "@holdfast/cluster/internal";
-import { Discovery, drawNumber, type HostedBackups } from "@holdfast/member/internal";
+import type { MachineEvent } from "@holdfast/cluster";
+import { Discovery, drawNumber, type HostedBackups } from "@holdfast/member";
 import type { Members, NodeId } from "@holdfast/raft";
-import { isMajority, membersOf } from "@holdfast/raft/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { isMajority, membersOf } from "@holdfast/raft";
+import type { Dice } from "@holdfast/sim";
 import { type Random, type Scheduler, SimDisk, type VirtualClock } from "@holdfast/virtual";
 import type { Hardware } from "../deployments/hardware.ts";
 import { Pod, type PodProgram } from "../deployments/pod.ts";

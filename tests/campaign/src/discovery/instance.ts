@@ -1,6 +1,6 @@
 /** A replica's volume and its process, with what the checks need to know about them. */
 
-import { troubleIn } from "@holdfast/member/internal";
+import { troubleIn } from "@holdfast/member";
 import type { Members, NodeId } from "@holdfast/raft";
 import type { SimDisk } from "@holdfast/virtual";
 import type { Pod } from "../deployments/pod.ts";

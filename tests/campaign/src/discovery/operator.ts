@@ -1,9 +1,9 @@
 /** Founds a deployment, writes to it, disturbs it, and checks that it heals. */
 
 import { NotDone, Unknown } from "@holdfast/cluster";
-import { MembersError } from "@holdfast/member/internal";
-import { receiversOf } from "@holdfast/raft/internal";
-import { numberOf, numbersOf } from "@holdfast/replica/internal";
+import { MembersError } from "@holdfast/member";
+import { receiversOf } from "@holdfast/raft";
+import { numberOf, numbersOf } from "@holdfast/replica";
 import type { Judge } from "../library/checks/judge.ts";
 import { isVoteDue } from "./change-checks.ts";
 import type { DiscoveryCheck } from "./checks.ts";

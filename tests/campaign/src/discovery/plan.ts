@@ -1,7 +1,6 @@
 /** The plan of a run in which replicas find each other by one DNS name. */
 
-import { PlanError } from "@holdfast/sim";
-import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Dice, PlanError, type Profile } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 
 /**

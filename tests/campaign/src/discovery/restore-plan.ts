@@ -1,6 +1,6 @@
 /** The plan and the checks of a run in which a deployment with discovery loses all its volumes. */
 
-import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Dice, type Profile } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import { type DiscoveryPlan, drawDiscoveryPlan } from "./plan.ts";
 

@@ -1,6 +1,6 @@
 /** The whole plan of a run with discovery: what happens, on which disks, and to which program. */
 
-import type { Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim";
 import { drawsDefaults, type PodsPlan } from "../deployments/hardware.ts";
 import { drawRealism } from "../members/realism.ts";
 import { type Case, caseOf, membersFor } from "../minority/plan.ts";

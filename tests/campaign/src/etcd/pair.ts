@@ -1,9 +1,9 @@
 /** An etcd and a server of ours that get the same requests by gRPC. */
 
 import { isDeepStrictEqual } from "node:util";
+import type { WatchId, WatchResponse } from "@holdfast/kv";
 import { type Operation, type StoreErrorCode, storeErrorText } from "@holdfast/kv";
-import type { WatchId, WatchResponse } from "@holdfast/kv/internal";
-import { GrpcClient } from "@holdfast/server/internal";
+import { GrpcClient } from "@holdfast/server";
 import { AUTH_ERRORS } from "./draw-auth.ts";
 import { KEY_ERRORS } from "./draw-request.ts";
 import type { CreateWatch, Request, UnaryRequest } from "./request.ts";

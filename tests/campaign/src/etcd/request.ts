@@ -1,7 +1,6 @@
 /** What the comparison sends. */
 
-import type { AuthQuery, Command, Operation } from "@holdfast/kv";
-import type { WatchCreateRequest, WatchId } from "@holdfast/kv/internal";
+import type { AuthQuery, Command, Operation, WatchCreateRequest, WatchId } from "@holdfast/kv";
 
 /** Has one response. */
 export type UnaryRequest = (

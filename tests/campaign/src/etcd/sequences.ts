@@ -1,6 +1,6 @@
 /** The sequences of requests that are compared. A seed determines one. */
 
-import type { WatchId } from "@holdfast/kv/internal";
+import type { WatchId } from "@holdfast/kv";
 import { Random } from "@holdfast/virtual";
 import { AUTH_END, AUTH_START, AuthDraw } from "./draw-auth.ts";
 import { LEASES, RequestDraw } from "./draw-request.ts";

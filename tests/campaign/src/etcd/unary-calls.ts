@@ -1,7 +1,7 @@
 /** Calls a server, and leaves out of the response what can't be the same in another one. */
 
-import * as kv from "@holdfast/kv/internal";
-import * as grpc from "@holdfast/server/internal";
+import * as kv from "@holdfast/kv";
+import * as grpc from "@holdfast/server";
 import type { UnaryRequest } from "./request.ts";
 
 type Kind = UnaryRequest["kind"];

@@ -1,7 +1,7 @@
 /** A stream of watches on one server, and what each of its watches has reported. */
 
-import type { WatchId, WatchResponse, WatchStreamRequest } from "@holdfast/kv/internal";
-import { type GrpcClient, type GrpcStream, WATCH } from "@holdfast/server/internal";
+import type { WatchId, WatchResponse, WatchStreamRequest } from "@holdfast/kv";
+import { type GrpcClient, type GrpcStream, WATCH } from "@holdfast/server";
 import { watchOf } from "./request.ts";
 import { comparable, errorReply } from "./unary-calls.ts";
 

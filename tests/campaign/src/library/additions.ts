@@ -4,7 +4,7 @@
  * `isPlain`, and goes on testing what it has found.
  */
 
-import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Dice, type Profile } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import { drawRealism } from "../members/realism.ts";
 import { drawLibraryPlan, type FaultName, hasDisasters, type LibraryPlan } from "./plan.ts";

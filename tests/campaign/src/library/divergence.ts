@@ -1,6 +1,6 @@
 /** The faults that make members differ. No two of them lead to the same wrong state by chance. */
 
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 import { CANARY, CANARY_VALUE, canaryIn } from "./checks/true-state.ts";
 import type { Scene } from "./scene.ts";
 import type { Program } from "./world/program.ts";

@@ -2,8 +2,8 @@
 
 import type { Command } from "@holdfast/kv";
 import type { Replica } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { numberOf } from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import { linksOf } from "@holdfast/virtual";
 import { atOperation } from "../members/realism.ts";
 import { write } from "./calls/machine-calls.ts";

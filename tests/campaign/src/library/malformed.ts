@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Message, MessageKind, Raft } from "@holdfast/raft";
 import type { Network, Receiver } from "@holdfast/replica";
-import { decodePacket, encodePacket, isMessage, joinProbes } from "@holdfast/replica/internal";
+import { decodePacket, encodePacket, isMessage, joinProbes } from "@holdfast/replica";
 import {
   encodeTraceLine,
   narrateTrace,

@@ -1,7 +1,6 @@
 /** What a seed determines before a run of the library. Each seed enables a subset of it all. */
 
-import { PlanError } from "@holdfast/sim";
-import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Dice, PlanError, type Profile } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import type { Realism } from "../members/realism.ts";
 import { membersFor } from "../minority/plan.ts";

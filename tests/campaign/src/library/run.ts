@@ -4,8 +4,8 @@
  * run begins again with a new one.
  */
 
-import { onFailedAssertion } from "@holdfast/raft/internal";
-import { decideMaybe } from "@holdfast/replica/internal";
+import { onFailedAssertion } from "@holdfast/raft";
+import { decideMaybe } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";

@@ -6,7 +6,7 @@
  * from the identity in the member's directory.
  */
 
-import { ClusterInvariants } from "@holdfast/explorer/internal";
+import { ClusterInvariants } from "@holdfast/explorer";
 import { InvariantError, type NodeId, type Raft, type RaftEvent } from "@holdfast/raft";
 import type { Founding } from "@holdfast/replica";
 import {
@@ -15,8 +15,8 @@ import {
   IDENTITY_NAME,
   isMessage,
   type Probe,
-} from "@holdfast/replica/internal";
-import { DurableLog, LACKS_SNAPSHOT } from "@holdfast/sim/internal";
+} from "@holdfast/replica";
+import { DurableLog, LACKS_SNAPSHOT } from "@holdfast/sim";
 import type { SimDisk } from "@holdfast/virtual";
 
 /** Options for the replica of one process. */

@@ -3,7 +3,7 @@
  * middle of its work, the default options, and the rare paths of its replica.
  */
 
-import { Dice, drawMaybe } from "@holdfast/sim/internal";
+import { Dice, drawMaybe } from "@holdfast/sim";
 import { Random, type Scheduler, type SimDisk } from "@holdfast/virtual";
 
 export interface Realism {

@@ -1,7 +1,7 @@
 /** Tells a leader that was elected after a timeout from one that its predecessor has chosen. */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { VirtualClock } from "@holdfast/virtual";
 import type { Machine } from "./testbed.ts";
 

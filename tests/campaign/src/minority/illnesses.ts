@@ -1,6 +1,6 @@
 /** The ways in which one member of the recipe `minority` falls ill. None of them ever ends. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { SimDisk } from "@holdfast/virtual";
 import type { LargePacketFate } from "../deployments/pod-network.ts";
 import type { Case } from "./plan.ts";

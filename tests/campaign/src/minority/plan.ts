@@ -1,6 +1,6 @@
 /** What a seed determines for the recipe `minority`. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 
 const ILLNESSES = [
   "busy event loop",

@@ -4,8 +4,8 @@
  */
 
 import type { Lease } from "@holdfast/cluster";
-import { troubleIn } from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+import { troubleIn } from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import { type Checker, PATIENT } from "../library/checks/checker.ts";
 import { electedAfter } from "./elections.ts";
 import { connectClients } from "./ill-members-clients.ts";

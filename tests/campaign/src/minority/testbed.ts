@@ -1,7 +1,7 @@
 /** What the recipe `minority` needs of a world. The library's and discovery's worlds provide it. */
 
-import { type Budget, budgetFor, type HostedBackups, type Member } from "@holdfast/member/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { type Budget, budgetFor, type HostedBackups, type Member } from "@holdfast/member";
+import type { Dice } from "@holdfast/sim";
 import { SimDisk, type VirtualClock } from "@holdfast/virtual";
 import type { LargePacketFate } from "../deployments/pod-network.ts";
 import type { Checker } from "../library/checks/checker.ts";

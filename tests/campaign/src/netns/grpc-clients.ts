@@ -1,8 +1,8 @@
 /** Clients of gRPC. Besides writing and reading, they watch all keys and hold leases. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { LEASE_GRANT_REQUEST, LEASE_GRANT_RESPONSE } from "@holdfast/kv/internal";
-import { KEEP_ALIVE, PUT } from "@holdfast/server/internal";
+import { LEASE_GRANT_REQUEST, LEASE_GRANT_RESPONSE } from "@holdfast/kv";
+import { KEEP_ALIVE, PUT } from "@holdfast/server";
 import { Clients, type Judgment, type WriteSummary } from "./clients.ts";
 import type { Load } from "./events.ts";
 import { GrpcConnection, statusOf } from "./grpc-connection.ts";

@@ -1,6 +1,6 @@
 /** Calls a server by gRPC, and says what is certain about the outcome. */
 
-import { GrpcClient, GrpcStatusError, PUT, RANGE, type Remote } from "@holdfast/server/internal";
+import { GrpcClient, GrpcStatusError, PUT, RANGE, type Remote } from "@holdfast/server";
 import { type Outcome, TIMEOUT_MS } from "./store-client.ts";
 import type { StoreInput } from "./store-model.ts";
 

@@ -3,6 +3,6 @@
  * version of the formats, too. The others must not let it use that version.
  */
 
-import { FORMATS } from "@holdfast/replica/internal";
+import { FORMATS } from "@holdfast/replica";
 
 Object.assign(FORMATS, { newest: FORMATS.newest + 1 });

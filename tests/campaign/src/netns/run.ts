@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { printError, printLine } from "@holdfast/cli/internal";
+import { printError, printLine } from "@holdfast/cli";
 import { grouped } from "../number-text.ts";
 import { ApplicationClients } from "./application-clients.ts";
 import { applicationEvents } from "./application-events.ts";

@@ -1,8 +1,8 @@
 /** Watches all keys through one node, and resumes after interruptions as clients of etcd do. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { WatchResponse } from "@holdfast/kv/internal";
-import { WATCH } from "@holdfast/server/internal";
+import type { WatchResponse } from "@holdfast/kv";
+import { WATCH } from "@holdfast/server";
 import { type GrpcConnection, statusOf } from "./grpc-connection.ts";
 import type { Change, Watched } from "./watch-check.ts";
 

@@ -9,7 +9,7 @@ import {
   printLine,
   watchForStop,
   wholeNumber,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import type { Comparison } from "../etcd/comparison.ts";
 import { counted, duration, grouped } from "../number-text.ts";
 

@@ -1,9 +1,9 @@
 /** `npm run explore -- --coarse`: searches changes of members, hand-overs, reads and snapshots. */
 
 import { spawnSync } from "node:child_process";
-import type { Command, Settings } from "@holdfast/cli/internal";
-import { EXIT_FAILED, printLine, UsageError, wholeNumber } from "@holdfast/cli/internal";
-import { type CoarsePlan, searchCoarsely } from "@holdfast/explorer/internal";
+import type { Command, Settings } from "@holdfast/cli";
+import { EXIT_FAILED, printLine, UsageError, wholeNumber } from "@holdfast/cli";
+import { type CoarsePlan, searchCoarsely } from "@holdfast/explorer";
 import { plantedBug } from "../bugs/catalogue.ts";
 import { plantingFlag } from "../bugs/covering-test.ts";
 

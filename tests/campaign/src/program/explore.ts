@@ -10,7 +10,7 @@ import {
   type Settings,
   UsageError,
   wholeNumber,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import {
   explore as exploreWorlds,
   type Report,

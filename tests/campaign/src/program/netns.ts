@@ -13,7 +13,7 @@ import {
   UsageError,
   watchForStop,
   wholeNumber,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import { isolated, whyNoNamespaces } from "@holdfast/testkit";
 import type { RunRequest } from "../netns/run.ts";
 

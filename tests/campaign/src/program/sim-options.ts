@@ -1,8 +1,7 @@
 /** The command line of `npm run sim`: a campaign, a replay, a shrinking, or planted bugs. */
 
-import { type Flag, type Settings, UsageError, wholeNumber } from "@holdfast/cli/internal";
-import type { FaultKind } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import { type Flag, type Settings, UsageError, wholeNumber } from "@holdfast/cli";
+import type { FaultKind, Profile } from "@holdfast/sim";
 import type { BugsOptions } from "../bugs/bugs-command.ts";
 import { BUG_SEEDS_FILE } from "../bugs/kept-seeds.ts";
 import type { CampaignRequest } from "../campaign-command.ts";

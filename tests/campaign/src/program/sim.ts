@@ -2,7 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { CliError, type Command, UsageError, watchForStop } from "@holdfast/cli/internal";
+import { CliError, type Command, UsageError, watchForStop } from "@holdfast/cli";
 import { allCommand, type WorldContext } from "../all-command.ts";
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";

@@ -3,13 +3,7 @@
 import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  CliError,
-  type Command,
-  printLine,
-  watchForStop,
-  wholeNumber,
-} from "@holdfast/cli/internal";
+import { CliError, type Command, printLine, watchForStop, wholeNumber } from "@holdfast/cli";
 import { counted, duration } from "../number-text.ts";
 import { levelsOf, type Sample } from "../soak/levels.ts";
 

@@ -1,7 +1,6 @@
 /** Lets checks read values that have left memory without waiting, from packs that they know. */
 
-import type { KeyRange, KeyValue, StoreMachine } from "@holdfast/kv";
-import type { WantedValue } from "@holdfast/kv/internal";
+import type { KeyRange, KeyValue, StoreMachine, WantedValue } from "@holdfast/kv";
 
 /** The bytes of the pack with this id. */
 export type PackBytes = (id: number) => Uint8Array;

@@ -1,7 +1,7 @@
 /** Leases never end too early in the time of clients, whatever the clocks of the nodes show. */
 
 import type { Plan } from "@holdfast/sim";
-import { CheckFailed } from "@holdfast/sim/internal";
+import { CheckFailed } from "@holdfast/sim";
 import type { Expiry } from "./replay.ts";
 
 /** A client knows that its lease was granted or kept alive. */

@@ -4,8 +4,7 @@
  * (cache-1, cache-2). The model checks all that is answered (cache-3 to cache-5).
  */
 
-import type { Store } from "@holdfast/kv";
-import type { CacheOptions, ValueName } from "@holdfast/kv/internal";
+import type { CacheOptions, Store, ValueName } from "@holdfast/kv";
 import type { Disk } from "@holdfast/replica";
 import {
   type PackFiles,
@@ -13,8 +12,8 @@ import {
   type PackUser,
   packIdOf,
   packName,
-} from "@holdfast/replica/internal";
-import { CheckFailed, Dice, type Run } from "@holdfast/sim/internal";
+} from "@holdfast/replica";
+import { CheckFailed, Dice, type Run } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import type { Replay } from "./replay.ts";
 

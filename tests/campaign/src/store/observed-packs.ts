@@ -1,9 +1,9 @@
 /** Gives simulated stores tiny packs, and opens each of their checkpoints (packs-3). */
 
 import { type Store, StoreMachine, type StoreMachineOptions } from "@holdfast/kv";
-import { crc32, isPack, type PackFiles, type Piece } from "@holdfast/replica/internal";
-import type { Run } from "@holdfast/sim/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { crc32, isPack, type PackFiles, type Piece } from "@holdfast/replica";
+import type { Run } from "@holdfast/sim";
+import { Dice } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import { fillIn, type PackBytes } from "./at-once.ts";
 import { judge, same } from "./replay.ts";

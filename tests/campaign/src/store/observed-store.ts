@@ -2,18 +2,20 @@
 
 import {
   type CommandResponse,
+  decodeFrame,
   type KeyValue,
+  LateValues,
+  type PatchedPack,
+  patchedPacks,
   type RangeRequest,
   type Store,
   StoreMachine,
   type WatchEvent,
   type WatchRequest,
 } from "@holdfast/kv";
-import { decodeFrame, LateValues, type PatchedPack, patchedPacks } from "@holdfast/kv/internal";
-import { salvageTools } from "@holdfast/member/internal";
-import type { Moment } from "@holdfast/replica";
-import type { PackFiles, PackUser, PatchPacks, Piece } from "@holdfast/replica/internal";
-import type { Run, SimulatedMachine } from "@holdfast/sim/internal";
+import { salvageTools } from "@holdfast/member";
+import type { Moment, PackFiles, PackUser, PatchPacks, Piece } from "@holdfast/replica";
+import type { Run, SimulatedMachine } from "@holdfast/sim";
 import { fillIn, pairsIn } from "./at-once.ts";
 import type { ObservedCache } from "./observed-cache.ts";
 import type { ObservedPacks } from "./observed-packs.ts";

@@ -7,12 +7,11 @@
  * simulator still count each checkpoint as whole, and demand that a start finds it.
  */
 
-import { decodeFrame, PACK_ROWS } from "@holdfast/kv/internal";
+import { decodeFrame, PACK_ROWS } from "@holdfast/kv";
 import type { Disk, DiskFile } from "@holdfast/replica";
-import { decodeTable, packName, readImage, snapshotIndexOf } from "@holdfast/replica/internal";
-import { CheckFailed, Dice, type Run } from "@holdfast/sim/internal";
-import { Random, type SimDisk } from "@holdfast/virtual";
-import { readable } from "@holdfast/virtual/internal";
+import { decodeTable, packName, readImage, snapshotIndexOf } from "@holdfast/replica";
+import { CheckFailed, Dice, type Run } from "@holdfast/sim";
+import { Random, readable, type SimDisk } from "@holdfast/virtual";
 import type { RunUsage } from "../run-usage.ts";
 
 export const ROT_MARKS = [

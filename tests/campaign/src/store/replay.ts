@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Caller, Command, CommandResponse, RangeRequest } from "@holdfast/kv";
-import { UnreadableValue } from "@holdfast/kv/internal";
+import { UnreadableValue } from "@holdfast/kv";
 import type { Moment } from "@holdfast/replica";
-import { CheckFailed, type Run } from "@holdfast/sim/internal";
+import { CheckFailed, type Run } from "@holdfast/sim";
 import { NaiveStore } from "@holdfast/testkit";
 import { WITH_USERS } from "./users.ts";
 

@@ -10,10 +10,9 @@
  */
 
 import type { Store } from "@holdfast/kv";
-import { encodeCommand, withCaller } from "@holdfast/kv/internal";
-import type { Plan } from "@holdfast/sim";
-import type { Answer, Application, Operation, Run, Workload } from "@holdfast/sim/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { encodeCommand, withCaller } from "@holdfast/kv";
+import type { Answer, Application, Operation, Plan, Run, Workload } from "@holdfast/sim";
+import { Dice } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 import type { RunUsage } from "../run-usage.ts";
 import { drawRange, type Request, RequestDraw } from "./draw-request.ts";

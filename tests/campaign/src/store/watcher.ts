@@ -4,7 +4,7 @@
  */
 
 import type { KeyRange, Watch, WatchEvent } from "@holdfast/kv";
-import { CheckFailed, type Run } from "@holdfast/sim/internal";
+import { CheckFailed, type Run } from "@holdfast/sim";
 import type { Random } from "@holdfast/virtual";
 import type { ObservedStore } from "./observed-store.ts";
 import { judge, type Replay, same, unreadable } from "./replay.ts";

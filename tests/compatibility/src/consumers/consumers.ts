@@ -10,7 +10,7 @@ import {
   printLine,
   UsageError,
   watchForStop,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import { runAlerts } from "./alerts.ts";
 import { runEtcdctl } from "./etcdctl.ts";
 import { runNestjs, runNextjs, runSveltekit } from "./frameworks.ts";

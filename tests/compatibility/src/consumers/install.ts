@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync } from "node:fs";
 import { machine } from "node:os";
 import { dirname, join } from "node:path";
-import { CliError, printLine } from "@holdfast/cli/internal";
+import { CliError, printLine } from "@holdfast/cli";
 import { WORKING_TREE } from "../checkout.ts";
 import type { Scene } from "./scene.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { GrpcClient, RANGE } from "@holdfast/server/internal";
+import { GrpcClient, RANGE } from "@holdfast/server";
 import { CertificateAuthority, freeAddresses, missing } from "@holdfast/testkit";
 import { WORKING_TREE } from "../checkout.ts";
 import { installConda, packedProduct } from "./install.ts";

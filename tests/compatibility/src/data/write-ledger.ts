@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Command, runCommand } from "@holdfast/cli/internal";
+import { type Command, runCommand } from "@holdfast/cli";
 import { CommandFailed, type Machine, type Member, open } from "holdfast";
 import { countedSeats, SEATS, type SeatCommands, type SeatQueries } from "./seats.ts";
 import { holdfast, pretendDate, until } from "./surroundings.ts";

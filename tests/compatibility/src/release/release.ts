@@ -12,7 +12,7 @@ import {
   printLine,
   UsageError,
   wholeNumber,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import { WORKING_TREE } from "../checkout.ts";
 import { Journal } from "./journal.ts";
 import { RELEASE_SEEDS, releaseRows } from "./rows.ts";

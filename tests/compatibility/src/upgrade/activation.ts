@@ -3,7 +3,7 @@
  * the option. The others run the old release, which doesn't know the option, and one of them leads.
  */
 
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freeMembers } from "@holdfast/testkit";
 import { Application } from "./application.ts";
 import type { Release } from "./program/records.ts";

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freeMembers } from "@holdfast/testkit";
 import type { SnapshotPolicyOptions } from "holdfast";
 import { stage } from "../checkout.ts";

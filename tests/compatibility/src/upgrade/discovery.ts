@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freeMembers, freePorts } from "@holdfast/testkit";
 import type { Release } from "./program/records.ts";
 import { PROGRAM, Servers, upgradeUnderLoad } from "./server.ts";

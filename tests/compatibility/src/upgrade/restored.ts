@@ -2,7 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freeMembers, Program } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import type { Release } from "./program/records.ts";

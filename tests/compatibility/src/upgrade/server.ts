@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freeMembers } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import { checkWrites, only } from "./checks.ts";

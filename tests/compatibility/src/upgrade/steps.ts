@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import type { ProgramGroup } from "@holdfast/testkit";
 import { RELEASES } from "../checkout.ts";
 import type { Release } from "./program/records.ts";

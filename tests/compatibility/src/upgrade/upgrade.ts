@@ -10,7 +10,7 @@ import {
   printLine,
   UsageError,
   watchForStop,
-} from "@holdfast/cli/internal";
+} from "@holdfast/cli";
 import { ProgramGroup } from "@holdfast/testkit";
 import { buildRelease, commitOf, FIRST_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeWithActivation } from "./activation.ts";

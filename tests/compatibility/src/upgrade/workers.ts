@@ -1,7 +1,7 @@
 /** Workers of both releases share one directory, and its member passes between the releases. */
 
 import { join } from "node:path";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { Application } from "./application.ts";
 import type { Release } from "./program/records.ts";
 import { isBefore, type Site } from "./steps.ts";

@@ -1,7 +1,7 @@
 /** What scripts expect of the command `etcd`, besides that it takes the settings. */
 
 import { basename } from "node:path";
-import { SERVER_VERSION } from "@holdfast/server/internal";
+import { SERVER_VERSION } from "@holdfast/server";
 import { version } from "../../version.ts";
 
 /** Whether the program was started through a link named `etcd`. It is `holdfast serve` then. */

@@ -1,6 +1,6 @@
 /** The values of etcd's settings, read as Go does. Errors name a setting as it was given. */
 
-import { addressOfUrl, itemsIn, pathIn, shown, trimmed } from "holdfast/internal";
+import { addressOfUrl, itemsIn, pathIn, shown, trimmed } from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
 
 export interface Given {

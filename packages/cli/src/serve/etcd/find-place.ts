@@ -7,9 +7,8 @@ import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Backoff, type IdentityContent, openIdentity } from "@holdfast/replica/internal";
-import type { ServerOptions } from "@holdfast/server";
 import {
+  CallError,
   callAt,
   identityIn,
   isHidden,
@@ -17,8 +16,10 @@ import {
   type RosterData,
   readRoster,
   rosterIn,
-} from "holdfast/internal";
-import { CallError, type TlsOptions } from "holdfast/replica";
+  type TlsOptions,
+} from "@holdfast/node";
+import { Backoff, type IdentityContent, openIdentity } from "@holdfast/replica";
+import type { ServerOptions } from "@holdfast/server";
 import { CliError, lineOf } from "../../program/cli-error.ts";
 import { failedRestoreIn } from "../failed-restore.ts";
 import type { EtcdSettings, Url } from "./etcd-settings.ts";

@@ -2,8 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { isIP } from "node:net";
-import { MARK_LIMIT } from "@holdfast/replica/internal";
-import { addressOfUrl, isHidden, parseAddress, shown, trimmed } from "holdfast/internal";
+import { addressOfUrl, isHidden, parseAddress, shown, trimmed } from "@holdfast/node";
+import { MARK_LIMIT } from "@holdfast/replica";
 import { nameIn } from "./etcd-options.ts";
 import { type EtcdSettings, type Url, urlText } from "./etcd-settings.ts";
 

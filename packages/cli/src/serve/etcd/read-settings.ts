@@ -1,6 +1,6 @@
 /** Collects etcd's settings: from flags in Go's syntax and `ETCD_*` variables, or from a file. */
 
-import { type Env, isServiceVariable, lineEndFlaw, shown, trimmed } from "holdfast/internal";
+import { type Env, isServiceVariable, lineEndFlaw, shown, trimmed } from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
 import { parseFlags, type Settings } from "../../program/flags.ts";
 import { BACKUP_FLAGS } from "../backup-flags.ts";

@@ -1,8 +1,8 @@
 /** Turns etcd's settings for TLS into the options `clientTls` and `tls`. */
 
+import type { TlsOptions, TlsRules } from "@holdfast/node";
+import { protocolFault } from "@holdfast/node";
 import type { ServerOptions } from "@holdfast/server";
-import { protocolFault } from "holdfast/internal";
-import type { TlsOptions, TlsRules } from "holdfast/replica";
 import type { EtcdSettings } from "./etcd-settings.ts";
 
 type ClientTls = NonNullable<ServerOptions["clientTls"]>;

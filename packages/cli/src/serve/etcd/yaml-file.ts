@@ -1,6 +1,6 @@
 /** etcd's config file: YAML with the names of the flags, and two sections for TLS. */
 
-import { escaped, shown, trimmed } from "holdfast/internal";
+import { escaped, shown, trimmed } from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
 import { readConfigText } from "../config-file.ts";
 import type { Given } from "./etcd-settings.ts";

@@ -1,7 +1,7 @@
 /** Encodes the keys of a long range as protobuf while they are sent, one part after the other. */
 
 import type { Store } from "@holdfast/kv";
-import { pairBytes, RANGE_RESPONSE, type Waiter } from "@holdfast/kv/internal";
+import { pairBytes, RANGE_RESPONSE, type Waiter } from "@holdfast/kv";
 import { type Paced, waitFor } from "../../state/disk-values.ts";
 import { accepted } from "../store-refused.ts";
 import { limitOf, type Part, type PinnedRequest } from "./range-parts.ts";

@@ -3,17 +3,18 @@
  * `streamed-range.ts` and `whole-range.ts` make answers of the parts.
  */
 
+import type { KeysRequest } from "@holdfast/cluster";
 import { NotDone } from "@holdfast/cluster";
-import type { KeysRequest } from "@holdfast/cluster/internal";
 import type {
   Caller,
   KeyValue,
+  LateValues,
   OversizedResponse,
   RangeRequest,
   RangeResponse,
   Store,
+  Waiter,
 } from "@holdfast/kv";
-import type { LateValues, Waiter } from "@holdfast/kv/internal";
 import { rejectUnreadable } from "../../state/disk-values.ts";
 import { accepted, StoreRefused } from "../store-refused.ts";
 import { SMALL_READ_BYTES } from "./large-reads.ts";

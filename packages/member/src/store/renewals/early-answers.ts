@@ -7,12 +7,12 @@
  * answers without it, and promises only the time that is left if its entries get lost (links-6).
  */
 
-import type { RangeAnswer } from "@holdfast/cluster/internal";
+import type { RangeAnswer } from "@holdfast/cluster";
 import type { Caller, Command, RangeRequest, Store } from "@holdfast/kv";
-import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv/internal";
+import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv";
 import type { Entry, Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
-import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand, splitCommand } from "@holdfast/replica";
 import { stopIfBug } from "../../basics/guard.ts";
 import type { MemberCalls } from "../../calls/member-calls.ts";
 import { decodeEntry } from "../../consistency/ledger-entries.ts";

@@ -12,7 +12,7 @@
  * after the call has begun.
  */
 
-import { type KeysRequest, LinePool, type RangeAnswer } from "@holdfast/cluster/internal";
+import { type KeysRequest, LinePool, type RangeAnswer } from "@holdfast/cluster";
 import type { Caller, Command, RangeRequest } from "@holdfast/kv";
 import {
   decodeCaller,
@@ -21,10 +21,10 @@ import {
   isSingleKey,
   RANGE_REQUEST,
   withCaller,
-} from "@holdfast/kv/internal";
+} from "@holdfast/kv";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
-import { backoffMs } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica";
 import { stopIfBug } from "../../basics/guard.ts";
 import type { MemberCalls } from "../../calls/member-calls.ts";
 import type { Exchange } from "../../peers/exchange.ts";

@@ -1,6 +1,6 @@
 /** Writes the packs of a replica, and removes those that nothing needs (packs-1, packs-2). */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { crc32 } from "../../bytes/crc32.ts";
 import { type Disk, DiskError, isFull } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";

@@ -1,7 +1,7 @@
 /** A snapshot that is received from a peer in chunks (§7, Fig. 13). */
 
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import type { DiskFile } from "../../ports.ts";
 import {

@@ -1,6 +1,6 @@
 /** Opens the snapshots on disk: checks them, and removes unfinished ones. */
 
-import { assert, sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft";
 import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { verifyPack } from "../packs/checkpoint.ts";

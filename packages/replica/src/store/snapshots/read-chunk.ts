@@ -1,6 +1,6 @@
 /** Reads a snapshot in chunks, for a peer or a backup. */
 
-import { EMPTY } from "@holdfast/raft/internal";
+import { EMPTY } from "@holdfast/raft";
 import { DiskError } from "../../ports.ts";
 import { openImage } from "../packs/checkpoint.ts";
 import { encodePreamble } from "../packs/incoming-checkpoint.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { DiskError } from "../../ports.ts";
 import type { CheckpointTarget } from "../packs/incoming-checkpoint.ts";
 import { isSameMeta } from "./image.ts";

@@ -3,7 +3,7 @@
  * its length, and an empty chunk ends a stream.
  */
 
-import { assert, EMPTY } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
 import type { Piece } from "../packs/pack.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { type Disk, DiskError } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
 import { streamImage, streamWithoutPacks } from "../packs/checkpoint.ts";

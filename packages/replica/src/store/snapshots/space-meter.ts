@@ -4,7 +4,7 @@
  * much space is needed, which no state machine can say in advance.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { type Disk, DiskError, type DiskFile, isFull } from "../../ports.ts";
 
 /** What the writers of snapshots and packs need of a file. */

@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index, RaftConfig } from "@holdfast/raft";
-import { assert, entryBytes } from "@holdfast/raft/internal";
+import { assert, entryBytes } from "@holdfast/raft";
 import type { LogPoint } from "./record.ts";
 
 /** What an entry takes on the heap besides its data, from a start until it is applied again. */

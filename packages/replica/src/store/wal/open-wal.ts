@@ -1,7 +1,14 @@
 /** Opens the log: reads it, starts a new segment, and removes files that are no longer needed. */
 
-import { ConfigError, type Entry, type HardState, type Index } from "@holdfast/raft";
-import { LogOutline, sometimes, type Unloaded } from "@holdfast/raft/internal";
+import {
+  ConfigError,
+  type Entry,
+  type HardState,
+  type Index,
+  LogOutline,
+  sometimes,
+  type Unloaded,
+} from "@holdfast/raft";
 import { withData } from "../../bytes/members.ts";
 import { type Disk, isFull } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";

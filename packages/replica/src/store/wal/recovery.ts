@@ -1,7 +1,7 @@
 /** Reads the log from its segments, and distinguishes writes torn by a crash from damage. */
 
 import type { Entry } from "@holdfast/raft";
-import { type LogOutline, sometimes } from "@holdfast/raft/internal";
+import { type LogOutline, sometimes } from "@holdfast/raft";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import type { DiskFile } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";

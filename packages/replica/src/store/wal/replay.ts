@@ -1,7 +1,7 @@
 /** Rebuilds the log from its records. */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { LogOutline } from "@holdfast/raft/internal";
+import { LogOutline } from "@holdfast/raft";
 import type { Clock } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";

@@ -4,7 +4,7 @@
  * The rules: docs/internals/crash-safety.md.
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import type { Disk } from "../../ports.ts";
 import { damagedName } from "../damaged-file.ts";

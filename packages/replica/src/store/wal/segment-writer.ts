@@ -1,6 +1,6 @@
 /** Creates segments, and writes batches of records to the newest one. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
 import type { Clock, Disk, DiskFile } from "../../ports.ts";
 import { FRAME_BYTES_MAX, type FrameChain, frameBytes, putFrame } from "./frame.ts";

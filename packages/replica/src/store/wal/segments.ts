@@ -1,7 +1,7 @@
 /** The segments of the log, oldest first, and which of them are obsolete. */
 
 import type { Index, Term } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { LogPoint, WalRecord } from "./record.ts";
 
 export interface Segment {

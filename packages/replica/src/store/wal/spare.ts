@@ -3,7 +3,7 @@
  * allocated before, because the length and the extents of the file don't change.
  */
 
-import { sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft";
 import { maybe } from "../../maybe.ts";
 import { type Disk, isFull } from "../../ports.ts";
 import { syncNames } from "./sync-names.ts";

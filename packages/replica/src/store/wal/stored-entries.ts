@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index, Members, Term } from "@holdfast/raft";
-import { LogOutline } from "@holdfast/raft/internal";
+import { LogOutline } from "@holdfast/raft";
 import type { LogPoint } from "./record.ts";
 
 /** Yields at least the entries from `from` to `last`. */

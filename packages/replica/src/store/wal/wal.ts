@@ -3,8 +3,7 @@
  * (paper Fig. 2, thesis §3.8).
  */
 
-import { type Index, InvariantError, type Write } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { type Index, InvariantError, sometimes, type Write } from "@holdfast/raft";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError, isFull } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";

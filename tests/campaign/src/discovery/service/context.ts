@@ -1,8 +1,8 @@
 /** What the parts of the replicas' program share, and the names of their checks. */
 
 import { NotDone, Unknown } from "@holdfast/cluster";
-import type { Member } from "@holdfast/member/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import type { Member } from "@holdfast/member";
+import type { Dice } from "@holdfast/sim";
 import type { Judge } from "../../library/checks/judge.ts";
 import type { Program } from "../../library/world/program.ts";
 import type { DiscoveryCheck } from "../checks.ts";

@@ -1,7 +1,7 @@
 /** What happens to the program of the replicas. Each episode begins with a healthy cluster. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 import type { Instance } from "../instance.ts";
 import type { State } from "./machine.ts";
 import type { ServiceEpisode } from "./plan.ts";

@@ -1,9 +1,8 @@
 /** A client of etcd's API beside one replica. It calls the methods through the production gate. */
 
-import type { KeyValue } from "@holdfast/kv";
-import type { Message } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
-import { Call, RpcError } from "@holdfast/server/internal";
+import type { KeyValue, Message } from "@holdfast/kv";
+import { assert } from "@holdfast/raft";
+import { Call, RpcError } from "@holdfast/server";
 import { textOf } from "../../library/checks/truth.ts";
 import { EtcdApi } from "../../library/server/endpoint.ts";
 import { bytesOf, rangeOf } from "../../library/server/rpcs.ts";

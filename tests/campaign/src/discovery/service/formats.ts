@@ -1,8 +1,8 @@
 /** Checks that a directory which has heard all members keeps the newest format (identity-17). */
 
 import type { NodeId } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
-import { FORMATS } from "@holdfast/replica/internal";
+import { receiversOf } from "@holdfast/raft";
+import { FORMATS } from "@holdfast/replica";
 import type { Caller, ServiceJudge } from "./context.ts";
 
 export class FormatWatch {

@@ -4,7 +4,7 @@
  */
 
 import { NotDone, Unknown } from "@holdfast/cluster";
-import type { MemberMachine } from "@holdfast/member/internal";
+import type { MemberMachine } from "@holdfast/member";
 import type { Instance } from "../instance.ts";
 import { type Caller, outcomeOf, type ServiceJudge } from "./context.ts";
 import type { State } from "./machine.ts";

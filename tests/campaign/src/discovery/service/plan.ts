@@ -1,6 +1,6 @@
 /** What a seed determines for the program that the replicas of a deployment run. */
 
-import { Dice } from "@holdfast/sim/internal";
+import { Dice } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 
 /**

@@ -3,10 +3,10 @@
  * schedule, which the members call themselves from their start to their end.
  */
 
-import { isDifference, type MemberMachine, PRIORITY_DEFAULT } from "@holdfast/member/internal";
+import { isDifference, type MemberMachine, PRIORITY_DEFAULT } from "@holdfast/member";
 import { DEFAULTS } from "@holdfast/raft";
-import { joinProbes } from "@holdfast/replica/internal";
-import { DiskPlan } from "@holdfast/sim/internal";
+import { joinProbes } from "@holdfast/replica";
+import { DiskPlan } from "@holdfast/sim";
 import { type Pod, type PodProgram, SEGMENT_BYTES } from "../../deployments/pod.ts";
 import { TRAILING_ENTRIES } from "../../open-simulated.ts";
 import type { Instance } from "../instance.ts";

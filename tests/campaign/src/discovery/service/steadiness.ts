@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { isMajority, receiversOf } from "@holdfast/raft/internal";
+import { isMajority, receiversOf } from "@holdfast/raft";
 import type { Fleet } from "../fleet.ts";
 import type { Instance } from "../instance.ts";
 

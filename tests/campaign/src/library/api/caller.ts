@@ -3,8 +3,8 @@
  * time. A majority is always left, so every call has one right result.
  */
 
-import type { ClusterHandle, StorePort } from "@holdfast/cluster/internal";
-import { assert } from "@holdfast/raft/internal";
+import type { ClusterHandle, StorePort } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";

@@ -1,6 +1,6 @@
 /** Values of every kind in docs/reference/value-format.md, and values that it can't hold. */
 
-import { Dice } from "@holdfast/sim/internal";
+import { Dice } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
 
 const NUMBERS = [0, -0, 1, -1, 300, 0.1, 2 ** 53, Number.NaN, 0n, -(10n ** 30n)];

@@ -4,7 +4,7 @@
  */
 
 import { decodeChunks } from "@holdfast/cluster";
-import { readImage, readPart, type Stored, statesIn } from "@holdfast/replica/internal";
+import { readImage, readPart, type Stored, statesIn } from "@holdfast/replica";
 import { type Keep, SimDisk } from "@holdfast/virtual";
 import type { State } from "../application.ts";
 import type { Judge } from "../checks/judge.ts";

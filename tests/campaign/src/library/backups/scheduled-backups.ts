@@ -1,10 +1,9 @@
 /** The backups that members write by themselves: faults of their targets, and what they contain. */
 
-import { encodeChunks } from "@holdfast/cluster";
-import { type MachineEvent, STATE } from "@holdfast/cluster/internal";
-import type { HostedBackups } from "@holdfast/member/internal";
-import { crc32, numberOf, type Stored } from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { encodeChunks, type MachineEvent, STATE } from "@holdfast/cluster";
+import type { HostedBackups } from "@holdfast/member";
+import { crc32, numberOf, type Stored } from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import { SimDisk } from "@holdfast/virtual";
 import type { Calm } from "../checks/calm.ts";
 import type { Judge } from "../checks/judge.ts";

@@ -1,6 +1,6 @@
 /** Commands that are sent faster than they are answered, which takes a client to the leader. */
 
-import { numberOf } from "@holdfast/replica/internal";
+import { numberOf } from "@holdfast/replica";
 import type { Ending } from "../checks/calls.ts";
 import type { Scene } from "../scene.ts";
 import { addressesOf } from "../world/member.ts";

@@ -3,7 +3,7 @@
  * Some rounds follow an idle time in which the sessions have ended, and some have faults.
  */
 
-import { decideMaybe } from "@holdfast/replica/internal";
+import { decideMaybe } from "@holdfast/replica";
 import { rarePaths } from "../../members/realism.ts";
 import type { Setting } from "../checks/checker.ts";
 import { officeOf } from "../waits/office.ts";

@@ -1,7 +1,7 @@
 /** The timers of the application, and what members say and do about differences between them. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { MachineEvent } from "@holdfast/cluster/internal";
+import type { MachineEvent } from "@holdfast/cluster";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Running, World } from "../world/world.ts";

@@ -3,9 +3,9 @@
  * the size of that state, so each process takes at most one snapshot by itself.
  */
 
-import type { MemberMachine } from "@holdfast/member/internal";
+import type { MemberMachine } from "@holdfast/member";
 import type { Index } from "@holdfast/raft";
-import type { MemberHooks, Probe } from "@holdfast/replica/internal";
+import type { MemberHooks, Probe } from "@holdfast/replica";
 
 /** For one process. */
 export class SnapshotIntervals {

@@ -5,8 +5,8 @@
  * the changed code if that was running when the command was first applied: then either is right.
  */
 
-import type { MachineEvent } from "@holdfast/cluster/internal";
-import type { CopyFolder } from "@holdfast/member/internal";
+import type { MachineEvent } from "@holdfast/cluster";
+import type { CopyFolder } from "@holdfast/member";
 import { CANARY_BYTES, type Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { World } from "../world/world.ts";

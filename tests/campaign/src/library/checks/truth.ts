@@ -5,7 +5,7 @@
 
 import { Store, type WatchEvent } from "@holdfast/kv";
 import type { Entry } from "@holdfast/raft";
-import { decodeServiceCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand } from "@holdfast/replica";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Judge } from "./judge.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { At } from "@holdfast/cluster";
-import { isDifference, troubleIn } from "@holdfast/member/internal";
+import { isDifference, troubleIn } from "@holdfast/member";
 import { NotCommittedError, SnapshotRefusedError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";

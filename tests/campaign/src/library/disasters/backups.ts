@@ -1,8 +1,13 @@
 /** An operator saves the state of a running member, as `holdfast snapshot save` does. */
 
-import { NotCommittedError, type Replica, SnapshotRefusedError } from "@holdfast/replica";
-import { examineSnapshot, type Stored } from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import {
+  examineSnapshot,
+  NotCommittedError,
+  type Replica,
+  SnapshotRefusedError,
+  type Stored,
+} from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import { SimDisk } from "@holdfast/virtual";
 import type { Truth } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";

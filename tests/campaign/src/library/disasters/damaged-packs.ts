@@ -3,9 +3,8 @@
  * state with the code of `holdfast recover`.
  */
 
-import { type KeyValue, StoreMachine } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv/internal";
-import { packPatcher, type Salvaged, type SalvageSource, salvage } from "@holdfast/member/internal";
+import { type KeyValue, OWNER, StoreMachine } from "@holdfast/kv";
+import { packPatcher, type Salvaged, type SalvageSource, salvage } from "@holdfast/member";
 import {
   type ClusterState,
   type ExaminedStore,
@@ -13,8 +12,8 @@ import {
   packIdOf,
   readPart,
   statesIn,
-} from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+} from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Change, textOf } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";

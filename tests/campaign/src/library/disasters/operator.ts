@@ -3,7 +3,7 @@
  * with the code of the commands, and grows the new cluster as docs/guide/recovery.md says.
  */
 
-import { isMajority } from "@holdfast/raft/internal";
+import { isMajority } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
 import {
   type ClusterState,
@@ -12,8 +12,8 @@ import {
   readableState,
   type Stored,
   streamImage,
-} from "@holdfast/replica/internal";
-import { Dice } from "@holdfast/sim/internal";
+} from "@holdfast/replica";
+import { Dice } from "@holdfast/sim";
 import { Random, SimDisk } from "@holdfast/virtual";
 import type { Kept } from "../checks/heritage.ts";
 import type { Disaster } from "../plan.ts";

@@ -1,14 +1,9 @@
 /** The directories that a lost majority leaves, and what they had of the committed log. */
 
 import type { Raft } from "@holdfast/raft";
-import { isMajority } from "@holdfast/raft/internal";
-import {
-  type ExaminedStore,
-  examineStore,
-  type Remains,
-  remainsOf,
-} from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { isMajority } from "@holdfast/raft";
+import { type ExaminedStore, examineStore, type Remains, remainsOf } from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim";
 import { SimDisk } from "@holdfast/virtual";
 import type { Truth } from "../checks/truth.ts";
 import type { Host } from "../world/world.ts";

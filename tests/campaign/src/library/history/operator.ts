@@ -1,7 +1,6 @@
 /** The operator of the recipe `history`, who checks what each of its calls does to the job. */
 
-import { Refused, type Schedules } from "@holdfast/cluster";
-import { findBacklog, retryAll } from "@holdfast/cluster/internal";
+import { findBacklog, Refused, retryAll, type Schedules } from "@holdfast/cluster";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Call, Job } from "./job.ts";

@@ -1,6 +1,6 @@
 /** Makes links between members thin, and counts what the members send. */
 
-import { type Packet, peekKind } from "@holdfast/replica/internal";
+import { type Packet, peekKind } from "@holdfast/replica";
 import { programOf, type ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
 

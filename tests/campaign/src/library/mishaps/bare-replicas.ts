@@ -6,11 +6,11 @@
  * start. So they can't run in a `ScriptedCluster`, and share only its assertions.
  */
 
-import { makeConfig, type RaftConfig } from "@holdfast/raft";
-import { assert, membersOf } from "@holdfast/raft/internal";
+import { assert, makeConfig, membersOf, type RaftConfig } from "@holdfast/raft";
 import {
   type Clock,
   combineMachines,
+  joinCommand,
   type Network,
   openReplica,
   type Replica,
@@ -18,8 +18,7 @@ import {
   ResultLostError,
   type VersionedMachine,
 } from "@holdfast/replica";
-import { joinCommand } from "@holdfast/replica/internal";
-import { Dice } from "@holdfast/sim/internal";
+import { Dice } from "@holdfast/sim";
 import {
   NodeClock,
   Process,

@@ -1,6 +1,6 @@
 /** What happens to the directory of a replica: files are lost, rot, can't be read, or are old. */
 
-import { membersOf } from "@holdfast/raft/internal";
+import { membersOf } from "@holdfast/raft";
 import type { Position } from "@holdfast/replica";
 import {
   examineStore,
@@ -8,7 +8,7 @@ import {
   restoreHeaderBits,
   restoreLogBits,
   restoreSnapshotBit,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import { PATIENT } from "../checks/checker.ts";
 import type { BareReplicas, Changes, Parts } from "./bare-replicas.ts";
 

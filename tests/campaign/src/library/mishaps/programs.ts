@@ -1,7 +1,6 @@
 /** Mistakes in the program around a replica: in its options, machine, calls and network. */
 
-import { combineMachines, type Receiver } from "@holdfast/replica";
-import { joinStates } from "@holdfast/replica/internal";
+import { combineMachines, joinStates, type Receiver } from "@holdfast/replica";
 import { PATIENT } from "../checks/checker.ts";
 import { type BareReplicas, commandOf, type Setup } from "./bare-replicas.ts";
 

@@ -1,9 +1,8 @@
 /** Tasks with much data in etcd's API: reads that take turns or come in parts, and an import. */
 
-import type { KeyValue, WatchEvent } from "@holdfast/kv";
-import type { Message } from "@holdfast/kv/internal";
-import { collect, type Paced } from "@holdfast/member/internal";
-import { Call } from "@holdfast/server/internal";
+import type { KeyValue, Message, WatchEvent } from "@holdfast/kv";
+import { collect, type Paced } from "@holdfast/member";
+import { Call } from "@holdfast/server";
 import { PATIENT } from "../checks/checker.ts";
 import { Endpoint } from "../server/endpoint.ts";
 import type { Headed } from "../server/kv-rpcs.ts";

@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { type ClusterHandle, callMember, type OperatorRequest } from "@holdfast/cluster/internal";
-import { budgetFor, type CopyFolder, type Member, troubleIn } from "@holdfast/member/internal";
-import { assert } from "@holdfast/raft/internal";
+import { type ClusterHandle, callMember, type OperatorRequest } from "@holdfast/cluster";
+import { budgetFor, type CopyFolder, type Member, troubleIn } from "@holdfast/member";
+import { assert } from "@holdfast/raft";
 import type { Application } from "../application.ts";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import { programOf, ScriptedCluster } from "../world/scripted-cluster.ts";

@@ -1,6 +1,6 @@
 /** What a seed determines for a run of the recipe `overload`. */
 
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 
 const LOADS = ["commands", "locks", "jobs", "schedules", "watches"] as const;
 export type LoadName = (typeof LOADS)[number];

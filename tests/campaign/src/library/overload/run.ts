@@ -7,7 +7,7 @@
 import { setMaxListeners } from "node:events";
 import type { Lease } from "@holdfast/cluster";
 import type { Entry } from "@holdfast/raft";
-import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand, splitCommand } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Check } from "../checks/checks.ts";

@@ -1,8 +1,8 @@
 /** The operator who sets priorities, and the checks of who leads. */
 
-import { CallError, type MachineEvent } from "@holdfast/cluster/internal";
-import { isDifference, MembersError } from "@holdfast/member/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { CallError, type MachineEvent } from "@holdfast/cluster";
+import { isDifference, MembersError } from "@holdfast/member";
+import type { Dice } from "@holdfast/sim";
 import { write } from "../calls/machine-calls.ts";
 import { TICK_MS } from "../checks/calm.ts";
 import type { Check } from "../checks/checks.ts";

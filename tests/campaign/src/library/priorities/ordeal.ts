@@ -3,7 +3,7 @@
  * writes. Leadership may move to it only rarely, and writes may stall only then.
  */
 
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 import { write } from "../calls/machine-calls.ts";
 import { TICK_MS } from "../checks/calm.ts";
 import type { Scene } from "../scene.ts";

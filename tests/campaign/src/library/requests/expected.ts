@@ -1,7 +1,7 @@
 /** What the recipe `requests` expects: the model's answers, and errors for unreadable bodies. */
 
 import { type Command, checkRequest, type Operation, storeErrorText } from "@holdfast/kv";
-import { DEFAULT_LIMITS } from "@holdfast/server/internal";
+import { DEFAULT_LIMITS } from "@holdfast/server";
 import type { NaiveStore } from "@holdfast/testkit";
 import type { UnaryRequest } from "../../etcd/request.ts";
 import type { Body } from "./wire-client.ts";

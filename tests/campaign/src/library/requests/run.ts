@@ -5,8 +5,8 @@
  * must have the model's keys and history.
  */
 
-import { WATCH_REQUEST, type WatchResponse, type WithHeader } from "@holdfast/kv/internal";
-import { WATCH } from "@holdfast/server/internal";
+import { WATCH_REQUEST, type WatchResponse, type WithHeader } from "@holdfast/kv";
+import { WATCH } from "@holdfast/server";
 import { NaiveStore } from "@holdfast/testkit";
 import { Random } from "@holdfast/virtual";
 import { RequestDraw } from "../../etcd/draw-request.ts";

@@ -1,9 +1,9 @@
 /** A client of etcd's API whose requests and responses pass through protobuf or JSON. */
 
-import { type Message, MessageFormatError } from "@holdfast/kv/internal";
-import { collect, type Paced } from "@holdfast/member/internal";
-import { Call, type Method, RpcError } from "@holdfast/server/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { type Message, MessageFormatError } from "@holdfast/kv";
+import { collect, type Paced } from "@holdfast/member";
+import { Call, type Method, RpcError } from "@holdfast/server";
+import type { Dice } from "@holdfast/sim";
 import type { Endpoint } from "../server/endpoint.ts";
 
 /** The name of a method, and the messages of its request and response. */

@@ -3,10 +3,9 @@
  * write, and the next one refuse its copy.
  */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
-import { ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
+import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/cluster";
 import type { RaftConfig } from "@holdfast/raft";
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 import { PATIENT } from "../checks/checker.ts";
 import { addressesOf } from "../world/member.ts";
 import type { Handle } from "../world/program.ts";

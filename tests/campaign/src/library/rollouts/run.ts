@@ -4,7 +4,7 @@
  * code of each member, the run knows which version and which commands the cluster must have.
  */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Application } from "../application.ts";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import { DATE_MS } from "../world/program.ts";

@@ -1,6 +1,6 @@
 /** The episode in which the workers share a directory, so their host leaves the runs to others. */
 
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import { DATE_MS } from "../world/program.ts";
 import { programOf } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";

@@ -1,8 +1,8 @@
 /** etcd's table of methods on a simulated member: what `serve` makes, without the sockets. */
 
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
-import type { Member as MemberPort } from "@holdfast/member/internal";
-import { numberOf } from "@holdfast/replica/internal";
+import type { Member as MemberPort } from "@holdfast/member";
+import { numberOf } from "@holdfast/replica";
 import {
   Calls,
   ClusterService,
@@ -13,7 +13,7 @@ import {
   KvService,
   type KvServiceOptions,
   type Method,
-} from "@holdfast/server/internal";
+} from "@holdfast/server";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 

@@ -1,7 +1,7 @@
 /** The service Cluster. New members get one of two spare addresses, and never start. */
 
-import { receiversOf } from "@holdfast/raft/internal";
-import { numberOf } from "@holdfast/replica/internal";
+import { receiversOf } from "@holdfast/raft";
+import { numberOf } from "@holdfast/replica";
 import { leadersOf } from "../world/members.ts";
 import type { Program } from "../world/program.ts";
 import { ANYONE, rootOnly } from "./auth-rpcs.ts";

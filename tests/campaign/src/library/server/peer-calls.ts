@@ -7,8 +7,8 @@ import {
   decodePacket,
   encodePacket,
   type OperatorRequest,
-} from "@holdfast/cluster/internal";
-import { RANGE_REQUEST } from "@holdfast/kv/internal";
+} from "@holdfast/cluster";
+import { RANGE_REQUEST } from "@holdfast/kv";
 import type { Check } from "../checks/checks.ts";
 import { addressesOf } from "../world/member.ts";
 import type { Caller, Running } from "../world/world.ts";

@@ -3,9 +3,9 @@
  * long, and that a call ends by its deadline.
  */
 
-import type { Message } from "@holdfast/kv/internal";
-import { Call, RpcError } from "@holdfast/server/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import type { Message } from "@holdfast/kv";
+import { Call, RpcError } from "@holdfast/server";
+import type { Dice } from "@holdfast/sim";
 import { LAG_MS } from "../checks/calm.ts";
 import type { Check } from "../checks/checks.ts";
 import type { Scene } from "../scene.ts";

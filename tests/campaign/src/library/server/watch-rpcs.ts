@@ -1,7 +1,6 @@
 /** The service Watch, and etcd's guarantees for it. A client resumes its watches on any member. */
 
-import type { WatchEvent } from "@holdfast/kv";
-import type { WatchResponse } from "@holdfast/kv/internal";
+import type { WatchEvent, WatchResponse } from "@holdfast/kv";
 import type { Check } from "../checks/checks.ts";
 import type { Change } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";

@@ -1,6 +1,6 @@
 /** What a seed determines for a run of the recipe `space`. */
 
-import type { Dice } from "@holdfast/sim/internal";
+import type { Dice } from "@holdfast/sim";
 
 /**
  * - `small`: the volumes have only a few megabytes.

@@ -5,7 +5,7 @@
  */
 
 import { NotDone } from "@holdfast/cluster";
-import { type Budget, budgetFor } from "@holdfast/member/internal";
+import { type Budget, budgetFor } from "@holdfast/member";
 import { DiskError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";

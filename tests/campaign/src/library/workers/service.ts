@@ -1,7 +1,7 @@
 /** Three workers that declare one schedule. One of them is the host, which runs the member. */
 
 import type { ScheduledRun, ScheduleOptions } from "@holdfast/cluster";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Attempt, Schedule } from "../runs/schedule.ts";
 import type { Sharing } from "../runs/sharing.ts";
 import type { Program } from "../world/program.ts";

@@ -1,7 +1,7 @@
 /** A connection between a client and a member, which can stall and break. */
 
-import type { Line, LineEvents } from "@holdfast/cluster/internal";
-import type { Remote } from "@holdfast/member/internal";
+import type { Line, LineEvents } from "@holdfast/cluster";
+import type { Remote } from "@holdfast/member";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Program } from "./program.ts";
 

@@ -1,14 +1,8 @@
 /** A member with a list of its peers, and what the checks need to know about it. */
 
 import { createHash } from "node:crypto";
-import {
-  callMember,
-  type Dialer,
-  type MachineEvent,
-  type Platform,
-} from "@holdfast/cluster/internal";
-import type { KeyValue, Store } from "@holdfast/kv";
-import type { PackSizes } from "@holdfast/kv/internal";
+import { callMember, type Dialer, type MachineEvent, type Platform } from "@holdfast/cluster";
+import type { KeyValue, PackSizes, Store } from "@holdfast/kv";
 import {
   type Budget,
   type CopyFolder,
@@ -18,12 +12,12 @@ import {
   type PeerAccess,
   PeerPort,
   type PeerPortParts,
-} from "@holdfast/member/internal";
+} from "@holdfast/member";
 import type { Entry, RaftConfig } from "@holdfast/raft";
-import { assert } from "@holdfast/raft/internal";
+import { assert } from "@holdfast/raft";
 import type { Clock, Founding, Replica, ReplicaOptions } from "@holdfast/replica";
-import { joinProbes, numberOf, type Probe, packName } from "@holdfast/replica/internal";
-import type { Dice, DiskPlan } from "@holdfast/sim/internal";
+import { joinProbes, numberOf, type Probe, packName } from "@holdfast/replica";
+import type { Dice, DiskPlan } from "@holdfast/sim";
 import type { SimDisk } from "@holdfast/virtual";
 import { openSimulated, PEER_CALL_MS, TRAILING_ENTRIES } from "../../open-simulated.ts";
 import { pairsIn } from "../../store/at-once.ts";

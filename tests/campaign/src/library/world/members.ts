@@ -10,7 +10,7 @@ import {
   joinedId,
   nameOf,
   numberOf,
-} from "@holdfast/replica/internal";
+} from "@holdfast/replica";
 import type { World } from "./world.ts";
 
 /** The replicas that run, and believe that they lead. */

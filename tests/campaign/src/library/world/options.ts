@@ -1,9 +1,9 @@
 /** The options of a member's replica and core, as a plan determines them. */
 
-import type { Budget } from "@holdfast/member/internal";
+import type { Budget } from "@holdfast/member";
 import { DEFAULTS, type RaftConfig } from "@holdfast/raft";
 import type { ReplicaOptions } from "@holdfast/replica";
-import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
+import { REPLICA_DEFAULTS } from "@holdfast/replica";
 import { TRAILING_ENTRIES } from "../../open-simulated.ts";
 import type { LibraryPlan } from "../plan.ts";
 

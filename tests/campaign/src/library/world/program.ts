@@ -1,8 +1,8 @@
 /** One process of the application, from its start to its end: a member or a client. */
 
 import { setMaxListeners } from "node:events";
-import type { ClientPort, ClusterHandle, LeaseOwner, Platform } from "@holdfast/cluster/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import type { ClientPort, ClusterHandle, LeaseOwner, Platform } from "@holdfast/cluster";
+import type { Dice } from "@holdfast/sim";
 import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtual";
 import type { Commands, Queries, State } from "../application.ts";
 import type { Costs } from "../overload/plan.ts";

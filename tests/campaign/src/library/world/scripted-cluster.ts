@@ -3,8 +3,8 @@
  * one begins and ends, so the script knows the right result of each call.
  */
 
-import { assert } from "@holdfast/raft/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { assert } from "@holdfast/raft";
+import type { Dice } from "@holdfast/sim";
 import type { Application } from "../application.ts";
 import { Checker, PATIENT, type Setting } from "../checks/checker.ts";
 import type { Member } from "./member.ts";

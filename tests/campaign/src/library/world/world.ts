@@ -8,18 +8,18 @@ import {
   type LeaseOwner,
   type MachineEvent,
   type StandIn,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/cluster";
 import {
   type Budget,
   type CopyFolder,
   freeFormerLeases,
   type HostedBackups,
   type Remote,
-} from "@holdfast/member/internal";
+} from "@holdfast/member";
 import type { Entry, RaftConfig } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
-import { joinProbes } from "@holdfast/replica/internal";
-import { Dice, DiskPlan } from "@holdfast/sim/internal";
+import { joinProbes } from "@holdfast/replica";
+import { Dice, DiskPlan } from "@holdfast/sim";
 import {
   type Keep,
   Random,

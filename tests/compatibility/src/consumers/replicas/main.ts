@@ -1,6 +1,6 @@
 /** The first process in the namespaces. When it exits or throws, the kernel ends all others. */
 
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { Scene } from "../scene.ts";
 import { runCompose } from "./compose.ts";
 import type { Play } from "./isolated.ts";

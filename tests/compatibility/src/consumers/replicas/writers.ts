@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { httpCall } from "@holdfast/testkit";
 import { type Client, connect } from "holdfast";
 import type { Scene } from "../scene.ts";

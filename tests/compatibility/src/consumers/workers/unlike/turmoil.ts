@@ -10,7 +10,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { sleep } from "@holdfast/testkit";
 import type { Scene } from "../../scene.ts";
 import { savedWrites } from "../saved-writes.ts";

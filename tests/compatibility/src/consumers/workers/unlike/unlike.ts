@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { join } from "node:path";
-import { printLine } from "@holdfast/cli/internal";
+import { printLine } from "@holdfast/cli";
 import { freePorts, whyNoNamespaces } from "@holdfast/testkit";
 import { buildRelease, WORKING_TREE } from "../../../checkout.ts";
 import { packedProduct } from "../../install.ts";

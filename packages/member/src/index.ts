@@ -1,4 +1,4 @@
-/** The member, for the other packages of this repository. It may change in any release. */
+/** What the other packages of this repository use. `packages/holdfast` says what users get. */
 
 export { type Administration, createAdministration } from "./administration.ts";
 export type { Versions } from "./application/activation.ts";

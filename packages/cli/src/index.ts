@@ -1,4 +1,4 @@
-/** Internal API for the other programs of this repository. May change in any release. */
+/** What the other packages of this repository use. `packages/holdfast` says what users get. */
 
 export { CliError, EXIT_FAILED, UsageError } from "./program/cli-error.ts";
 export { type Command, runCommand, runProgram } from "./program/command.ts";

@@ -1,0 +1,26 @@
+/** The entry `holdfast/sim`: a program's machine under faults, and clusters for its tests. */
+
+export {
+  type BoundMachine,
+  type CommandOf,
+  FAULT_KINDS,
+  type Failure,
+  type FaultKind,
+  type Knobs,
+  type Plan,
+  PlanError,
+  planFromJson,
+  planToJson,
+  RECIPE_NAMES,
+  type RunFigures,
+  SimulateOptionError,
+  type SimulateOptions,
+  SimulationFailedError,
+  type SimulationReport,
+  simulate,
+  type TestClient,
+  type TestCluster,
+  type TestClusterOptions,
+  testCluster,
+  type UserMachine,
+} from "@holdfast/sim";
