@@ -60,15 +60,6 @@ jobs:
           npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-      # The package holdfast goes first, because the others depend on it.
-      - run: |
-          for tarball in ./holdfast-[0-9]*.tgz ./holdfast-[[:alpha:]]*.tgz; do
-            release=$(tar -xOf "$tarball" package/package.json | jq -r '.name + "@" + .version')
-            if [ -n "$(npm view "$release" version 2>/dev/null)" ]; then
-              echo "$release is already published"
-            else
-              npm publish "$tarball" --provenance --access public --dry-run="$DRY_RUN"
-            fi
-          done
+      - run: npm publish ./holdfast-*.tgz --provenance --access public --dry-run="$DRY_RUN"
         env:
           DRY_RUN: ${{ !inputs.real }}

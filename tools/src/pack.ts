@@ -1,5 +1,5 @@
 /**
- * `npm run pack -- DIR`: makes the tarballs that are published. `--enter` and `--leave` are for the
+ * `npm run pack -- DIR`: makes the tarball that is published. `--enter` and `--leave` are for the
  * scripts that npm runs around `npm pack` and an install from git.
  */
 
@@ -10,19 +10,18 @@ import path from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { enterPackage, leavePackage } from "./pack/in-place.ts";
-import { writePackages } from "./pack/packages.ts";
+import { writePackage } from "./pack/product.ts";
 
-/** Writes the tarballs to `target`, and returns their paths, that of `holdfast` first. */
-export async function packAll(root: string, target: string): Promise<readonly string[]> {
+/** Writes the tarball to the folder `target`, and returns its path. */
+export async function pack(root: string, target: string): Promise<string> {
   const staging = mkdtempSync(path.join(tmpdir(), "holdfast-pack-"));
   try {
-    const folders = await writePackages(root, staging);
+    await writePackage(root, staging);
     mkdirSync(target, { recursive: true });
-    const args = ["pack", "--silent", "--pack-destination", target, ...folders];
+    const args = ["pack", "--silent", "--pack-destination", target, staging];
     const shell = process.platform === "win32";
     const options = { cwd: root, encoding: "utf8", shell } as const;
-    const names = execFileSync("npm", args, options).trim().split("\n");
-    return names.map((name) => path.join(target, name));
+    return path.join(target, execFileSync("npm", args, options).trim());
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
@@ -39,6 +38,6 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     process.stderr.write("usage: npm run pack -- DIR\n");
     process.exitCode = 2;
   } else {
-    for (const tarball of await packAll(root, path.resolve(word))) console.log(tarball);
+    console.log(await pack(root, path.resolve(word)));
   }
 }

@@ -6,7 +6,6 @@
 import { spawnSync } from "node:child_process";
 import {
   cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -17,9 +16,9 @@ import {
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
-import { PRODUCT, publishedPackages } from "./pack/published.ts";
+import { entriesOf } from "./pack/published.ts";
 import { USER_FILES } from "./pack/user-programs.ts";
-import { packAll } from "./pack.ts";
+import { pack } from "./pack.ts";
 import { deadLinksIn } from "./page-links.ts";
 import { listFiles } from "./project.ts";
 import type { Step } from "./steps.ts";
@@ -38,15 +37,14 @@ export function packagesStep(root: string): Step {
     async run() {
       const dir = mkdtempSync(path.join(tmpdir(), "holdfast-packages-"));
       try {
-        const [product = "", ...aliases] = await packAll(root, path.join(dir, "packs"));
+        const product = await pack(root, path.join(dir, "packs"));
         const faults = [
-          ...wrongLicenses(root),
           ...lint(root, product),
           ...run(dir, "npm", ["publish", product, "--dry-run", "--offline"], /^\+ holdfast@/m),
-          ...fromTarball(root, dir, product, aliases),
+          ...fromTarball(root, dir, product),
           ...fromGit(root, dir),
         ];
-        const summary = `installed from a tarball and from git, and ${aliases.length} aliases`;
+        const summary = "installed from a tarball and from git";
         return { isOk: faults.length === 0, summary, details: faults };
       } finally {
         rmSync(dir, { recursive: true, force: true });
@@ -55,31 +53,18 @@ export function packagesStep(root: string): Step {
   };
 }
 
-function wrongLicenses(root: string): readonly string[] {
-  const license = readFileSync(path.join(root, "LICENSE"), "utf8");
-  return publishedPackages(root)
-    .map(({ folder }) => path.join(folder, "LICENSE"))
-    .filter((file) => !existsSync(file) || readFileSync(file, "utf8") !== license)
-    .map((file) => `${path.relative(root, file)} must be a copy of LICENSE`);
-}
-
 function lint(root: string, tarball: string): readonly string[] {
   // Node loads ES modules with `require`, too.
   const ignored = ["--ignore-rules", "cjs-resolves-to-esm"];
   const attw = [...ignored, "--no-definitely-typed", "--format", "ascii"];
-  const entries = ["--entrypoints", ".", "replica", "server", "sim"];
+  const entries = ["--entrypoints", ...entriesOf(root).map(({ subpath }) => subpath)];
   return [
     ["node_modules/publint/src/cli.js", "run", tarball, "--strict"],
     ["node_modules/@arethetypeswrong/cli/dist/index.js", tarball, ...attw, ...entries],
   ].flatMap((args) => run(root, process.execPath, args));
 }
 
-function fromTarball(
-  root: string,
-  dir: string,
-  product: string,
-  aliases: readonly string[],
-): readonly string[] {
+function fromTarball(root: string, dir: string, product: string): readonly string[] {
   const user = emptyProject(path.join(dir, "from-tarball"));
   const failure = run(user, "npm", [...INSTALL, "--offline", product]);
   if (failure.length > 0) return failure;
@@ -88,22 +73,11 @@ function fromTarball(
   const croner = "node_modules/croner";
   cpSync(path.join(root, croner), path.join(user, "examples", croner), { recursive: true });
   const examples = EXAMPLES.map((name) => `examples/${name}/${name}.ts`);
-  const faults = [
+  return [
     ...use(root, user),
     ...compile(root, user, [...OLD_FLAGS, "entries.ts", ...examples], "packages/node"),
-    ...run(user, "npm", [...INSTALL, "--offline", ...aliases]),
-    ...compile(root, user, ["aliases.ts"]),
-    ...run(user, process.execPath, ["aliases.js"], /^true true\n$/),
     ...unreachedDeclarations(root, path.join(user, "node_modules/holdfast")),
-    ...publishedPackages(root)
-      .filter(({ manifest }) => manifest.name !== PRODUCT)
-      .flatMap(({ manifest }) => deadLinks(path.join(user, "node_modules", manifest.name))),
   ];
-  // The library must run without these. Its sum carries on from the first run.
-  for (const name of ["server", "cli", "sim", "virtual"]) {
-    rmSync(path.join(user, "node_modules/holdfast/dist/packages", name), { recursive: true });
-  }
-  return [...faults, ...run(user, process.execPath, ["first.js"], /^6\n$/)];
 }
 
 /** Installs a commit of the files as they are, which may differ from the last commit. */
@@ -182,7 +156,7 @@ function deadLinks(installed: string): readonly string[] {
   return files
     .filter((file) => file.path.endsWith(".md"))
     .flatMap((file) => deadLinksIn(file, files))
-    .map((fault) => `in the package ${path.basename(installed)}: ${fault}`);
+    .map((fault) => `in the package: ${fault}`);
 }
 
 function filesIn(folder: string): readonly string[] {

@@ -1,4 +1,4 @@
-/** The API report of a package lists what its users can see, and nothing else. */
+/** The API report of an entry lists what its users can see, and nothing else. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,9 +7,10 @@ import { apiReport } from "../src/api-report.ts";
 const FILES: Readonly<Record<string, string>> = {
   "a/index.d.ts": `/** The entry file. */
     export { open as openIt, type Options } from "./open.ts";
-    export type { Elsewhere } from "other";
-    export * from "./legacy/names.ts";`,
-  "a/legacy/names.d.ts": "export type Old = 0;",
+    export type { Elsewhere } from "@holdfast/other";
+    export * from "./more/names.ts";`,
+  "a/more/names.d.ts": "export type More = 0;",
+  "packages/other/dist/src/index.d.ts": "export type Elsewhere = 4;",
   "a/open.d.ts": `import type { Depth } from "./depth.ts";
     /** Opens it. */
     export declare function open(options: Options): void;
@@ -27,7 +28,9 @@ test("apiReport lists exports by name, without comments, and the types that they
   assert.equal(
     report,
     `
-export { Elsewhere }; // from another package
+export type Elsewhere = 4;
+
+export type More = 0;
 
 export interface Options {
       readonly depth?: Depth;
@@ -38,10 +41,6 @@ export { open as openIt };
 function open(options: Options): void;
 
 function open(depth: Depth): string;
-
-// Deprecated:
-
-export type Old = 0;
 
 // Used above, but not exported:
 

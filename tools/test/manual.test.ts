@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
 const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
 
-const REPORTS = ["api/node.d.ts", "api/cluster.d.ts", "api/server.d.ts"];
+const REPORTS = ["api/holdfast.d.ts", "api/holdfast-server.d.ts"];
 /** Types whose fields are not calls or options: the reference links to their declarations. */
 const NOT_LISTED = new Set([
   "NodeStatus",
@@ -23,7 +23,7 @@ const INTERNAL = new Set(["setCutOff", "etcd", "sharedName"]);
 
 /** The functions and error classes of an API report, and the members of its other types. */
 function namesIn(report: string): readonly string[] {
-  const [exported = ""] = report.split(/\n\/\/ (?:Deprecated|Used above)/);
+  const [exported = ""] = report.split("\n// Used above");
   return exported.split(/^export /m).flatMap((text) => {
     const [, kind, name = ""] = /^(function|class|interface|type) (\w+)/.exec(text) ?? [];
     if (kind === undefined || NOT_LISTED.has(name)) return [];

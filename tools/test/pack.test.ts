@@ -29,14 +29,14 @@ function checkout(t: TestContext) {
     mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
     writeFileSync(path.join(root, name), text);
   };
-  for (const name of ["holdfast", "@holdfast/server", "@holdfast/sim", "@holdfast/cli"]) {
-    const folder = `packages/${path.basename(name)}`;
-    const exports = { [name === "@holdfast/cli" ? "./main" : "."]: "./dist/src/index.js" };
-    const text = name === "holdfast" ? "export {};" : `export { open } from "holdfast";`;
-    write(`${folder}/package.json`, JSON.stringify({ name, exports }));
-    write(`${folder}/dist/src/index.js`, text);
-    write(`${folder}/dist/src/index.d.ts`, text);
+  write("packages/holdfast/package.json", `{ "exports": { ".": {}, "./sim": {} } }`);
+  for (const name of ["index.js", "index.d.ts", "main.js"]) {
+    write(`packages/holdfast/dist/src/${name}`, "export {};");
   }
+  write("packages/holdfast/dist/src/sim.js", `export { simulate } from "@holdfast/sim";`);
+  write("packages/holdfast/dist/src/sim.d.ts", `export { simulate } from "@holdfast/sim";`);
+  write("node_modules/@holdfast/sim/index.js", "export function simulate() {}");
+  write("packages/sim/dist/src/index.d.ts", "export declare function simulate(): void;");
   write("package.json", MANIFEST);
   write("docs/page.md", PAGE);
   write("dist/packs/earlier.tgz", "");
@@ -56,9 +56,9 @@ test("the root is the package between prepack and postpack, and as before after 
   const before = readdirSync(root, { recursive: true }).sort();
 
   await enterPackage(root);
-  const server = JSON.parse(read("package.json")).exports["./server"];
-  assert.match(read(server.default), /from "(\.\.\/){4}src\/index\.js"/);
-  assert.match(read(server.types), /from "(\.\.\/){4}src\/index\.js"/);
+  const sim = JSON.parse(read("package.json")).exports["./sim"];
+  assert.match(read(sim.default), /function simulate\(/);
+  assert.match(read(sim.types), /from "\.\.\/types\/sim\/index\.js"/);
   // A second run must not save the package's files in place of the originals.
   await assert.rejects(enterPackage(root), /was interrupted.*--leave/);
 
@@ -73,7 +73,7 @@ test("a failure to make the package leaves the checkout as it was", async (t) =>
   write("packages/sim/dist/src/index.d.ts", `export * from "@holdfast/testkit";`);
   const before = readdirSync(root, { recursive: true }).sort();
 
-  await assert.rejects(enterPackage(root), /@holdfast\/testkit is imported, but not published/);
+  await assert.rejects(enterPackage(root), /ENOENT.*testkit/);
   assert.deepEqual(readdirSync(root, { recursive: true }).sort(), before);
 });
 
@@ -90,7 +90,7 @@ test("the package has only the declarations that its entries reach", async (t) =
   }
 
   await enterPackage(root);
-  const isPacked = (name: string) => existsSync(`${root}/dist/packages/sim/dist/src/${name}.d.ts`);
+  const isPacked = (name: string) => existsSync(`${root}/dist/types/sim/${name}.d.ts`);
   assert.deepEqual(Object.keys(declarations).filter(isPacked), [
     "index",
     "deep/direct",

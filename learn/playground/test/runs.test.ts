@@ -317,11 +317,9 @@ test("a write that a follower forwards shows in the logs", async () => {
 test("the published package has each rule, and neither a planted bug nor the playground", () => {
   // Packing formats the code again.
   const squeezed = (text: string): string => text.replaceAll(/[\s()]/g, "");
-  const files = ["holdfast", "@holdfast/raft"]
-    .map((name) => join(INSTALLED, "node_modules", name))
-    .flatMap((folder) =>
-      readdirSync(folder, { recursive: true, encoding: "utf8" }).map((file) => join(folder, file)),
-    )
+  const folder = join(INSTALLED, "node_modules/holdfast");
+  const files = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .map((file) => join(folder, file))
     .filter((file) => /\.(js|html)$/.test(file));
   const code = files.map((file) => squeezed(readFileSync(file, "utf8")));
 

@@ -6,9 +6,9 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { simulate } from "@holdfast/sim";
 import { freePorts } from "@holdfast/testkit";
 import { connect, machine, NotDone, open, Refused } from "holdfast";
+import { simulate } from "holdfast/sim";
 
 const counter = machine({
   state: () => ({ total: 0, balances: new Map([["ann", 100]]) }),

@@ -127,14 +127,8 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
 });
 
 test("all that holdfast exports has a comment, and what a program uses an example", () => {
-  const report =
-    readFileSync(join(ROOT, "api/node.d.ts"), "utf8").split(
-      /\n\/\/ (?:Deprecated|Used above)/,
-    )[0] ?? "";
-  const cluster = readFileSync(join(ROOT, "api/cluster.d.ts"), "utf8").split(
-    /\n\/\/ (?:Deprecated|Used above)/,
-  )[0];
-  const names = [...`${report}${cluster}`.matchAll(/^export (?:\w+ )+?(\w+)(?=[<(; ]|$)/gm)];
+  const [report = ""] = readFileSync(join(ROOT, "api/holdfast.d.ts"), "utf8").split("\n// Used");
+  const names = [...report.matchAll(/^export (?:\w+ )+?(\w+)(?=[<(; ]|$)/gm)];
   const sources = SOURCES.map((path) => readFileSync(join(ROOT, path), "utf8")).join("\n");
   assert.ok(names.length > 50, `only ${names.length} names`);
   const flaws = names.flatMap(([, name = ""]) => {

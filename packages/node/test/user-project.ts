@@ -10,7 +10,7 @@ export const PACKED = join(INSTALLED, "node_modules/holdfast");
 
 /** Returns a new folder with these files. */
 export function userProject(t: TestContext, files: Readonly<Record<string, string>>): string {
-  assert.ok(existsSync(join(PACKED, "dist/packages")), "Run this with npm test, which packs");
+  assert.ok(existsSync(join(PACKED, "dist/commonjs")), "Run this with npm test, which packs");
   const dir = tmpDir(t);
   symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"), "junction");
   for (const [name, text] of Object.entries(files)) {

@@ -1,6 +1,6 @@
 /**
  * Lets Jest load the package. Node's `require` loads ES modules, but Jest has a `require` of its
- * own, which can't. So each public entry gets a small CommonJS module that tries the ES module, and
+ * own, which can't. So each entry gets a small CommonJS module that tries the ES module, and
  * falls back to a CommonJS copy of the library. Node and bundlers never get that copy, so `import`
  * and `require` still give a program the same classes.
  *
@@ -11,12 +11,13 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build } from "esbuild";
+import type { Entry } from "./published.ts";
 
 export const COMMONJS_FOLDER = "dist/commonjs";
 
-/** The conditions of `exports` for the entry at `subpath`, whose ES module is `file`. */
-export function conditionsOf(subpath: string, file: string): object {
-  const loader = `./${COMMONJS_FOLDER}/${nameOf(subpath)}`;
+/** The conditions of `exports` for the entry whose module has this name. */
+export function conditionsOf(name: string): object {
+  const [file, loader] = [`./dist/src/${name}.js`, `./${COMMONJS_FOLDER}/${name}`];
   // Node matches `module-sync` if it can require an ES module, and bundlers match `module`.
   const require = {
     types: `${loader}.d.cts`,
@@ -27,20 +28,19 @@ export function conditionsOf(subpath: string, file: string): object {
   return { require, types: file.replace(/\.js$/, ".d.ts"), default: file };
 }
 
-/** `entries` has the ES module of each subpath. These modules must be in `target` already. */
-export async function writeCommonJs(
-  entries: readonly (readonly [subpath: string, file: string])[],
-  target: string,
-): Promise<void> {
+/** The ES modules of the entries must be in `target` already. */
+export async function writeCommonJs(entries: readonly Entry[], target: string): Promise<void> {
   const folder = path.resolve(target, COMMONJS_FOLDER);
   mkdirSync(folder, { recursive: true });
-  for (const [subpath, file] of entries) {
-    const [name, module] = [nameOf(subpath), path.posix.relative(COMMONJS_FOLDER, file)];
+  for (const { name } of entries) {
+    const module = `../src/${name}.js`;
     writeFileSync(path.join(folder, `${name}.cjs`), loaderText(name, module));
     writeFileSync(path.join(folder, `${name}.d.cts`), `export * from "${module}";\n`);
   }
   // The entries share one file, and so their classes. An entry's code runs when it is asked for.
-  const lines = entries.map(([one, file]) => `exports.${nameOf(one)} = () => require("${file}");`);
+  const lines = entries.map(
+    ({ name }) => `exports.${name} = () => require("./dist/src/${name}.js");`,
+  );
   await build({
     stdin: { contents: ['"use strict";', ...lines].join("\n"), resolveDir: path.resolve(target) },
     absWorkingDir: path.resolve(target),
@@ -55,10 +55,6 @@ export async function writeCommonJs(
     // The entries import even those shared files of which they use nothing.
     logOverride: { "ignored-bare-import": "silent" },
   });
-}
-
-function nameOf(subpath: string): string {
-  return subpath === "." ? "index" : path.posix.basename(subpath);
 }
 
 function loaderText(name: string, module: string): string {

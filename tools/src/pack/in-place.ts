@@ -17,7 +17,6 @@ import path from "node:path";
 import process from "node:process";
 import { packedPages } from "./manual.ts";
 import { GENERATED, writeProduct } from "./product.ts";
-import { publishedPackages } from "./published.ts";
 
 /** Holds the originals of the files that differ in the package. */
 const SAVED = "dist/workspace";
@@ -40,7 +39,7 @@ export async function enterPackage(root: string): Promise<void> {
     cpSync(path.join(root, name), path.join(root, SAVED, name));
   }
   try {
-    await writeProduct(publishedPackages(root), root);
+    await writeProduct(root, root);
     for (const [name, text] of pages) writeFileSync(path.join(root, name), text);
   } catch (error) {
     leavePackage(root);

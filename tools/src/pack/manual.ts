@@ -32,17 +32,17 @@ export function packedPages(root: string): ReadonlyMap<string, string> {
   const changed = new Map<string, string>();
   for (const name of MANUAL.flatMap((one) => pagesIn(root, one))) {
     const text = readFileSync(path.join(root, name), "utf8");
-    const packed = packedPage({ path: name, text }, isInManual);
+    const packed = packedPage({ path: name, text });
     if (packed !== text) changed.set(name, packed);
   }
   return changed;
 }
 
-/** Returns the text of a page for a package that has only the files for which `isPacked` holds. */
-export function packedPage(page: ProjectFile, isPacked: (target: string) => boolean): string {
+/** Returns the text of a page as it is in the package. */
+function packedPage(page: ProjectFile): string {
   const repository = repositoryOf(process.env);
   return replaceLinks(page, ({ target, anchor }, written) => {
-    if (isPacked(target)) return written;
+    if (isInManual(target)) return written;
     return repository && urlIn(repository, target) + hashOf(anchor);
   });
 }

@@ -3,26 +3,21 @@
  * files that are read at run time.
  */
 
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import type { Plugin } from "esbuild";
-import { bundledFile } from "./dependencies.ts";
-import type { PublishedPackage } from "./published.ts";
 
 /** In the package of the server. */
 const FOLDERS = ["page", "dist/page"];
 
-/** Replaces the server's `page-folders.ts` with a module that it writes into `copy`. */
-export function embeddedPage({ folder }: PublishedPackage, copy: string): Plugin {
+/** Replaces the server's `page-folders.ts` with a module that contains the files. */
+export function embeddedPage(root: string): Plugin {
   return {
     name: "embedded-page",
-    setup: ({ onResolve }) => {
-      onResolve({ filter: /\/page-folders\.js$/ }, () => {
-        const file = path.join(copy, "dist/src", bundledFile("page"));
-        mkdirSync(path.dirname(file), { recursive: true });
-        writeFileSync(file, moduleText(folder));
-        return { path: `./${bundledFile("page")}`, external: true };
-      });
+    setup: ({ onLoad }) => {
+      onLoad({ filter: /[\\/]page-folders\.js$/ }, () => ({
+        contents: moduleText(path.join(root, "packages/server")),
+      }));
     },
   };
 }

@@ -1,172 +1,131 @@
 /**
- * Writes the package `holdfast`, which contains all published packages. Each keeps its layout in a
- * folder of its own, and their imports of each other become relative paths.
+ * Writes the package `holdfast`. It has the code of the private packages that its entries and its
+ * command reach, and depends on no other package.
  */
 
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { build, type Plugin } from "esbuild";
+import process from "node:process";
+import { build } from "esbuild";
+import { repositoryOf } from "../repository.ts";
 import { COMMONJS_FOLDER, conditionsOf, writeCommonJs } from "./commonjs.ts";
-import { bundleDependency, bundledFile, outsideDependencies } from "./dependencies.ts";
-import { MANUAL_FILES } from "./manual.ts";
+import { bundledYaml } from "./dependencies.ts";
+import { MANUAL, MANUAL_FILES, packedPages } from "./manual.ts";
 import { embeddedPage } from "./page.ts";
-import { entryFields, metadataOf, PRODUCT, type PublishedPackage } from "./published.ts";
+import { type Entry, entriesOf, manifestOf, PRODUCT, PRODUCT_HOME } from "./published.ts";
+
+/** Has the modules, and the declarations of the entries. */
+const CODE = "dist/src";
+/** Has the other declarations, in a folder for each private package. */
+const TYPES = "dist/types";
 
 /** What `writeProduct` generates, except `package.json`. */
-export const GENERATED: readonly string[] = ["dist/src", "dist/packages", COMMONJS_FOLDER];
-
-/** Entries that are other packages. `packages/node/entries` has the same for the checkout. */
-const PUBLIC_PACKAGES = { "./server": "@holdfast/server", "./sim": "@holdfast/sim" };
+export const GENERATED: readonly string[] = [CODE, TYPES, COMMONJS_FOLDER];
 
 /** What a declaration imports of this project. Imports in comments are examples for users. */
-const TYPE_IMPORTS = /(?=\.|@?holdfast\b)(?<=^(?! *\/?\*).*(?:from |import |import\()")[^"]+/gm;
+const TYPE_IMPORTS = /(?=\.|@holdfast\/)(?<=^(?! *\/?\*).*(?:from |import |import\()")[^"]+/gm;
 
-/** For each specifier its module, relative to the package `holdfast`. */
-type Modules = ReadonlyMap<string, string>;
+/** Writes the whole package to `target`, a folder outside of the checkout. */
+export async function writePackage(root: string, target: string): Promise<void> {
+  await writeProduct(root, target);
+  for (const name of ["bin", ...MANUAL]) {
+    cpSync(path.join(root, name), path.join(target, name), { recursive: true });
+  }
+  for (const [name, text] of packedPages(root)) writeFileSync(path.join(target, name), text);
+}
 
 /** Fills `target`. The files that the root of the checkout has already are left to the caller. */
-export async function writeProduct(
-  packages: readonly PublishedPackage[],
-  target: string,
-): Promise<void> {
-  const modules: Modules = new Map(
-    packages.flatMap(({ place, entries }) =>
-      entries.map(({ specifier, file }) => [specifier, path.posix.join(place, file)] as const),
-    ),
-  );
-  await Promise.all(
-    packages.map(async (one) => {
-      const copy = path.join(target, one.place);
-      mkdirSync(path.join(copy, "dist/src"), { recursive: true });
-      await joinModules(one, copy, modules);
-      await Promise.all(outsideDependencies(one).map((name) => bundleDependency(name, one, copy)));
-    }),
-  );
-  copyDeclarations(packages, target, modules);
-  for (const { place, manifest } of packages) {
-    const { name, version, sideEffects } = manifest;
-    // Node and bundlers read the nearest manifest, and `holdfast --version` does, too.
-    const inner = { version, type: "module", sideEffects };
-    const outer = { ...metadataOf(manifest), ...productFields(modules) };
-    writeManifest(path.join(target, place), name === PRODUCT ? outer : inner);
-  }
-  const publicEntries = entriesIn(modules).filter(([subpath]) => isPublic(subpath));
-  await writeCommonJs(publicEntries, target);
+export async function writeProduct(root: string, target: string): Promise<void> {
+  const entries = entriesOf(root);
+  await joinModules(root, entries, target);
+  copyDeclarations(root, entries, target);
+  const manifest = { ...metadataOf(root), ...entryFields(entries) };
+  writeFileSync(path.join(target, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  await writeCommonJs(entries, target);
 }
 
-/** The entry of `holdfast` that has what `specifier` has in the checkout. */
-export function productSpecifier(specifier: string): string {
-  return specifier.replace(/^@holdfast\//, `${PRODUCT}/packages/`);
+/** What users and registries read about the package, without what says how it is built. */
+function metadataOf(root: string): object {
+  const kept = /^(name|version|description|keywords|license|author|type|engines|sideEffects)$/;
+  const repository = repositoryOf(process.env);
+  return {
+    ...Object.fromEntries(Object.entries(manifestOf(root)).filter(([key]) => kept.test(key))),
+    // npm accepts a statement of provenance only from the repository that the manifest names.
+    ...(repository && { repository: { type: "git", url: `git+${repository.url}.git` } }),
+  };
 }
 
-export function writeManifest(folder: string, manifest: object): void {
-  writeFileSync(path.join(folder, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
-}
-
-/** Each subpath of the package, with its ES module. */
-function entriesIn(modules: Modules): (readonly [subpath: string, file: string])[] {
-  const subpaths = [...modules.keys()].map(
-    (specifier) => [`.${productSpecifier(specifier).slice(PRODUCT.length)}`, specifier] as const,
-  );
-  const all = [...Object.entries(PUBLIC_PACKAGES), ...subpaths];
-  return all.map(([subpath, specifier]) => [subpath, `./${moduleOf(specifier, modules)}`]);
-}
-
-/** What only this project imports is not listed as API. The compiler finds its types anyway. */
-function isPublic(subpath: string): boolean {
-  return !subpath.startsWith("./packages/") && subpath !== "./internal";
-}
-
-function productFields(modules: Modules): object {
-  const exports = entriesIn(modules).map(([subpath, file]) => [
-    subpath,
-    isPublic(subpath) ? conditionsOf(subpath, file) : file,
-  ]);
+/**
+ * The fields of the manifest that name files. With `"module": "commonjs"`, TypeScript 5 ignores
+ * `exports`, and finds types by the older fields.
+ */
+function entryFields(entries: readonly Entry[]): object {
+  const exports = entries.map(({ subpath, name }) => [subpath, conditionsOf(name)]);
+  const types = entries
+    .filter(({ subpath }) => subpath !== ".")
+    .map(({ name }) => [name, [`./${CODE}/${name}.d.ts`]]);
   return {
     bin: { holdfast: "bin/holdfast.js" },
-    imports: { "#cli": `./${moduleOf("@holdfast/cli/main", modules)}` },
-    ...entryFields(Object.fromEntries(exports)),
+    imports: { "#cli": `./${CODE}/main.js` },
+    exports: { ...Object.fromEntries(exports), "./package.json": "./package.json" },
+    main: `./${CODE}/index.js`,
+    types: `./${CODE}/index.d.ts`,
+    typesVersions: { "*": Object.fromEntries(types) },
     files: ["bin", ...GENERATED, ...MANUAL_FILES],
   };
 }
 
 /**
- * Copies the declarations of the entries, and all that they import. The compiler writes one for
- * every module, but users can't reach the others.
+ * Makes one file for each entry and for the command, and a few for what they share: Node needs
+ * about half a millisecond for each file, and a class must be the same one in all entries. An entry
+ * loads only the modules that it reaches. Names stay, so that stack traces can be read. The source
+ * maps contain the sources, which saves a thousand files.
  */
-function copyDeclarations(
-  packages: readonly PublishedPackage[],
-  target: string,
-  modules: Modules,
-): void {
-  const declarationOf = (module: string): string => module.replace(/\.[jt]s$/, ".d.ts");
-  // A set also visits what is added to it during the loop.
-  const reached = new Set([...modules.values()].map(declarationOf));
-  for (const file of reached) {
-    const owner = packages.find(({ place }) => file.startsWith(path.posix.join(place, "dist/src")));
-    if (owner === undefined) throw new Error(`${file} is imported, but not published`);
-    const from = path.posix.dirname(file);
-    const text = readFileSync(path.join(owner.folder, path.relative(owner.place, file)), "utf8")
-      .replace(/^\/\/# sourceMappingURL=.*/m, "")
-      .replaceAll(TYPE_IMPORTS, (specifier) => {
-        const relative = specifier.startsWith(".") ? specifier : pathTo(specifier, from, modules);
-        reached.add(declarationOf(path.posix.join(from, relative)));
-        return relative;
-      });
-    mkdirSync(path.join(target, from), { recursive: true });
-    writeFileSync(path.join(target, file), text);
-  }
-}
-
-/**
- * Makes one file for each entry, and one for what they share: Node needs about half a millisecond
- * for each file, and a class must be the same one in all entries. Names stay, so that stack traces
- * can be read. The source maps contain the sources, which saves a thousand files.
- */
-async function joinModules(one: PublishedPackage, copy: string, modules: Modules): Promise<void> {
-  const { folder, place, manifest, entries } = one;
-  const outdir = "dist/src";
-  const otherPackages: Plugin = {
-    name: "other-packages",
-    setup: ({ onResolve }) => {
-      onResolve({ filter: /^@?holdfast(\/|$)/ }, ({ path: specifier }) => ({
-        path: pathTo(specifier, path.join(place, outdir), modules),
-        external: true,
-      }));
-      for (const name of outsideDependencies(one)) {
-        const bundled = { path: `./${bundledFile(name)}`, external: true };
-        onResolve({ filter: new RegExp(`^${name}$`) }, () => bundled);
-      }
-    },
-  };
-  // As if it were written to the package itself, so that source maps name files in its `src`.
+async function joinModules(root: string, entries: readonly Entry[], target: string): Promise<void> {
+  const names = [...entries.map(({ name }) => name), "main"];
+  mkdirSync(path.join(target, CODE), { recursive: true });
+  // As if it were written to the checkout, so that source maps name files in `packages`.
   const { outputFiles } = await build({
     write: false,
-    entryPoints: [...entries.map(({ file }) => file), ...Object.values(manifest.bin ?? {})],
-    absWorkingDir: folder,
-    outdir,
+    entryPoints: names.map((name) => `${PRODUCT_HOME}/dist/src/${name}.js`),
+    absWorkingDir: root,
+    outdir: CODE,
     bundle: true,
     splitting: true,
     format: "esm",
     platform: "node",
     target: "node20.19",
-    plugins: [otherPackages, embeddedPage(one, copy)],
+    plugins: [bundledYaml(path.join(target, CODE)), embeddedPage(root)],
     sourcemap: true,
     logLevel: "warning",
   });
   for (const { path: file, contents } of outputFiles) {
-    writeFileSync(path.join(copy, path.relative(folder, file)), contents);
+    writeFileSync(path.join(target, CODE, path.basename(file)), contents);
   }
 }
 
-/** The relative import of `specifier` for a file in the folder `from`. */
-function pathTo(specifier: string, from: string, modules: Modules): string {
-  const relative = path.relative(from, moduleOf(specifier, modules)).replaceAll(path.sep, "/");
-  return relative.startsWith(".") ? relative : `./${relative}`;
-}
-
-function moduleOf(specifier: string, modules: Modules): string {
-  const file = modules.get(specifier);
-  if (file === undefined) throw new Error(`${specifier} is imported, but not published`);
-  return file;
+/**
+ * Copies the declarations of the entries, and all that they import. The compiler writes one for
+ * every module, but users can't reach the others. Imports of packages become relative paths.
+ */
+function copyDeclarations(root: string, entries: readonly Entry[], target: string): void {
+  // A set also visits what is added to it during the loop.
+  const reached = new Set(entries.map(({ name }) => `${CODE}/${name}.d.ts`));
+  for (const file of reached) {
+    const from = path.posix.dirname(file);
+    const original = file
+      .replace(CODE, `${TYPES}/${PRODUCT}`)
+      .replace(new RegExp(`^${TYPES}/([^/]+)`), "packages/$1/dist/src");
+    const text = readFileSync(path.join(root, original), "utf8")
+      .replace(/^\/\/# sourceMappingURL=.*/m, "")
+      .replaceAll(TYPE_IMPORTS, (specifier) => {
+        const relative = specifier.startsWith(".")
+          ? specifier
+          : path.posix.relative(from, `${TYPES}/${path.posix.basename(specifier)}/index.js`);
+        reached.add(path.posix.join(from, relative).replace(/\.[jt]s$/, ".d.ts"));
+        return relative;
+      });
+    mkdirSync(path.join(target, from), { recursive: true });
+    writeFileSync(path.join(target, file), text);
+  }
 }
