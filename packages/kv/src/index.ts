@@ -98,7 +98,7 @@ export {
 } from "./protobuf/responses.ts";
 export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./protobuf/scalar.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
-export { decodeUtf8, encodeUtf8 } from "./protobuf/utf8.ts";
+export { decodeLossyUtf8, decodeUtf8, encodeUtf8 } from "./protobuf/utf8.ts";
 export type {
   Alarm,
   AlarmRequest,

@@ -3,6 +3,13 @@
  * parts.
  */
 
+// Node and browsers have this class, but this package compiles without the types of either.
+declare const TextEncoder: new () => {
+  encodeInto(text: string, bytes: Uint8Array): { readonly written: number };
+};
+
+const encoder = new TextEncoder();
+
 const ZERO = 0x30;
 const DOT = 0x2e;
 /**
@@ -92,34 +99,7 @@ export class TextBytes {
 
   putText(text: string): void {
     this.#reserve(text.length * BYTES_PER_UNIT);
-    for (let at = 0; at < text.length; at += 1) {
-      const unit = text.charCodeAt(at);
-      if (unit < 0x80) {
-        this.#buffer[this.#length] = unit;
-        this.#length += 1;
-      } else {
-        const point = text.codePointAt(at) ?? unit;
-        if (point > 0xffff) at += 1;
-        this.#putPoint(point);
-      }
-    }
-  }
-
-  #putPoint(point: number): void {
-    // A lone surrogate isn't valid text. Replace it, as UTF-8 encoders do.
-    const valid = point >= 0xd800 && point <= 0xdfff ? 0xfffd : point;
-    if (valid < 0x800) {
-      this.putByte(0xc0 | (valid >> 6));
-    } else {
-      if (valid < 0x10000) {
-        this.putByte(0xe0 | (valid >> 12));
-      } else {
-        this.putByte(0xf0 | (valid >> 18));
-        this.putByte(0x80 | ((valid >> 12) & 63));
-      }
-      this.putByte(0x80 | ((valid >> 6) & 63));
-    }
-    this.putByte(0x80 | (valid & 63));
+    this.#length += encoder.encodeInto(text, this.#buffer.subarray(this.#length)).written;
   }
 
   #putLong(value: number): void {

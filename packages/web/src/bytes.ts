@@ -54,7 +54,9 @@ export function valueLabel(start: Uint8Array, length: number): string {
   const isWhole = start.length === length;
   try {
     // A character may be cut at the end.
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(start, { stream: !isWhole });
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(start, {
+      stream: !isWhole,
+    });
     if (!CONTROLS.test(text)) return isWhole ? text : `${text}…`;
   } catch {
     // Not text.

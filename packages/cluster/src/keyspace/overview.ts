@@ -4,10 +4,10 @@
  */
 
 import type { KeyRange, KeyValue, Store } from "@holdfast/kv";
-import { isBlank, keyAfter, OWNER } from "@holdfast/kv";
+import { decodeUtf8, isBlank, keyAfter, OWNER } from "@holdfast/kv";
 import type { Turns } from "../waiting/turns.ts";
 import { isHidden, isOfJob, isOldMark } from "./hidden-keys.ts";
-import { bytesOf, keysBelow, textOf } from "./keys.ts";
+import { keysBelow, textOf } from "./keys.ts";
 
 /** `isWhole` is false if the limit has ended the search. */
 export interface Found<T> {
@@ -84,9 +84,7 @@ function nameOf({ key, value }: KeyValue): string | undefined {
     end = key.indexOf(0x2f, end + 1);
     if (end <= 0) return undefined;
   }
-  const name = textOf(key.subarray(0, end));
-  // Otherwise it isn't text.
-  return bytesOf(name).length === end ? name : undefined;
+  return decodeUtf8(key.subarray(0, end));
 }
 
 function isJson(value: Uint8Array): boolean {

@@ -74,8 +74,7 @@ export class MapCopy<V> {
     const load = ++this.#loads;
     const changed: KeyValue[] = [];
     for (const kv of kvs) {
-      const slot = this.#layout.slotOf(kv.key);
-      const known = this.#slots(slot).get(slot.key);
+      const known = this.#storedAt(kv.key);
       if (known !== undefined) known.load = load;
       if (!isSame(known, kv)) changed.push(kv);
       if (meter.isFullAfter(costOf(kv))) yield;
@@ -138,8 +137,14 @@ export class MapCopy<V> {
     this.#last = { key, createRevision };
   }
 
+  #storedAt(storeKey: Uint8Array): Stored<V> | undefined {
+    const slot = this.#layout.slotOf(storeKey);
+    return slot && this.#slots(slot).get(slot.key);
+  }
+
   #take(kv: KeyValue, isDeleted: boolean, changes: Change<V>[]): void {
     const slot = this.#layout.slotOf(kv.key);
+    if (slot === undefined) return;
     const isItem = !isDeleted && this.#layout.isItem(kv, slot);
     this.#set(slot, isItem ? storedOf<V>(slot, kv, this.#loads) : undefined, changes);
   }

@@ -5,9 +5,10 @@
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
+import { decodeUtf8 } from "@holdfast/kv";
 import { concatBytes, startsWith } from "@holdfast/replica";
 import { isHidden, isOldMark } from "../keyspace/hidden-keys.ts";
-import { bytesOf, keysBelow, textOf } from "../keyspace/keys.ts";
+import { bytesOf, keysBelow } from "../keyspace/keys.ts";
 
 /** The place of an item. If both of its keys are in use, the spare one counts. */
 export interface Slot {
@@ -31,10 +32,12 @@ export class MapLayout {
     this.#tag = `${"\t".repeat(name.split("/").length)} `;
   }
 
-  slotOf(storeKey: Uint8Array): Slot {
+  /** Undefined for a key that isn't UTF-8. It is not an item, as no call of a map can name it. */
+  slotOf(storeKey: Uint8Array): Slot | undefined {
     const rest = storeKey.subarray(this.keys.key.length);
     const isSpare = rest[0] === SPARE;
-    return { key: textOf(isSpare ? rest.subarray(1) : rest), isSpare };
+    const key = decodeUtf8(isSpare ? rest.subarray(1) : rest);
+    return key === undefined ? undefined : { key, isSpare };
   }
 
   /** False for locks, marks and the items of other maps. A value without a tag is in all maps. */

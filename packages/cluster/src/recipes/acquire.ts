@@ -4,10 +4,11 @@
  */
 
 import type { Compare, KeyValue, Operation } from "@holdfast/kv";
+import { keyText } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
-import { keysBelow, queueOf, textOf } from "../keyspace/keys.ts";
+import { keysBelow, queueOf } from "../keyspace/keys.ts";
 import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";
 import { answerOf } from "../keyspace/store-answer.ts";
@@ -159,10 +160,10 @@ export class Waiters {
   async #deletionIn({ kvs, revision }: Queue, name: string, signal: JoinedSignal): Promise<void> {
     const [only] = kvs;
     const keys = only !== undefined && kvs.length === 1 ? { key: only.key } : keysBelow(name);
-    const awaited = new Set(kvs.map(({ key }) => textOf(key)));
+    const awaited = new Set(kvs.map(({ key }) => keyText(key)));
     const request = { ...keys, startRevision: revision + 1, noPut: true };
     for await (const { events } of this.#platform.store.watch(request, signal)) {
-      if (events.some(({ kv }) => awaited.has(textOf(kv.key)))) return;
+      if (events.some(({ kv }) => awaited.has(keyText(kv.key)))) return;
     }
   }
 }

@@ -3,7 +3,7 @@
 import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
 import { JOB_KEYS } from "../keyspace/hidden-keys.ts";
-import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
+import { isPlainLease, isTermLease, queueIdOf, queueOf } from "../keyspace/keys.ts";
 import { holderIn, permitsIn } from "../keyspace/queue.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
@@ -44,16 +44,17 @@ export async function readHeldNames(
 
 /** The queues among these keys, in the order of their names. Other keys are ignored. */
 function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
-  const queues = new Map<string, KeyValue[]>();
+  const queues = new Map<string, { readonly name: string; readonly kvs: KeyValue[] }>();
   for (const kv of kvs.toSorted((a, b) => a.createRevision - b.createRevision)) {
     const name = queueOf(kv);
     if (name === undefined || isPlainLease(name)) continue;
-    const queue = queues.get(name) ?? [];
-    queue.push(kv);
-    queues.set(name, queue);
+    const id = queueIdOf(kv);
+    const queue = queues.get(id) ?? { name, kvs: [] };
+    queue.kvs.push(kv);
+    queues.set(id, queue);
   }
-  const inOrder = [...queues].sort(([one], [other]) => (one < other ? -1 : 1));
-  return inOrder.map(([name, queue]) => heldName(name, queue));
+  const inOrder = [...queues.values()].sort((one, other) => (one.name < other.name ? -1 : 1));
+  return inOrder.map((queue) => heldName(queue.name, queue.kvs));
 }
 
 /** A key holds the name if fewer keys are before it than it and each of them permits (locks-8). */

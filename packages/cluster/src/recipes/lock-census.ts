@@ -7,7 +7,7 @@
 import type { KeyValue, Store } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv";
 import { isOfRecipe, MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
-import { isPlainLease, isTermLease, queueOf } from "../keyspace/keys.ts";
+import { isPlainLease, isTermLease, queueIdOf, queueOf } from "../keyspace/keys.ts";
 import { Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
 import { type HeldName, heldName, type NameClaim } from "./held-names.ts";
 
@@ -27,7 +27,8 @@ export interface SeenName extends HeldName {
 
 /** The result of one scan. */
 class Scan {
-  readonly byName: Map<string, SeenName> = new Map();
+  /** By `queueIdOf`. */
+  readonly byQueue: Map<string, SeenName> = new Map();
   /** By the id of the lease, in hexadecimal digits. */
   readonly holders: Map<string, { readonly name: string; readonly holder: string }> = new Map();
   /** In the order of their names, without the leases of `kv.lease`. */
@@ -80,14 +81,15 @@ export class LockCensus {
   *#scan(): Steps<Scan> {
     const [scan, meter] = [new Scan(), new Meter()];
     const names: SeenName[] = [];
-    for (const [name, kvs] of yield* this.#queues()) {
+    for (const [id, kvs] of yield* this.#queues()) {
+      const name = (kvs[0] && queueOf(kvs[0])) ?? "";
       const queue = yield* sortInSteps(kvs, (a, b) => a.createRevision - b.createRevision, meter);
-      const seen = withAges(heldName(name, queue), this.last.byName.get(name), this.#now());
+      const seen = withAges(heldName(name, queue), this.last.byQueue.get(id), this.#now());
       for (const { lease, holder } of seen.holders) scan.holders.set(lease, { name, holder });
       yield;
       if (isPlainLease(name)) continue;
       names.push(seen);
-      scan.byName.set(name, seen);
+      scan.byQueue.set(id, seen);
       scan.heldLocks += seen.holders.filter(isOfLock).length;
     }
     scan.names = yield* sortInSteps(names, (a, b) => (a.name < b.name ? -1 : 1), meter);
@@ -103,10 +105,10 @@ export class LockCensus {
     for (const lease of store.eachLeaseId()) {
       if (left-- === 0) break;
       for (const kv of queueKeysOn(store, lease)) {
-        const name = queueOf(kv) ?? "";
-        const queue = queues.get(name) ?? [];
+        const id = queueIdOf(kv);
+        const queue = queues.get(id) ?? [];
         queue.push(kv);
-        queues.set(name, queue);
+        queues.set(id, queue);
       }
       yield;
     }

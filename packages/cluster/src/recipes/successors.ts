@@ -1,7 +1,8 @@
 /** Finds out whether another process has had a name since its holder lost the lease (locks-12). */
 
+import { keyText } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
-import { keysBelow, queueOf, textOf } from "../keyspace/keys.ts";
+import { keysBelow, queueOf } from "../keyspace/keys.ts";
 import { holderIn, readQueue } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";
 import type { Platform } from "../platform.ts";
@@ -34,14 +35,14 @@ async function hadSuccessor(
   { lost, next }: Gap,
   signal: Signal,
 ): Promise<boolean> {
-  const lostKey = textOf(lost.key);
+  const lostKey = keyText(lost.key);
   const others = new Set<string>();
   let isLost = false;
   const history = { ...keysBelow(lost.name), startRevision: lost.token + 1 };
   for await (const { events } of store.watch(history, signal)) {
     for (const { kv } of events) {
       if (kv.modRevision >= next.token) return false;
-      const key = textOf(kv.key);
+      const key = keyText(kv.key);
       isLost ||= key === lostKey;
       if (queueOf(kv) === lost.name && holderIn(kv) !== holder) others.add(key);
       else others.delete(key);

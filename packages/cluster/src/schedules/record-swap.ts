@@ -1,7 +1,7 @@
 /** The one way in which the record of a schedule is written: a compare-and-swap. */
 
 import type { CommandResponse, Compare, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { TTL_MAX_S } from "@holdfast/kv";
+import { decodeUtf8, keyText, TTL_MAX_S } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
 import { startsWith } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
@@ -96,7 +96,9 @@ export function isDeclaration(
 }
 
 /** All that a record says about runs and about the requests of operators. */
-function pastIn(value: Uint8Array): string {
+function pastIn(stored: Uint8Array): string {
+  // This runs when an entry is applied, so two records that aren't UTF-8 must stay different.
+  const value = decodeUtf8(stored) === undefined ? bytesOf(keyText(stored)) : stored;
   const { next, plans, rules, runner, skipped, skips, ...past } = decodeRecord(value) ?? {};
   return JSON.stringify(past);
 }

@@ -3,6 +3,7 @@
  * so an idle schedule costs only its memory and a timer for its next due time.
  */
 
+import { compareBytes } from "@holdfast/kv";
 import { seedWord } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica";
@@ -18,7 +19,7 @@ import { BlockedRunners } from "./blocked-runner.ts";
 import { HistoryBudget } from "./history-budget.ts";
 import { Planner } from "./planner.ts";
 import { storedIn } from "./record.ts";
-import { RECORD_KEYS, scheduleName } from "./record-keys.ts";
+import { RECORD_KEYS, recordKey, scheduleName } from "./record-keys.ts";
 import { RunnerProgress } from "./runner-progress.ts";
 import { Schedule, type ScheduleHost } from "./schedule.ts";
 import { ScheduleLog } from "./schedule-log.ts";
@@ -188,7 +189,10 @@ export class Scheduler implements ScheduleHost {
   #deliver(events: StoreEvents["events"]): Promise<void> {
     for (const { type, kv } of events) {
       this.turns.schedule(() => {
-        for (const { copy } of this.named(scheduleName(kv.key))) {
+        const name = scheduleName(kv.key);
+        // A client of etcd may have written a key that isn't UTF-8, and only reads like this name.
+        if (compareBytes(kv.key, recordKey(name)) !== 0) return;
+        for (const { copy } of this.named(name)) {
           // The process that has written a record has it already, and decoding it takes time.
           if (kv.modRevision <= copy.revision) continue;
           copy.take(storedIn(type === "delete" ? undefined : kv, kv.modRevision));
