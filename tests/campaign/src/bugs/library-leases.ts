@@ -82,7 +82,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/recipes/acquire.js",
-        find: "awaited.has(textOf(kv.key))",
+        find: "awaited.has(keyText(kv.key))",
         put: "awaited.has(name)",
       },
     ],
