@@ -123,10 +123,13 @@ test("invalid requests get a status, a gRPC code and a message that names the pr
   });
 });
 
-test("a method without fields ignores the body, as in 17fdeedd", async () => {
+test("a method without fields takes any JSON object or no body, as in etcd", async () => {
   await withApi(async ({ post }) => {
     for (const path of ["/v3/lease/leases", "/v3/maintenance/status"]) {
-      for (const body of ["[]", "x"]) assert.equal((await post(path, body)).status, 200);
+      for (const body of ["", "{}", "null", '{"unknown":1}']) {
+        assert.equal((await post(path, body)).status, 200, body);
+      }
+      for (const body of ["[]", "x"]) assert.equal((await post(path, body)).status, 400, body);
     }
   });
 });

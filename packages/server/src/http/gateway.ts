@@ -1,7 +1,6 @@
 /** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
 
 import { STATUS_CODES } from "node:http";
-import { EMPTY_REQUEST } from "@holdfast/kv";
 import type { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";
@@ -48,8 +47,7 @@ async function answer(
 ): Promise<ApiResponse> {
   let isRead = false;
   try {
-    // Clients of 17fdeedd may send anything here, such as the `[]` that PHP makes of no fields.
-    const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
+    const request = readJson(method.request, body);
     const response = await new Promise((resolve, reject) => {
       calls.deadlines.add(call, reject);
       calls.answer(method, request, call).then(resolve, reject);
