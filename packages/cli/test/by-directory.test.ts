@@ -5,15 +5,22 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { findMember, RunningMember } from "@holdfast/node";
-import { CertificateAuthority, eventually, freePorts, startCli, tmpDir } from "@holdfast/testkit";
+import {
+  CertificateAuthority,
+  eventually,
+  freeAddresses,
+  freePorts,
+  startCli,
+  tmpDir,
+} from "@holdfast/testkit";
 import { open, share } from "holdfast";
+import { memberDirOf, openClusterData } from "../src/local-cluster/cluster-data.ts";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
-import { guessCluster } from "../src/remote/guess.ts";
 import { runHere } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 
-test("--dir wins, and HOLDFAST_DIR and ./data come after all other sources", async (t) => {
+test("a flag comes first, then Holdfast's variables, then etcd's, then ./data", async (t) => {
   const [cwd, dir] = [tmpDir(t), tmpDir(t)];
   await using inData = await open({ dir: join(cwd, "data"), log });
   await using inDir = await open({ dir, log });
@@ -25,65 +32,46 @@ test("--dir wins, and HOLDFAST_DIR and ./data come after all other sources", asy
     process.env = before.env;
   });
   process.chdir(cwd);
-  const found = async (env: NodeJS.ProcessEnv, flags = {}, local: string[] = []) => {
+  const found = async (env: NodeJS.ProcessEnv, flags = {}) => {
     process.env = env;
-    return (await addressesOf(new Map(Object.entries(flags)), "peer", local))[0]?.address;
+    return (await addressesOf(new Map(Object.entries(flags))))[0]?.address;
   };
+
+  const etcd = { ETCD_LISTEN_PEER_URLS: `http://${ofOther}` };
 
   assert.equal(await found({}), ofData);
-  assert.equal(await found({ HOLDFAST_DIR: dir }), ofDir);
-  assert.equal(await found({ HOLDFAST_DIR: "missing" }), undefined);
-  assert.equal(await found({ HOLDFAST_DIR: dir }, {}, [ofOther]), ofOther);
+  assert.equal(await found(etcd), ofOther);
+  assert.equal(await found({ ...etcd, HOLDFAST_DIR: ` ${dir}\r` }), ofDir);
   assert.equal(await found({ HOLDFAST_DIR: dir, HOLDFAST_MEMBERS: ofOther }), ofOther);
-  assert.equal(await found({ ETCD_LISTEN_PEER_URLS: `http://${ofOther}` }), ofOther);
-  assert.equal(await found({ HOLDFAST_MEMBERS: ofOther }, { dir }, [ofOther]), ofDir);
+  assert.equal(await found({ HOLDFAST_MEMBERS: ofOther }, { dir }), ofDir);
+  await assert.rejects(found({ ...etcd, HOLDFAST_DIR: "missing" }), /No member runs in missing/);
+  await assert.rejects(found({ ...etcd, HOLDFAST_DIR: "" }), /HOLDFAST_DIR: is empty/);
+  await assert.rejects(found({ ...etcd, HOLDFAST_MEMBERS: "" }), /HOLDFAST_MEMBERS is empty/);
+  await inData.close();
+  await assert.rejects(found({}), /No member runs in .\/data, .*: start one with holdfast cluster/);
 });
 
-test("a guess is named in a terminal, and to a script only if there were two clusters", async (t) => {
-  const cwd = tmpDir(t);
-  await using inData = await open({ dir: join(cwd, "data"), log });
-  await using other = await open({ dir: tmpDir(t), log });
-  const [ofData = "", ofOther = ""] = [inData, other].map((one) => one.status().address);
-  const before = { cwd: process.cwd(), env: process.env, isTTY: process.stderr.isTTY };
-  t.after(() => {
-    process.chdir(before.cwd);
-    process.env = before.env;
-    process.stderr.isTTY = before.isTTY;
-  });
-  process.chdir(cwd);
-  const said = async (isTTY: boolean, env: NodeJS.ProcessEnv, local: string[] = [], flags = {}) => {
-    [process.env, process.stderr.isTTY] = [env, isTTY];
-    const write = t.mock.method(process.stderr, "write", () => true);
-    const settings = new Map<string, string>(Object.entries(flags));
-    for (const _ of [1, 2]) await addressesOf(settings, "peer", local);
-    write.mock.restore();
-    return write.mock.calls.map((call) => call.arguments[0]).join("");
-  };
-  const etcd = (address: string) => ({ ETCD_LISTEN_PEER_URLS: `http://${address}` });
-
-  assert.match(await said(true, {}), /^holdfast: using the member in \S+data \(.*--dir.*\)\n$/);
-  assert.match(await said(true, {}, [ofData]), /^holdfast: using the cluster at [\d.:]+ \(/);
-  assert.match(await said(false, {}, [ofOther]), RegExp(`at ${ofOther}, not the member in`));
-  assert.match(await said(false, etcd(ofOther)), /from ETCD_\*, not the member in/);
-  assert.equal(await said(false, {}), "");
-  assert.equal(await said(false, etcd(`127.0.0.1:${await freePorts(1)}`), [ofData]), "");
-  assert.equal(await said(false, etcd(ofData), [ofData]), "");
-  assert.equal(await said(true, { HOLDFAST_DIR: "data" }), "");
-  assert.equal(await said(true, {}, [ofOther], { dir: "data" }), "");
-  assert.equal(await said(true, { HOLDFAST_MEMBERS: ofOther }), "");
-});
-
-test("a guess doesn't wait for a host in etcd's variables that never answers", async (t) => {
-  await using local = await open({ dir: tmpDir(t), log });
-  const [address = "", { env }] = [local.status().address, process];
-  t.after(() => {
-    process.env = env;
-  });
-  process.env = { ETCD_LISTEN_PEER_URLS: "http://gone.invalid:2380" };
-  const guess = await guessCluster([address], async (_, isLocal) =>
-    isLocal ? 1 : new Promise(() => {}),
+test("the directory of holdfast cluster leads to its members, also without the leader", async (t) => {
+  const [dir, addresses] = [tmpDir(t), await freeAddresses(3)];
+  const members = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
+  await openClusterData(dir, 3);
+  const all = await Promise.all(
+    [1, 2, 3].map((id) => open({ id, dir: memberDirOf(dir, id), members, log })),
   );
-  assert.deepEqual(guess?.place, { kind: "local", addresses: [address] });
+  const closeAll = () => Promise.all(all.map((member) => member.close()));
+  t.after(closeAll);
+  await outputOf("put", "color", "red", "--dir", dir);
+  const leader = all.find((member) => member.status().role === "leader") ?? assert.fail();
+  const { address } = leader.status();
+
+  await leader.close();
+
+  assert.equal(await outputOf("get", "color", "--dir", dir), "red");
+  const status = await outputOf("status", "--dir", dir);
+  assert.match(status, RegExp(`^${address} +- +unknown`, "m"));
+  assert.equal(status.match(/^\S+ +\d +(leader|follower) /gm)?.length, 2, status);
+  await closeAll();
+  assert.match(await outputOf("status", "--dir", dir), /No member runs in/);
 });
 
 test("commands reach a member with TLS, whose certificate isn't for loopback", async (t) => {
@@ -124,7 +112,7 @@ test("a directory never leads to another cluster, and looking changes nothing", 
   const dir = tmpDir(t);
   await using member = await open({ dir, log });
   await using other = await open({ dir: tmpDir(t), log });
-  // A member of 0.8 serves only its port. In a container, that may be another program's outside.
+  // The port of a member in a container may be another program's outside.
   const own = (await findMember(dir, 60_000)) ?? assert.fail();
   const notice = () => ({ ...own, address: other.status().address });
   RunningMember.partsOf(member)?.announcer.announce({ notice, metrics: () => "" });

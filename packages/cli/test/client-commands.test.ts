@@ -11,7 +11,7 @@ import { openServer } from "@holdfast/server";
 import { CLI, type Ended, eventually, freeBasePort, Program, startCli } from "@holdfast/testkit";
 import { unzipSync } from "fflate";
 import { machine, open, Refused } from "holdfast";
-import { addressesOf, unreached } from "../src/remote/cluster-flags.ts";
+import { addressesOf } from "../src/remote/cluster-flags.ts";
 import { holdfast, outcomeOf } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -220,30 +220,17 @@ test("without TLS, the page of another machine gets the status but no data", asy
   assert.match(await look(false), /"role":"leader"/);
 });
 
-test("a server's ETCD_* variables name the cluster, unless a local one is running", async (t) => {
+test("a server's ETCD_* variables name the cluster, unless Holdfast's own do", async (t) => {
   const before = { ...process.env };
   t.after(() => {
     process.env = before;
   });
-  const found = async (local: string): Promise<readonly string[]> =>
-    (await addressesOf(new Map(), "http", [local])).map((one) => `${one.kind} ${one.address}`);
-  const closed = `127.0.0.1:${port + 2}`;
+  const found = async (): Promise<readonly string[]> =>
+    (await addressesOf(new Map())).map((one) => `${one.kind} ${one.address}`);
   process.env = { ETCD_LISTEN_PEER_URLS: "http://db1:2380" };
-  assert.deepEqual(await found(closed), ["peer db1:2380"]);
+  assert.deepEqual(await found(), ["peer db1:2380"]);
   process.env["ETCD_INITIAL_CLUSTER"] = "a=https://db1:2380,a=https://b:1, b=https://db2:2380,c=?";
-  assert.deepEqual(await found(closed), ["peer db1:2380", "peer db2:2380"]);
-  assert.equal(unreached(new Map(), "why"), "No member answers: why");
-
-  assert.deepEqual(await found(address), [`http ${address}`]);
+  assert.deepEqual(await found(), ["peer db1:2380", "peer db2:2380"]);
   process.env["HOLDFAST_MEMBERS"] = "app:7101";
-  assert.deepEqual(await found(closed), ["peer app:7101"]);
-});
-
-test("without an address it is the cluster of npm start, unless the variable is empty", async () => {
-  delete process.env["HOLDFAST_MEMBERS"];
-  const ports = (await addressesOf(new Map(), "peer")).map((one) => one.address);
-  assert.deepEqual(ports, ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
-  process.env["HOLDFAST_MEMBERS"] = "";
-  await assert.rejects(addressesOf(new Map(), "peer"), /HOLDFAST_MEMBERS is empty/);
-  assert.equal((await addressesOf(new Map(), "http"))[0]?.address, "127.0.0.1:7001");
+  assert.deepEqual(await found(), ["peer app:7101"]);
 });

@@ -77,11 +77,11 @@ test("empty and foreign variables are passed over, and their values never shown"
 
 test("a config file replaces flags and variables, also as Windows saves it", async (t) => {
   const file = join(tmpDir(t), "etcd.yml");
-  const text = `name:\u00a0007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
+  const text = `name: 007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
 listen-client-urls: https://127.0.0.1:1\nwatch-progress-notify-interval: 5000000000
 client-transport-security:\n  cert-file: s.crt\n  key-file: s.key\n  auto-tls: no
 peer-transport-security:\n`;
-  for (const bytes of [text, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")]) {
+  for (const bytes of [text, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`)]) {
     writeFileSync(file, bytes);
     const { server } = await read(`--config-file ${file} --data-dir x`, { ETCD_NAME: "y" });
     assert.deepEqual(
@@ -91,6 +91,7 @@ peer-transport-security:\n`;
   }
   for (const [content, message] of [
     ["name: a\nname: b", /is not YAML: .* at line 2/],
+    ["peer-transport-security:\n\u00a0\u00a0key-file: k", /etcd.yml has a space or an invisible/],
     ["ETCD_NAME=a", /must have lines like/],
     ["etcd:\n  name: a", /has no setting of etcd/],
   ] as const) {

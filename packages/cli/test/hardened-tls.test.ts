@@ -178,9 +178,9 @@ test("members with separate client certificates and other versions serve command
   const urls = [`--listen-peer-urls=http://${peer}`, `--listen-client-urls=http://${target}`];
   await startCli(t, ["serve", "--name=target", ...urls], dir).prints(/listens for clients/);
   const ends = [`--from=https://${clientB}`, `--to=http://${target}`];
-  // The import reads files as a server does: here one in UTF-16, with the key and the chain.
+  // The import reads files as a server does: here one with a byte order mark, with the key and the chain.
   const both = ["dialer.key", "dialer.crt"].map((name) => readFileSync(join(dir, name)));
-  writeFileSync(join(dir, "dialer.pem"), both.join(""), "utf16le");
+  writeFileSync(join(dir, "dialer.pem"), `\ufeff${both.join("")}`);
   const from = ["--from-ca=ours.crt", "--from-certificate=dialer.pem", "--from-key=dialer.pem"];
   const imported = await runCli(t, ["import", "--once", ...ends, ...from], dir);
   assert.equal(imported.code, 0, imported.stderr);

@@ -185,15 +185,22 @@ test("flags and config files are read as people and their tools write them", (t)
 
   const file = join(tmpDir(t), "node.json");
   const text =
-    '{\r\n"id": 2, "dir": "a b", "client": " c:1",\r\n"peers": {"1": "a:7101", "2": "b:7101",},\r\n}';
-  const wide = (from: string) => Buffer.from(from, "utf16le");
-  const marked = `\ufeff${text}`;
-  for (const bytes of [text, marked, wide(text), wide(marked), wide(marked).swap16()]) {
+    '{\r\n"id": 2, "dir": "a b", "client": " c:1",\r\n"peers": {"1": "a:7101", "2": "b:7101"}\r\n}';
+  for (const bytes of [text, `\ufeff${text}`]) {
     writeFileSync(file, bytes);
     assert.deepEqual(serve("--config", `${file}\r`), clean);
   }
-  writeFileSync(file, text.replace("a b", "a,}"));
-  assert.equal(serve("--config", file).dir, "a,}");
+  const others = [
+    Buffer.from(text, "utf16le"),
+    Buffer.from(`\ufeff${text}`, "utf16le"),
+    Buffer.from(text.replace("a b", "größe"), "latin1"),
+  ];
+  for (const bytes of others) {
+    writeFileSync(file, bytes);
+    assert.throws(() => serve("--config", file), /node\.json: it is not text in UTF-8/);
+  }
+  writeFileSync(file, '{ "id": 2, }');
+  assert.throws(() => serve("--config", file), /node\.json is not JSON/);
 });
 
 test("errors in a config file name the file and the setting", (t) => {

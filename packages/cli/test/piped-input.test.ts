@@ -15,7 +15,8 @@ const shop = machine({
   },
   commands: {
     set: (state, price: unknown) => `${++state.calls}: ${price}`,
-    tick: (_state, _: undefined, at) => at.date && "tick",
+    tick: (_state, _ = undefined, at) => at.date && "tick",
+    stamp: (_state, _, at) => at.date && "stamp",
     skip: (_state, count: number = 10) => count,
     filled: (_state, days) => days,
     checked: (_state, days) => days,
@@ -45,11 +46,12 @@ test("a command that requires an input refuses to ignore data", async (t) => {
     ["echo 4 | holdfast do set"],
     [`${asOnWindows}; echo 4 | holdfast do set`],
     ["holdfast do set", "4"],
+    ["echo 4 | holdfast do stamp"],
   ] as const) {
     assert.match(await sh(`${script}; echo $?`, input), /^2\n.* standard input: add - /, script);
   }
   assert.match(await sh("echo 4 | holdfast do checked"), /is missing; .* standard input/);
-  assert.equal(await sh(String.raw`printf '\377\3764\0\r\0\n\0' | holdfast do set -`), "1: 4\n");
+  assert.equal(await sh(String.raw`printf '\357\273\2774\r\n' | holdfast do set -`), "1: 4\n");
 });
 
 test("a command that requires an input runs if no data arrives", async (t) => {

@@ -1,7 +1,7 @@
 /** A setting is used, or named in a refusal or a warning. No name here is ever looked up. */
 
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, mock, type TestContext, test } from "node:test";
 import { type Env, VARIABLE_NAMES } from "@holdfast/node";
@@ -75,7 +75,7 @@ test("an unknown variable is named with the one that was meant, and without its 
   }
 });
 
-test("a misspelling founds no cluster of one, but a member with data only warns", async () => {
+test("a misspelling that leaves a member alone is refused, also if that member has data", async () => {
   const names = [
     "HOLDFAST_DISCOVERY",
     "HOLDFST_DISCOVER",
@@ -97,7 +97,7 @@ test("a misspelling founds no cluster of one, but a member with data only warns"
   await assert.rejects(notesOf({}, "--config-file=etcd.yml"), /mean initial-cluster\?/);
 
   await (await open({ dir: "data" })).close();
-  for (const name of names) assert.match(warningsOf({ [name]: "localhost:7101" }), hint);
+  for (const name of names) assert.throws(() => fromEnv({ [name]: "localhost:7101" }), hint);
 });
 
 test("the variables of Kubernetes' services and Docker's links are no mistake", async () => {
@@ -129,7 +129,7 @@ test("etcd's settings don't silently take the place of Holdfast's variables", as
   assert.match(await notesOf(forCommands, "--data-dir=d"), /_MEMBERS has no.*\n.*_DIR has no/);
 
   await (await open({ dir: "default.etcd" })).close();
-  assert.match(await notesOf({ ...etcd, ...REPLICA }), /_DISCOVER has no.*\n.*_DIR has no/);
+  await assert.rejects(notesOf({ ...etcd, HOLDFAST_DIR: "d" }), /put the data in default.etcd$/);
 });
 
 test("a setting that loses to another one is named", async () => {
@@ -168,16 +168,36 @@ test("what only a shell would understand is refused in every setting, with its c
   }
 });
 
-test("a directory that was named after a comment keeps its member, and is not left behind", async () => {
+test("a directory that was named after a comment is refused, with the advice to move it", async () => {
   await (await open({ dir: "made" })).close();
   const HOLDFAST_DIR = "volume   # the replica's own disk";
   renameSync("made", HOLDFAST_DIR);
-  assert.match(warningsOf({ HOLDFAST_DIR }), /HOLDFAST_DIR has a comment/);
-  await assert.rejects(open({ dir: "volume" }), /volume has no data, but .* has: rename/);
-
-  mkdirSync("disk #2");
-  assert.match(warningsOf({ HOLDFAST_DIR: "disk #2" }), /unless you mean this name/);
+  assert.throws(() => fromEnv({ HOLDFAST_DIR }), /has a comment.*, and move what is at that path/);
   assert.equal(warningsOf({ HOLDFAST_DIR: join("c#", "ann's", "d$", "~a") }), "");
+});
+
+test("a path with spaces or quotes around it is refused if that name exists", async () => {
+  writeFileSync("own.json", '{ "dir": "volume " }');
+  await (await open({ dir: "made" })).close();
+  renameSync("made", "volume ");
+  const problem = ': stands for volume, but "volume " exists: rename that to volume';
+  const from = (source: string) => ({ message: RegExp(`^${source}${problem}`) });
+
+  assert.throws(() => fromEnv({ HOLDFAST_DIR: "volume " }), from("HOLDFAST_DIR"));
+  await assert.rejects(open({ dir: "volume " }), from("dir"));
+  await assert.rejects(notesOf({}, "--dir=volume "), from("--dir"));
+  await assert.rejects(notesOf({}, "--config=own.json"), from("dir in own.json"));
+  await assert.rejects(notesOf({ ETCD_DATA_DIR: "volume " }), from("ETCD_DATA_DIR"));
+  assert.ok(!existsSync("volume"));
+});
+
+test("serve doesn't start empty in a directory where etcdctl has failed to restore a backup", async () => {
+  mkdirSync("volume/member/snap", { recursive: true });
+  writeFileSync("volume/member/snap/db", "HFSN\x02");
+  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=127.0.0.1:0"];
+  const { code, stderr } = await runHere(["serve", ...place]);
+  assert.equal(code, 1);
+  assert.match(stderr, /has a backup of Holdfast .* run holdfast snapshot restore/);
 });
 
 test("a client that finds no cluster in the variables names the misspelled one", async (t) => {

@@ -132,7 +132,10 @@ test("a member that refuses says why, and the next one is asked", async (t) => {
   });
   t.after(() => node.close());
   for (const name of ["state", "do", "ask"]) {
-    await assert.rejects(holdfast(name, `--members=${other},${absent}`), /Holdfast 0.5 or older/);
+    await assert.rejects(
+      holdfast(name, `--members=${other},${absent}`),
+      /was opened with openNode/,
+    );
     await holdfast(name, `--members=${other},${address}`);
   }
   const saved = await holdfast(

@@ -278,7 +278,7 @@ export interface ClientParts<S, C extends object, Q extends object>
 function dirIn(
   options: Optional<Pick<ConnectOptions<never, never, never>, "dir" | "members" | "discover">>,
 ): string {
-  const dir = typeof options.dir === "string" ? pathIn(options.dir) : "";
+  const dir = typeof options.dir === "string" ? pathIn("dir", options.dir) : "";
   need(dir !== "", "dir", "must name a directory", options.dir);
   for (const other of ["members", "discover"] as const) {
     if (options[other] === undefined) continue;

@@ -85,19 +85,16 @@ describe("discovery", { concurrency: true, skip }, () => {
     await eventually(command, () => again.status().trouble?.includes(command) === true);
   });
 
-  test("discovery-1 a host named after its address keeps the number of its data, or draws one", async (t) => {
-    const env = {
-      HOLDFAST_DISCOVER: "a.test:1",
-      HOLDFAST_DIR: tmpDir(t),
-      HOLDFAST_ID: "ip-10-0-1-23",
-    };
-    assert.ok(fromEnv(env).id >= 1000);
+  test("discovery-1 a host named after its address is refused, and keeps its number without a name", async (t) => {
+    const env = { HOLDFAST_DISCOVER: "a.test:1", HOLDFAST_DIR: tmpDir(t) };
     const [port] = await freePorts(1);
     const members = { 24: `127.0.0.1:${port}` };
     await using old = await open({ id: 24, dir: env.HOLDFAST_DIR, members, log });
     await ready(old);
+    for (const HOLDFAST_ID of ["ip-10-0-1-23", "ip-10-0-1-77.ec2.internal"]) {
+      assert.throws(() => fromEnv({ ...env, HOLDFAST_ID }), /named after an IP .*: leave it out/);
+    }
     assert.equal(fromEnv(env).id, 24);
-    assert.equal(fromEnv({ ...env, HOLDFAST_ID: "ip-10-0-1-77.ec2.internal" }).id, 24);
   });
 
   test("discovery-1 a name that may end in an address keeps its ordinal, with a warning", (t) => {

@@ -1,9 +1,9 @@
 /** Settings as people write them work like clean ones, or the error names the cause. */
 
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { freeMembers, freePorts } from "@holdfast/testkit";
 import { ConfigError, connect, fromEnv, open } from "holdfast";
@@ -106,7 +106,7 @@ test("a carriage return inside a value is named as the cause, and no secret is s
 
   await (await open({ dir: "made" })).close();
   renameSync("made", "old\rname");
-  await (await open(fromEnv({ HOLDFAST_DIR: "old\rname" }))).close();
+  assert.throws(() => fromEnv({ HOLDFAST_DIR: "old\rname" }), /stray carriage return/);
 });
 
 test("HOLDFAST_DIR alone is a cluster of one, whose first start says so", async (t) => {
@@ -156,65 +156,29 @@ test("a wrong argument of a call is a ConfigError, which programs can import", a
   await assert.rejects(member.lock(""), ConfigError);
 });
 
-test("empty variables start no new cluster of one; an existing one continues, with a warning", async (t) => {
+test("empty variables are refused, also if a cluster of one is in ./data", async (t) => {
   inScratch(t);
+  await (await open(fromEnv({}))).close();
   const all = { HOLDFAST_ID: "", HOLDFAST_DIR: '""', HOLDFAST_MEMBERS: "\r" };
   for (const env of [all, { HOLDFAST_DIR: "" }, { ...CLEAN, HOLDFAST_MEMBERS: " " }]) {
     assert.throws(() => fromEnv(env), { message: /^HOLDFAST_\w+: is empty: set all/ });
   }
-  await (await open(fromEnv({}))).close();
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  assert.deepEqual(fromEnv(all), fromEnv({}));
-  assert.match(`${mock.calls.map((call) => call.arguments)}`, /^HOLDFAST_ID is empty: [^,]*$/);
 });
 
-test("a directory with an odd name keeps its member, which says so; none is made", async (t) => {
+test("a directory with an odd name is never made, and one that exists is never passed over", async (t) => {
   inScratch(t);
-  const warnings: string[] = [];
-  const warn = (_fields: object, text: string) => void warnings.push(text);
-  const log = { debug() {}, info() {}, warn, error: warn };
-  const first = await open({ dir: '"state"\r', log });
-  await first.kv.put("key", "kept");
-  await first.close();
-  assert.deepEqual([readdirSync("."), warnings], [["state"], []]);
+  await (await open({ dir: '"state"\r' })).close();
+  assert.deepEqual(readdirSync("."), ["state"]);
 
-  renameSync("state", "state\r");
-  mkdirSync("state");
-  const { dir } = fromEnv({ ...CLEAN, HOLDFAST_DIR: "state\r" });
-  await using second = await open({ dir, log });
-
-  assert.equal((await second.kv.get("key"))?.value, "kept");
-  assert.match(
-    warnings.join(),
-    /in "state\\r": stop the member, move the other state away, and rename/,
-  );
-});
-
-test("a corrected setting doesn't start empty next to the directory with the odd name", async (t) => {
-  inScratch(t);
-  await (await open({ dir: "made" })).close();
-  const dir = join(process.cwd(), "state");
-  const ends = [`${dir}\r`, `${dir} `, "state/\r"];
-  const starts = [
-    `"${dir}"`,
-    `'${dir}'\r`,
-    ` ${dir}`,
-    `“${dir}”`,
-    " ./state",
-    "\ufeffstate",
-    '"./state" ',
-  ];
-  for (const odd of [...ends, ...starts]) {
-    mkdirSync(dirname(odd), { recursive: true });
-    renameSync("made", odd);
-    await assert.rejects(open({ dir }), { message: /^dir: \S+ has no data, but .* has: rename/ });
-    renameSync(odd, "made");
+  for (const form of FORMS) {
+    const dir = form.replace("_", "state");
+    renameSync("state", dir);
+    await assert.rejects(open({ dir }), {
+      message: /^dir: stands for state, but .* exists: rename/,
+    });
+    assert.deepEqual(readdirSync("."), [dir]);
+    renameSync(dir, "state");
   }
-  await (await open({ dir })).close();
-  mkdirSync("state\r");
-  await assert.rejects(open({ dir: "state\r" }), {
-    message: /but state has: remove the empty one/,
-  });
 });
 
 test("options are read like variables, and a client finds its members in the environment", async (t) => {

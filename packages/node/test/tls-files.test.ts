@@ -22,21 +22,13 @@ const cat = (...parts: (string | Buffer)[]): Buffer =>
 
 const FORMS: Readonly<Record<string, (pem: string) => string | Buffer>> = {
   plain: (pem) => pem,
-  der,
   "no final line end": (pem) => pem.trimEnd(),
-  "CRLF and Ctrl-Z": (pem) => `${pem.replaceAll("\n", "\r\n")}\x1a`,
+  CRLF: (pem) => pem.replaceAll("\n", "\r\n"),
   "CR alone": (pem) => `# From a Mac\n${pem}`.replaceAll("\n", "\r"),
   "byte order mark": (pem) => `\ufeff${pem}`,
-  "UTF-16": (pem) => wide(`\ufeff${pem}`),
-  "UTF-16 without mark or line end": (pem) => wide(pem.trimEnd()),
-  "big-endian UTF-16": (pem) => wide(pem).swap16(),
   "attributes before it": (pem) =>
     `Bag Attributes\n    localKeyID: 01 00\nsubject=CN = Größe\n${pem}`,
-  "comment without line end": (pem) => `\n# The next one${pem}`,
-  "block of YAML": (pem) => `\n---\nca.crt: |\n${pem.replace(/^(?=.)/gm, "    ")}`,
-  "string of JSON": (pem) => JSON.stringify(pem.replaceAll("\n", "\r\n")).replaceAll("/", "\\/"),
-  "folded into one line": (pem) => `'${pem.replaceAll("\n", " ")}'`,
-  "spaces of a web page": (pem) => pem.replace(/^(?=.)/gm, "\u00a0\u00a0"),
+  "spaces around its lines": (pem) => pem.replace(/^.+$/gm, "    $& "),
 };
 
 /** What was found, in a form that can be compared. */
@@ -59,22 +51,35 @@ test("any form may follow any other, and each block is read", () => {
   }
 });
 
-test("a file may be base64 as a whole, as in a secret of Kubernetes", () => {
-  const [one = "", two = ""] = [cat(LIST), der(OTHER_LIST)].map((part) => part.toString("base64"));
-  const both = cat(...LISTS).toString("base64");
-  for (const file of [
-    both,
-    `  ca.crl: "${both}"\n`,
-    both.replace(/.{76}/g, "$&\r\n"),
-    wide(both),
-  ]) {
-    assert.deepEqual(contentOf(cat(file)), LISTS);
-  }
-  assert.deepEqual(contentOf(cat(`${one}=\n${two}`)), LISTS);
+test("a file may be DER", () => {
+  assert.deepEqual(contentOf(cat(...[KEY, CERTIFICATE, ...LISTS].map(der))), [
+    CERTIFICATE,
+    KEY,
+    ...LISTS,
+  ]);
 });
 
-test("a long file of lists is split over many turns of the event loop", async () => {
-  const bytes = wide(`${"# Größe\n".repeat(200_000)}${LIST}`);
+test("another encoding or wrapping is refused with the name of the file, and isn't quoted", () => {
+  const cases: readonly (readonly [string | Buffer, RegExp])[] = [
+    [wide(`\ufeff${KEY}`), /not text in UTF-8/],
+    [wide(KEY), /not text in UTF-8/],
+    [cat(CERTIFICATE, wide(KEY).swap16()), /not text in UTF-8/],
+    [cat(CERTIFICATE, der(KEY)), /not text in UTF-8/],
+    [cat(der(CERTIFICATE), KEY), /the DER at byte \d+ is/],
+    [cat(KEY).toString("base64"), /line 1 has base64 outside/],
+    [JSON.stringify(KEY), /line 1 has a BEGIN or END line that is damaged, shares its line/],
+    [KEY.replaceAll("\n", " "), /line 1 has a BEGIN or END line that is damaged, shares its line/],
+    [`# The next one${KEY}`, /line \d has a BEGIN or END line/],
+  ];
+  for (const [content, cause] of cases) {
+    const isExplained = ({ message }: Error): boolean =>
+      message.startsWith("file can't be read: ") && cause.test(message) && !/\w{20}/.test(message);
+    assert.throws(() => contentOf(cat(content)), isExplained, `${cause}`);
+  }
+});
+
+test("a long file of lists is split over several turns of the event loop", async () => {
+  const bytes = cat(`${"# Größe\n".repeat(200_000)}${LIST}`);
   let turns = 0;
   const count = (): void => {
     turns++;
@@ -83,7 +88,7 @@ test("a long file of lists is split over many turns of the event loop", async ()
   let next = setImmediate(count);
   const blocks = await listBlocksIn(bytes, "file").finally(() => clearImmediate(next));
   assert.deepEqual(listsIn(blocks, "file")[0]?.bytes, der(LIST));
-  assert.ok(turns >= 10, `${turns} turns`);
+  assert.ok(turns >= 3, `${turns} turns`);
 });
 
 test("comments stay comments, also a certificate that is commented out", () => {
@@ -94,7 +99,7 @@ test("comments stay comments, also a certificate that is commented out", () => {
   for (const comment of [CERTIFICATE.replace(/^/gm, "# "), prose, hash, parameters]) {
     assert.deepEqual(contentOf(cat(comment, "\n", CERTIFICATE, comment)), [CERTIFICATE]);
   }
-  assert.deepEqual(contentOf(wide(`\ufeff# Főtanúsítvány のものは上\n${CERTIFICATE}`)), [
+  assert.deepEqual(contentOf(cat(`\ufeff# Főtanúsítvány のものは上\n${CERTIFICATE}`)), [
     CERTIFICATE,
   ]);
 });
@@ -122,27 +127,28 @@ test("what isn't understood is refused with its place and the cause", () => {
     [CERTIFICATE.replaceAll("CERTIFICATE", "X509 CRL"), `the X509 CRL at line ${next} is damaged`],
     [OTHER_LIST.replaceAll("X509 CRL", "PKCS7"), `the PKCS7 at line ${next} is not a certificate`],
     [CERTIFICATE.replace(/^-/gm, "#-"), `line ${next + 1} has base64 outside of BEGIN and END`],
-    [`# ${JSON.stringify(CERTIFICATE)}`, `line ${next} has a block within a comment`],
-    [der(OTHER_LIST).subarray(0, 60), `the DER at byte ${LIST.length} is cut off`],
-    [der(OTHER_LIST).fill(0, 60), `the DER at byte ${LIST.length} is damaged`],
-    [Buffer.alloc(512), `byte ${LIST.length} (line ${next}) is neither text nor`],
+    [Buffer.alloc(512), "it is not text in UTF-8"],
   ];
   for (const [rest, fault] of cases) {
     const isExplained = ({ message }: Error): boolean =>
       message.startsWith(`file can't be read: ${fault}`);
     assert.throws(() => contentOf(cat(LIST, rest)), isExplained, fault);
   }
+  const after = (rest: Buffer) => () => contentOf(cat(der(LIST), rest));
+  const place = `the DER at byte ${der(LIST).length}`;
+  assert.throws(after(der(OTHER_LIST).subarray(0, 60)), RegExp(`${place} is cut off`));
+  assert.throws(after(der(OTHER_LIST).fill(0, 60)), RegExp(`${place} is damaged`));
 });
 
 test("a file that is half written gives its whole blocks, and only if it ends after one", () => {
-  for (const write of [cat, der, wide]) {
+  for (const write of [cat, der]) {
     const [first, second] = [write(LIST), write(OTHER_LIST)];
     const whole = cat(first, second);
     for (let length = 0; length < whole.length; length++) {
       const lists = attempt(() => listsIn(whole.subarray(0, length), "file"));
       if (lists === undefined) continue;
       const missing = [first, whole][lists.length - 1]?.subarray(length).toString("latin1");
-      assert.match(`${missing}`.replaceAll("\0", ""), /^\s*$/, `${length} bytes`);
+      assert.match(`${missing}`, /^\s*$/, `${length} bytes`);
       assert.ok(lists.length === 2 || length <= first.length, `${length} bytes`);
     }
   }
@@ -199,10 +205,11 @@ test("keys are read in their older formats, and one with a passphrase is named a
     [curve, "pkcs8"],
   ] as const) {
     const pem = `${key.export({ type, format: "pem" })}`;
-    const file = parseTlsFile(cat(pem, der(pem), KEY), "key");
+    assert.ok(parseTlsFile(der(pem), "key").keys[0]?.equals(key));
+    const file = parseTlsFile(cat(pem, KEY), "key");
     assert.deepEqual(
       file.keys.map((one) => one.equals(key)),
-      [true, true, false],
+      [true, false],
     );
     assert.equal(pairOf(chain, file).key, KEY);
     const locked = key.export({ type, format: "pem", cipher: "aes-128-cbc", passphrase: "word" });

@@ -11,7 +11,7 @@ import { decodeInput, parseInput } from "../program/json-input.ts";
 import { harmless, printLine, table } from "../program/output.ts";
 import { mayHavePipedInput, receivesPipedInput } from "../program/piped-input.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
-import { isTooOld, readMachine } from "../remote/read-machine.ts";
+import { readMachine } from "../remote/read-machine.ts";
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null };
 const STRINGS_AND_NUMBERS = /"(?:[^"\\]|\\.)*"|\d[\d.e+-]*/gi;
@@ -79,9 +79,6 @@ async function requiresInput(settings: Settings, name: string): Promise<boolean>
     // A validator may supply a default, and otherwise refuses a missing input by itself.
     isRequired = found?.input === "required" && !found.hasValidator;
     return true;
-  }).catch((error: Error) => {
-    // A member that is too old to say can still serve the call.
-    if (!isTooOld(error)) throw error;
   });
   return isRequired;
 }

@@ -28,7 +28,7 @@ export const locks: Command = {
       const held = await readHeldNames(storeOf(client), prefix, limits);
       const { member = "" } = client.status();
       const asked = callAt(member, { call: "lock-ages", prefix }, clusterTls(settings), AGES_MS);
-      // A member before version 0.8 knows no ages.
+      // The ages are an extra, so the list is shown even if the member doesn't give them.
       return asked.then(
         (ages) => withAges(held, ages as LockAges),
         () => held,

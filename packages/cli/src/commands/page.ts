@@ -30,7 +30,7 @@ export const page: Command = {
   ],
   examples: ["holdfast page --members db1:7101,db2:7101,db3:7101 --listen 127.0.0.1:7000"],
   async run(settings) {
-    const servers = await addressesOf(settings, "http");
+    const servers = await addressesOf(settings);
     const tls = clusterTls(settings);
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];

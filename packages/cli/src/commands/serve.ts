@@ -41,9 +41,8 @@ export const serve: Command = {
     const settings = withConfigFile(flags, SERVE_FLAGS, printLine);
     checkOwnStart(settings, process.env, printLine);
     const launch = serveOptions(settings);
-    // This only warns, because earlier releases start in such a directory.
     const failedRestore = failedRestoreIn(launch.server.dir);
-    if (failedRestore !== undefined) printLine(`starts without your backup: ${failedRestore}`);
+    if (failedRestore !== undefined) throw new CliError(failedRestore);
     return await start(launch);
   },
   runForeign(argv) {

@@ -6,13 +6,7 @@ import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
 import { oneLine, printLine } from "../program/output.ts";
-import {
-  addressesOf,
-  CLUSTER_FLAGS,
-  clusterTls,
-  namesCluster,
-  UNNAMED_REMEDY,
-} from "../remote/cluster-flags.ts";
+import { addressesOf, CLUSTER_FLAGS, clusterTls } from "../remote/cluster-flags.ts";
 import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
 import { workProblemsOf } from "../remote/work-problems.ts";
 import { withPriorities } from "./priority-column.ts";
@@ -46,7 +40,7 @@ export const status: Command = {
       const work = workLines(await workProblemsOf(statuses, clusterTls(settings)));
       for (const line of [...versionLines(statuses), ...problemsOf(statuses), ...work])
         printLine(oneLine(line));
-      if (leader === undefined) printLine(leaderlessText(statuses, settings));
+      if (leader === undefined) printLine(leaderlessText(statuses));
       else if (spareVoters !== undefined) printLine(spareText(spareVoters));
     }
     return leader === undefined ? EXIT_FAILED : 0;
@@ -54,7 +48,7 @@ export const status: Command = {
 };
 
 async function askAll(settings: Settings): Promise<readonly EndpointStatus[]> {
-  const addresses = await addressesOf(settings, "http");
+  const addresses = await addressesOf(settings);
   const tls = clusterTls(settings);
   return await Promise.all(addresses.map((address) => statusAt(address, tls)));
 }
@@ -71,7 +65,7 @@ export function leaderOf(statuses: readonly EndpointStatus[]): number | undefine
 
 /**
  * The leader's count, or else the lowest one of its followers, which may count too many. Undefined
- * without a leader, and if only older releases were asked.
+ * without a leader.
  */
 export function spareVotersOf(statuses: readonly EndpointStatus[]): number | undefined {
   const term = Math.max(...statuses.map((one) => one.status?.term ?? 0));
@@ -82,12 +76,13 @@ export function spareVotersOf(statuses: readonly EndpointStatus[]): number | und
 }
 
 /** Only a member that has answered can say that there is no leader. */
-function leaderlessText(statuses: readonly EndpointStatus[], settings: Settings): string {
+function leaderlessText(statuses: readonly EndpointStatus[]): string {
   if (statuses.some(({ reason }) => reason === "unknown-call" || reason === "forbidden")) {
     return "the leader is unknown";
   }
-  if (statuses.some(({ status: page }) => page !== undefined)) return "no leader";
-  return namesCluster(settings) ? "no member answers" : `no cluster answers: ${UNNAMED_REMEDY}`;
+  return statuses.some(({ status: page }) => page !== undefined)
+    ? "no leader"
+    : "no member answers";
 }
 
 function spareText(count: number): string {

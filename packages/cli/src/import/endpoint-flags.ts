@@ -9,6 +9,7 @@ import {
   parseTlsFile,
   shown,
   type TlsFile,
+  textIn,
   trustIn,
   unusedListIn,
 } from "@holdfast/node";
@@ -44,9 +45,7 @@ export function parseEndpoint(settings: Settings, flag: string): EndpointOptions
   };
   if (!given("user") && !given("password-file")) return { flag, urls, tls };
   const name = required(settings, `${flag}-user`);
-  const password = fileIn(settings, `${flag}-password-file`)
-    .toString()
-    .replace(/\r?\n$/, "");
+  const password = fileIn(settings, `${flag}-password-file`, textIn).replace(/\r?\n$/, "");
   return { flag, urls, tls, user: { name, password } };
 }
 
@@ -72,17 +71,20 @@ function identityIn(flag: string, certificate: TlsFile, key: TlsFile): SecureCon
 }
 
 function tlsFileIn(settings: Settings, name: string): TlsFile {
-  const file = parseTlsFile(fileIn(settings, name), required(settings, name));
+  const file = parseTlsFile(
+    fileIn(settings, name, (bytes) => bytes),
+    required(settings, name),
+  );
   const unused = unusedListIn(file);
   if (unused !== undefined) printError(unused);
   return file;
 }
 
-function fileIn(settings: Settings, name: string): Buffer {
+function fileIn<T>(settings: Settings, name: string, decode: (bytes: Buffer) => T): T {
   const path = required(settings, name);
   try {
-    return readFileSync(path);
+    return decode(readFileSync(path));
   } catch (cause) {
-    throw new UsageError(`--${name}: ${lineOf(cause)}`, { cause });
+    throw new UsageError(`--${name}: cannot read ${shown(path)}: ${lineOf(cause)}`, { cause });
   }
 }

@@ -143,7 +143,7 @@ export class Target {
     this.#revision = before;
   }
 
-  /** What is too much for etcd's method goes in chunks, which servers take from 0.4 on. */
+  /** What is too much for etcd's method goes in chunks, which only Holdfast takes. */
   async #send(txn: Txn): Promise<TxnReply> {
     try {
       return await this.#endpoint.call(TXN, txn);

@@ -1,6 +1,6 @@
 /** Stores the size of a local cluster next to the data of its nodes. */
 
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DIRECTORY_MODE, FILE_MODE, namingOwner, retryWhileHeld } from "@holdfast/node";
 import { CliError, lineOf } from "../program/cli-error.ts";
@@ -31,6 +31,19 @@ export async function openClusterData(dir: string, nodes: number): Promise<boole
     throw new CliError(`Cannot write to the data directory ${dir}: ${reason}`, { cause });
   }
   return true;
+}
+
+/** The directory of member `id` within the directory of its cluster. */
+export function memberDirOf(dir: string, id: number): string {
+  return join(dir, `node-${id}`);
+}
+
+/** The directories of all members. Undefined unless `dir` is that of a cluster. Throws `CliError`. */
+export function memberDirsIn(dir: string): readonly string[] | undefined {
+  const length = existsSync(join(dir, FILE)) ? read(dir) : undefined;
+  return length === undefined
+    ? undefined
+    : Array.from({ length }, (_, at) => memberDirOf(dir, at + 1));
 }
 
 function read(dir: string): number | undefined {

@@ -6,6 +6,7 @@ import { UsageError } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { NUMBER_FLAGS } from "../serve/number-flags.ts";
 import { SERVE_FLAGS } from "../serve/serve-options.ts";
+import { memberDirOf } from "./cluster-data.ts";
 
 const HOST = "127.0.0.1";
 
@@ -75,7 +76,7 @@ export function clusterOptions(settings: Settings): ClusterOptions {
   }
   const servers = Array.from({ length: nodes }, (_, i) => ({
     id: i + 1,
-    dir: join(dir, `node-${i + 1}`),
+    dir: memberDirOf(dir, i + 1),
     client: { host: HOST, port: port + i },
     peer: { host: HOST, port: port + PEER_PORT_OFFSET + i },
   }));

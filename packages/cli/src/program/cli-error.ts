@@ -43,3 +43,12 @@ export function lineOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return oneLine(text.trim().replaceAll(/\s*\n\s*/g, "; "));
 }
+
+/** Makes a `UsageError` of what `read` throws for a setting. */
+export function asUsage<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new UsageError(lineOf(cause), { cause });
+  }
+}

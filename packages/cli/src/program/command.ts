@@ -37,7 +37,10 @@ export async function runCommand(command: Command, argv: string[]): Promise<numb
   }
   checkOperands(command, operands);
   const { operands: names = [] } = command;
-  const read = operands.map((text, at) => valueIn(names[at] ?? names.at(-1) ?? "", text));
+  const read = operands.map((text, at) => {
+    const name = names[at] ?? names.at(-1) ?? "";
+    return valueIn(name, name, text);
+  });
   return await command.run(settings, read);
 }
 

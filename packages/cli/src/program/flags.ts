@@ -2,7 +2,7 @@
 
 import { parseArgs } from "node:util";
 import { pathIn, shown, trimmed } from "@holdfast/node";
-import { UsageError } from "./cli-error.ts";
+import { asUsage, UsageError } from "./cli-error.ts";
 
 export interface Flag {
   /** Name without dashes, also used in the config file. */
@@ -76,17 +76,20 @@ function checkedValue(
   }
   // In `--dir --id 1` the value is missing. A value that starts with dashes can be given as
   // `--dir=--x`.
-  const read = valueIn(flag.value, value ?? "");
+  const read = valueIn(`--${flag.name}`, flag.value, value ?? "");
   if (read === "" || (!inline && read.startsWith("--"))) {
     throw usageError(`Flag --${flag.name} needs a value: ${flag.value}`);
   }
   return read;
 }
 
-/** Trims the value of a flag or operand. Its placeholder marks paths, and data to keep as is. */
-export function valueIn(placeholder: string, text: string): string {
+/**
+ * Trims the value of the flag or operand `source`. Its placeholder marks paths, and data to keep as
+ * is. Throws `UsageError`.
+ */
+export function valueIn(source: string, placeholder: string, text: string): string {
   if (/KEY|VALUE|PREFIX|JSON/.test(placeholder)) return text;
-  return /DIR|FILE/.test(placeholder) ? pathIn(text) : trimmed(text);
+  return /DIR|FILE/.test(placeholder) ? asUsage(() => pathIn(source, text)) : trimmed(text);
 }
 
 /** The list of flags in a help text. */

@@ -8,7 +8,6 @@
 
 import { fstatSync } from "node:fs";
 import { addAbortSignal } from "node:stream";
-import { textIn } from "@holdfast/node";
 import { printError } from "./output.ts";
 
 /** The program before the pipe may have to start, or to fetch its data. */
@@ -29,7 +28,7 @@ export async function receivesPipedInput(): Promise<boolean> {
   const silence = AbortSignal.timeout(SILENCE_MS);
   try {
     for await (const chunk of addAbortSignal(silence, process.stdin)) {
-      if (/\S/.test(textIn(chunk))) return true;
+      if (/\S/.test(String(chunk))) return true;
     }
   } catch {
     // Any other error means that standard input can't be read, so it has no data either.

@@ -20,7 +20,7 @@ export async function askAnyNode<T>(
   ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
   mayAskNext: (refusal: CallError) => boolean = () => false,
 ): Promise<T> {
-  const all = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const all = (await addressesOf(settings)).map(({ address }) => address);
   const tls = clusterTls(settings);
   const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, tls) : all);
   const given = new Set(addresses);
@@ -40,7 +40,7 @@ export async function askAnyNode<T>(
   const refusal = failures.find((one) => one instanceof CallError && one.code === "CALL_REFUSED");
   if (refusal !== undefined) failWith(refusal);
   const reasons = failures.map(({ message }) => message).join("; ");
-  throw new CliError(unreached(settings, reasons), { cause: failures.at(-1) });
+  throw new CliError(unreached(reasons), { cause: failures.at(-1) });
 }
 
 /** DNS also has the replicas that have yet to join, and know nothing about the cluster. */

@@ -28,8 +28,7 @@ export const CLIENT_FLAGS: readonly Flag[] = [
   ...CLUSTER_FLAGS,
 ];
 
-const NO_CLIENTS =
-  "This member serves no clients: it is of an older release, or was opened with openNode";
+const NO_CLIENTS = "This member serves no clients: it was opened with openNode";
 
 type Calls = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
 /** A client needs only the names of a machine. The members run it. */
@@ -81,7 +80,7 @@ function isUnanswered(error: unknown): boolean {
 }
 
 async function reach(settings: Settings, names: Names, timeoutMs: number): Promise<AnyClient> {
-  const members = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const members = (await addressesOf(settings)).map(({ address }) => address);
   const tls = clusterTls(settings);
   // Operators write their input for whichever version runs, so this client is never an older one.
   const machine = { version: Number.MAX_SAFE_INTEGER, state: () => ({}), commands: {}, ...names };
@@ -95,7 +94,7 @@ async function reach(settings: Settings, names: Names, timeoutMs: number): Promi
     if (peers.length === 0 && found[0]?.status === "rejected") throw found[0].reason;
     reached = await attempt({ ...options, members: peers }, timeoutMs);
   }
-  if ("trouble" in reached) throw new CliError(unreached(settings, reached.trouble));
+  if ("trouble" in reached) throw new CliError(unreached(reached.trouble));
   return reached;
 }
 

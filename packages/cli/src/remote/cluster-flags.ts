@@ -3,20 +3,22 @@
 import type { TlsOptions } from "@holdfast/node";
 import {
   addressesFromEnv,
+  DEFAULT_DIR,
+  dirFromEnv,
   discoverFromEnv,
   discoverIn,
   lookUpReplicas,
   parseAddress,
+  shown,
   tlsFor,
+  variableIn,
 } from "@holdfast/node";
 import { addressesIn, refusing } from "../program/addresses.ts";
-import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
+import { asUsage, CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
-import { printError } from "../program/output.ts";
 import { type DirectoryMember, memberIn } from "./directory-member.ts";
-import { type Endpoint, type PortKind, statusAt } from "./endpoint-status.ts";
+import type { Endpoint, PortKind } from "./endpoint-status.ts";
 import { etcdPeers } from "./etcd-variables.ts";
-import { guessCluster } from "./guess.ts";
 import { namingTlsFlags, parseTls, TLS_FLAGS } from "./tls-flags.ts";
 
 const LIST = "HOST:PORT,...";
@@ -24,7 +26,7 @@ const ADDRESS_FLAGS: readonly Flag[] = [
   {
     name: "members",
     value: LIST,
-    help: "Peer or HTTP addresses (default: HOLDFAST_MEMBERS, `holdfast cluster`, or ETCD_*)",
+    help: "Peer or HTTP addresses (default: HOLDFAST_MEMBERS)",
   },
   { name: "endpoints", value: LIST, help: "Same as --members" },
   { name: "peer", value: LIST, help: "Same as --members" },
@@ -39,7 +41,7 @@ export const DISCOVER_FLAG: Flag = {
 const DIR_FLAG: Flag = {
   name: "dir",
   value: "DIR",
-  help: "Data directory of a member on this machine (last resort: HOLDFAST_DIR or ./data)",
+  help: "Data directory of a member or of `holdfast cluster` (default: HOLDFAST_DIR, ./data)",
 };
 
 export const CLUSTER_FLAGS: readonly Flag[] = [
@@ -49,47 +51,32 @@ export const CLUSTER_FLAGS: readonly Flag[] = [
   ...TLS_FLAGS,
 ];
 
-/** What to do if no cluster was named, and that of `holdfast cluster` isn't running. */
-export const UNNAMED_REMEDY =
-  "start one with holdfast cluster, or name yours with --members or HOLDFAST_MEMBERS, or with --dir";
-
-/** The first port of each kind in `holdfast cluster`. */
-const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
+const NO_CLUSTER =
+  "No member runs in ./data, and no other cluster is named: start one with holdfast cluster, " +
+  "or name yours with --members, --dir or HOLDFAST_MEMBERS";
 
 /** The member that a command has found by its directory. */
 const byDirectory = new WeakMap<Settings, DirectoryMember>();
-/** A command may look for its cluster several times, but names its guess only once. */
-const noticed = new WeakSet<Settings>();
 
 /**
- * The member in `--dir`, or else the addresses in the flags, of the name for discovery, or in
- * `HOLDFAST_MEMBERS`, or `defaults`: those of `holdfast cluster` of the kind `local`. If nothing
- * listens there, etcd's variables count, and then the default directory. Throws `CliError`.
+ * Takes the cluster from the first of these that is set: the flags, Holdfast's variables, etcd's
+ * variables, and `./data`. If nothing answers there, no other place is tried. Throws `CliError`.
  */
-export async function addressesOf(
-  settings: Settings,
-  local: PortKind,
-  defaults: readonly string[] = [0, 1, 2].map((at) => `127.0.0.1:${LOCAL_PORTS[local] + at}`),
-): Promise<readonly Endpoint[]> {
+export async function addressesOf(settings: Settings): Promise<readonly Endpoint[]> {
   const given = await namedEndpoints(settings);
   if (given.length > 0) return given;
   const name = discoverOf(settings);
-  const members = name === undefined ? fromVariable(addressesFromEnv) : await replicasOf(name);
-  if (members !== undefined) return members.map((address) => ({ address, kind: "peer" }));
+  const members = name === undefined ? asUsage(addressesFromEnv) : await replicasOf(name);
+  if (members !== undefined) return members.map(peerPort);
   // A script whose variable has lost its value must not change some other cluster.
-  if (local === "peer" && process.env["HOLDFAST_MEMBERS"] !== undefined) {
+  if (variableIn(process.env, "HOLDFAST_MEMBERS") !== undefined) {
     throw new UsageError("HOLDFAST_MEMBERS is empty: fill it in, unset it, or use --members");
   }
-  const guess = await guessCluster(defaults, async (address, isLocal) => {
-    const kind = isLocal ? local : "peer";
-    return (await statusAt({ address, kind }, parseTls(settings))).status?.clusterId;
-  });
-  if (guess?.notice !== undefined && !noticed.has(settings)) printError(guess.notice);
-  noticed.add(settings);
-  const place = guess?.place;
-  if (place?.kind === "etcd") return place.addresses.map((address) => ({ address, kind: "peer" }));
-  if (place?.kind === "directory") return await endpointsIn(place.dir, settings);
-  return defaults.map((address) => ({ address, kind: local }));
+  const dir = asUsage(dirFromEnv);
+  if (dir !== undefined) return await endpointsIn(dir, settings);
+  const ofEtcd = etcdPeers();
+  if (ofEtcd.length > 0) return ofEtcd.map(peerPort);
+  return await endpointsIn(DEFAULT_DIR, settings, NO_CLUSTER);
 }
 
 /** The member in `--dir`, or else the addresses in the flags. Throws `CliError`. */
@@ -115,7 +102,7 @@ export function givenAddresses(settings: Settings): readonly Endpoint[] {
 /** The name in `--discover`, or else in `HOLDFAST_DISCOVER`. Throws `UsageError`. */
 export function discoverOf(settings: Settings): string | undefined {
   const text = settings.get(DISCOVER_FLAG.name);
-  if (text === undefined) return fromVariable(discoverFromEnv);
+  if (text === undefined) return asUsage(discoverFromEnv);
   return discoverIn(text, refusing(DISCOVER_FLAG.name));
 }
 
@@ -136,22 +123,23 @@ export function clusterTls(settings: Settings): TlsOptions | undefined {
 }
 
 /** The error if none of the addresses leads to a member. */
-export function unreached(settings: Settings, reasons: string): string {
-  if (namesCluster(settings)) return `No member answers: ${namingTlsFlags(reasons)}`;
-  return `No cluster answers at 127.0.0.1:${LOCAL_PORTS.peer}: ${UNNAMED_REMEDY}`;
+export function unreached(reasons: string): string {
+  return `No member answers: ${namingTlsFlags(reasons)}`;
 }
 
-/** Whether a flag, a variable or a directory says where the cluster is. */
-export function namesCluster(settings: Settings): boolean {
-  if (byDirectory.has(settings)) return true;
-  if (givenAddresses(settings).length > 0 || isDiscovered(settings)) return true;
-  return fromVariable(addressesFromEnv) !== undefined || etcdPeers().length > 0;
-}
-
-async function endpointsIn(dir: string, settings: Settings): Promise<readonly Endpoint[]> {
+async function endpointsIn(
+  dir: string,
+  settings: Settings,
+  ifUnused = `No member runs in ${shown(dir)}: start it, or correct the path`,
+): Promise<readonly Endpoint[]> {
   const member = await memberIn(dir, parseTls(settings));
+  if (member === undefined) throw new CliError(ifUnused);
   byDirectory.set(settings, member);
-  return [{ kind: "peer", address: member.address }];
+  return member.addresses.map(peerPort);
+}
+
+function peerPort(address: string): Endpoint {
+  return { address, kind: "peer" };
 }
 
 async function replicasOf(name: string): Promise<readonly string[]> {
@@ -161,13 +149,4 @@ async function replicasOf(name: string): Promise<readonly string[]> {
   if (addresses.length > 0) return addresses;
   const remedy = "start the replicas, or correct the name";
   throw new CliError(`DNS has no address for ${parseAddress(name).host}: ${remedy}`);
-}
-
-/** Makes a `UsageError` of what `read` throws. */
-export function fromVariable<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (cause) {
-    throw new UsageError(lineOf(cause), { cause });
-  }
 }

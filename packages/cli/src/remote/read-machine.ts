@@ -6,9 +6,8 @@ import type { Settings } from "../program/flags.ts";
 import { askAnyNode } from "./any-node.ts";
 import { timeoutOf } from "./client.ts";
 
-const TOO_OLD =
-  "This member can't show its state, commands or queries, because it runs Holdfast 0.5 or older, " +
-  "or was opened with openNode: update it, or use holdfast ask NAME and holdfast do NAME";
+const NO_MACHINE =
+  "This member was opened with openNode, so it shows no state, commands or queries";
 /** The member has the same time limit, and its refusal says more than its silence. */
 const REFUSAL_MS = 1000;
 
@@ -38,16 +37,11 @@ export function readMachine<T>(
       }
     } catch (cause) {
       if (hasBegun) throw new CliError(`The output is incomplete: ${lineOf(cause)}`, { cause });
-      const isOld = cause instanceof CallError && cause.reason === "unknown-call";
-      throw isOld ? new CallError("CALL_REFUSED", TOO_OLD, { cause }) : cause;
+      const isBare = cause instanceof CallError && cause.reason === "unknown-call";
+      throw isBare ? new CallError("CALL_REFUSED", NO_MACHINE, { cause }) : cause;
     } finally {
       clearTimeout(timer);
     }
   };
   return askAnyNode(settings, ask, ({ reason }) => reason !== "not-found");
-}
-
-/** Whether `readMachine` has failed because the member doesn't know the request. */
-export function isTooOld({ message }: Error): boolean {
-  return message === TOO_OLD;
 }

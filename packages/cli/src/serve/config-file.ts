@@ -5,9 +5,6 @@ import { escaped, shown, textIn } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import { type Flag, type Settings, valueIn } from "../program/flags.ts";
 
-/** Matches trailing commas. Strings are matched too, so that commas in them are kept. */
-const LAST_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])/g;
-
 /** Replaces `config` with the settings in that file. `note` names those that flags override. */
 export function withConfigFile(
   settings: Settings,
@@ -47,7 +44,7 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
     if (text === undefined) {
       throw new UsageError(`Config file ${file} has a value of the wrong type for ${name}`);
     }
-    const read = valueIn(flag.value ?? "", text);
+    const read = valueIn(`${name} in ${file}`, flag.value ?? "", text);
     if (read === "") throw new UsageError(`Config file ${file} has an empty value for ${name}`);
     settings.set(name, read);
   }
@@ -58,7 +55,7 @@ function parse(file: string): object {
   const text = readConfigText(file);
   let value: unknown;
   try {
-    value = JSON.parse(text.replace(LAST_COMMA, "$1"));
+    value = JSON.parse(text);
   } catch (cause) {
     throw new UsageError(`Config file ${file} is not JSON: ${escaped(lineOf(cause))}`, { cause });
   }

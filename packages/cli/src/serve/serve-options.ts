@@ -4,22 +4,22 @@
  */
 
 import {
+  dirFromEnv,
   formatAddress,
   itemsIn,
   membersIn,
   NUMBER_LIMIT,
   numberFor,
   parseAddress,
-  pathIn,
   replicaNumberIn,
   shown,
   variableIn,
 } from "@holdfast/node";
 import type { openServer, ServerOptions } from "@holdfast/server";
 import { address, refusing } from "../program/addresses.ts";
-import { UsageError } from "../program/cli-error.ts";
+import { asUsage, UsageError } from "../program/cli-error.ts";
 import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";
-import { DISCOVER_FLAG, discoverOf, fromVariable } from "../remote/cluster-flags.ts";
+import { DISCOVER_FLAG, discoverOf } from "../remote/cluster-flags.ts";
 import { parseTls, TLS_FLAGS } from "../remote/tls-flags.ts";
 import { BACKUP_FLAGS, backupOption } from "./backup-flags.ts";
 import { withConfigFile } from "./config-file.ts";
@@ -83,8 +83,8 @@ export const SERVE_FLAGS: readonly Flag[] = [
 
 const ID_MAX = NUMBER_LIMIT - 1;
 /**
- * With discovery each replica has a host of its own, so one port suits all. The commands look for
- * it there. Whether other hosts may use etcd's API and the live page is for the operator to say.
+ * With discovery each replica has a host of its own, so one port suits all. Whether other hosts may
+ * use etcd's API and the live page is for the operator to say.
  */
 const REPLICA_CLIENT = { host: "127.0.0.1", port: 7001 };
 
@@ -131,14 +131,11 @@ function discoveredPlace(
   settings: Settings,
   discover: string,
 ): { id: number; dir: string; discover: string; listen?: string } {
-  const variable = (name: string): string | undefined =>
-    fromVariable(() => variableIn(process.env, name));
-  const given = settings.get("dir") ?? pathIn(variable("HOLDFAST_DIR") ?? "");
-  const dir = given || required(settings, "dir");
-  const name = settings.get("id") ?? variable("HOLDFAST_ID");
+  const dir = settings.get("dir") ?? asUsage(dirFromEnv) ?? required(settings, "dir");
+  const name = settings.get("id") ?? asUsage(() => variableIn(process.env, "HOLDFAST_ID"));
   const source = settings.has("id") ? "--id" : "HOLDFAST_ID";
   const refuse = (problem: string): Error => new UsageError(`${source} ${problem}`);
-  const id = replicaNumberIn(name, refuse) ?? fromVariable(() => numberFor(dir));
+  const id = replicaNumberIn(name, refuse) ?? asUsage(() => numberFor(dir));
   const listen = settings.has("listen") && { listen: formatAddress(address(settings, "listen")) };
   return { id, dir, discover, ...listen };
 }

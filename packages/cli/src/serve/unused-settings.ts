@@ -7,15 +7,14 @@ import {
   mistakesInNames,
   mistakesInValues,
   nearestName,
-  pathIn,
   reportMistakes,
   shellSyntaxIn,
+  shown,
   trimmed,
   VARIABLE_NAMES,
-  variableIn,
 } from "@holdfast/node";
+import { asUsage } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
-import { fromVariable } from "../remote/cluster-flags.ts";
 import { dataDirIn } from "./etcd/etcd-options.ts";
 import { etcdVariablesIn, type ReadSettings } from "./etcd/read-settings.ts";
 import { ETCD_SETTINGS } from "./etcd/setting-names.ts";
@@ -42,10 +41,7 @@ export function checkOwnStart(settings: Settings, env: Env, note: Note): void {
     .filter((name) => given.has(name) && given.get(name) !== settings.get(flagOf(name)))
     .map((source) => ({ source, problem }));
   const mistakes = [...mistakesInNames(env), ...unused, ...mistakesBeside(settings, env, unread)];
-  fromVariable(() => {
-    const dir = settings.get("dir") ?? pathIn(variableIn(env, "HOLDFAST_DIR") ?? "");
-    reportMistakes(mistakes, note, dir);
-  });
+  asUsage(() => reportMistakes(mistakes, note));
 }
 
 /** For a start with etcd's settings. Throws `UsageError`. */
@@ -60,7 +56,9 @@ export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, n
       source === "HOLDFAST_DIR"
         ? etcd.path("data-dir") === undefined
         : isAlone && (source === "HOLDFAST_DISCOVER" || itemsIn(text).length > 1);
-    const problem = `has no effect beside etcd's settings, such as ${example}: ${remedy}`;
+    const where =
+      source === "HOLDFAST_DIR" ? `; they put the data in ${shown(dataDirIn(etcd))}` : "";
+    const problem = `has no effect beside etcd's settings, such as ${example}: ${remedy}${where}`;
     return [{ source, problem, isSerious }];
   });
   const misspelled = unknown.flatMap(([name, { source }]) => {
@@ -74,13 +72,13 @@ export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, n
   });
   const unexpanded = etcd.names
     .filter((name) => ETCD_SETTINGS.get(name)?.kind === "honored")
-    .flatMap((name) => shellSyntaxIn(etcd.sourceOf(name), etcd.path(name) ?? ""));
+    .flatMap((name) => shellSyntaxIn(etcd.sourceOf(name), etcd.text(name) ?? ""));
   const others = [
     ...mistakesInNames(env, isAlone),
     ...mistakesBeside(own, env, Object.keys(PLACE)),
   ];
   const mistakes = [...unused, ...misspelled, ...unexpanded, ...others];
-  fromVariable(() => reportMistakes(mistakes, note, dataDirIn(etcd)));
+  asUsage(() => reportMistakes(mistakes, note));
 }
 
 /** Checks the values of flags and variables, and names the variables that a flag overrides. */

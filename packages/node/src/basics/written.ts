@@ -3,8 +3,10 @@
  * byte order marks, carriage returns, quotes and spaces around it.
  */
 
+import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import { escaped, trimmed } from "@holdfast/member";
+import { NodeConfigError } from "../errors.ts";
 
 export { escaped, trimmed };
 
@@ -32,29 +34,27 @@ export function lineEndFlaw(text: string): string | undefined {
   const remedy = "save the file that sets it with LF or CRLF line ends";
   const hasReturn = itemsIn(text).some((item) => item.includes("\r"));
   const joined = /(?:HOLDFAST|ETCD)_[A-Z_]+(?==)/.exec(text)?.[0];
-  // Earlier releases made directories with such names, and a member must not leave its data behind.
-  if ((!hasReturn && joined === undefined) || existsSync(pathIn(text))) return undefined;
   if (hasReturn) return `has a stray carriage return (\\r): remove it, or ${remedy}`;
+  if (joined === undefined) return undefined;
   return `runs on into the line of ${joined}, as after a stray carriage return: ${remedy}`;
 }
 
 /**
- * Trims a path, unless the untrimmed one exists: earlier releases took paths as they came, and a
- * member must not leave its data behind.
+ * Trims the path in the setting `source`. Throws `NodeConfigError` if the untrimmed path exists,
+ * because it is then unclear which one is meant, and a member must not leave its data behind.
  */
-export function pathIn(text: string): string {
+export function pathIn(source: string, text: string): string {
   const path = trimmed(text);
-  return path === text || existsSync(text) ? text : path;
+  if (path === text || !existsSync(text)) return path;
+  const problem = `stands for ${shown(path)}, but ${shown(text)} exists`;
+  throw new NodeConfigError(source, `${problem}: rename that to ${shown(path)}, or move it away`);
 }
 
 /**
- * The text of a file in UTF-8, or in UTF-16 as Windows PowerShell writes it. Invalid bytes become
- * U+FFFD, or with `fatal` throw `TypeError`.
+ * The text of a file in UTF-8, without its byte order mark. Throws `TypeError` for other bytes, and
+ * for zeros, which would let UTF-16 pass. The message never quotes the content.
  */
-export function textIn(bytes: Uint8Array, options?: { readonly fatal: boolean }): string {
-  const [first, second] = bytes;
-  const isBig = (first === 0xfe && second === 0xff) || first === 0;
-  const isLittle = (first === 0xff && second === 0xfe) || second === 0;
-  if (isBig) return new TextDecoder("utf-16be", options).decode(bytes);
-  return new TextDecoder(isLittle ? "utf-16le" : "utf-8", options).decode(bytes);
+export function textIn(bytes: Uint8Array): string {
+  if (isUtf8(bytes) && !bytes.includes(0)) return new TextDecoder().decode(bytes);
+  throw new TypeError("it is not text in UTF-8: save it with that encoding");
 }

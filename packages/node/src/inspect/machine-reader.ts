@@ -3,7 +3,6 @@
 import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster";
 import type { MemberCalls, MemberMachine } from "@holdfast/member";
 import { nextTurn } from "../system/timers.ts";
-import { type InputUse, inputUseOf } from "./input-use.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { partAt } from "./state-path.ts";
 
@@ -13,12 +12,9 @@ export interface StateChunk {
   readonly hasChanged: boolean;
 }
 
-/** Members before version 0.7 leave out `input`. */
+/** `input` is `required` if the function declares a second parameter without a default. */
 export type MachineNames = Readonly<
-  Record<
-    "commands" | "queries",
-    readonly { name: string; hasValidator: boolean; input?: InputUse }[]
-  >
+  Record<"commands" | "queries", readonly { name: string; hasValidator: boolean; input: string }[]>
 >;
 
 interface ReadMember {
@@ -42,7 +38,11 @@ export function readNames(member: ReadMember, request: OperatorRequest): Promise
     const listed = (calls: typeof commands) =>
       [...calls]
         .sort(([one], [other]) => (one < other ? -1 : 1))
-        .map(([name, call]) => ({ name, hasValidator: inputs.has(name), input: inputUseOf(call) }));
+        .map(([name, call]) => ({
+          name,
+          hasValidator: inputs.has(name),
+          input: call.length < 2 ? "optional" : "required",
+        }));
     return { commands: listed(commands), queries: listed(queries) };
   });
 }

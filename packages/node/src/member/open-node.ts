@@ -25,7 +25,6 @@ import type { TracedNode } from "../observing/trace-node.ts";
 import { buildOutputWarning } from "../settings/build-output.ts";
 import { checkOptions, numbersFor } from "../settings/check-options.ts";
 import type { NodeOptions } from "../settings/node-options.ts";
-import { checkDirectoryName } from "../settings/odd-directory.ts";
 import { readOptions } from "../settings/written-options.ts";
 import { systemClock } from "../system/clock.ts";
 import { contexts } from "../system/contexts.ts";
@@ -75,7 +74,6 @@ export async function openParts<R, M extends Machine<R>>(
   const settings = readOptions(options);
   const config = checkOptions(settings);
   requireRealTimers();
-  checkDirectoryName(settings.dir, settings.id, settings.log ?? standardErrorLog());
   settings.signal?.throwIfAborted();
   const { machine } = settings;
   const log = new NodeLog(

@@ -2,9 +2,10 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import type { BackupOptions } from "@holdfast/member";
-import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
+import { pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 import { checkObject, need } from "./check-options.ts";
+import { directoryIn } from "./written-options.ts";
 
 /** A setting as text, if it is given, and what its user calls it. */
 export type BackupSetting = readonly [source: string, text: string | undefined];
@@ -19,8 +20,7 @@ export function checkBackup(backup: BackupOptions, dataDir: string): BackupOptio
   checkObject(backup, ["dir", "restore", ...NUMBERS], "backup");
   const isPath = typeof backup.dir === "string" && /^[^\0]+$/.test(trimmed(backup.dir));
   need(isPath, "backup.dir", "must name a directory", backup.dir);
-  const flaw = lineEndFlaw(backup.dir);
-  if (flaw !== undefined) throw new NodeConfigError("backup.dir", flaw);
+  const dir = resolve(directoryIn("backup.dir", backup.dir));
   need(!/^\w{2,}:\/\//.test(trimmed(backup.dir)), "backup.dir", PATH_RULE, backup.dir);
   for (const name of NUMBERS) {
     const value = backup[name];
@@ -28,7 +28,6 @@ export function checkBackup(backup: BackupOptions, dataDir: string): BackupOptio
   }
   const { restore = false } = backup;
   need(typeof restore === "boolean", "backup.restore", SWITCH_RULE, restore);
-  const dir = resolve(pathIn(backup.dir));
   // A data directory that is invalid gets its own error.
   const isApart = typeof dataDir !== "string" || dataDir === "" || isOutside(dir, dataDir);
   need(isApart, "backup.dir", "must be outside the data directory", backup.dir);
@@ -62,7 +61,7 @@ export function backupIn(
   if (dir === undefined) return undefined;
   // A template that has left it empty must not turn backups off in silence.
   if (trimmed(dir) === "") throw new NodeConfigError(dirSource, "is empty: fill it in or unset it");
-  return { dir: pathIn(dir), ...numbers, ...(restore && { restore }) };
+  return { dir: pathIn(dirSource, dir), ...numbers, ...(restore && { restore }) };
 }
 
 function isOn([source, text = "false"]: BackupSetting): boolean {

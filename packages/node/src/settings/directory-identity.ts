@@ -21,3 +21,8 @@ export function identityIn(dir: string): IdentityContent | undefined {
     throw namingOwner(error, dir);
   }
 }
+
+/** Whether a member has run in this directory. */
+export function hasData(dir: string): boolean {
+  return existsSync(join(dir, IDENTITY_NAME));
+}

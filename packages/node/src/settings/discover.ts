@@ -28,16 +28,14 @@ export function discoverIn(given: unknown, refuse: Refuse): string {
 
 /**
  * Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1).
- * Undefined if there is no name, or if it only spells out an IP address.
+ * Undefined if there is no name.
  */
 export function replicaNumberIn(text: string | undefined, refuse: Refuse): number | undefined {
   if (text === undefined) return undefined;
   const name = trimmed(text);
   if (NAMED_BY_ADDRESS.test(name)) {
-    // Version 0.5 took the last byte for an ordinal, so a refusal would stop its deployments.
-    const effect = "so this replica keeps the number in its directory, or draws one: leave it out";
-    standardErrorLog().warn({}, refuse(`is named after an IP address, ${effect}`).message);
-    return undefined;
+    const remedy = "leave it out, and the replica keeps the number in its directory, or draws one";
+    throw refuse(`is named after an IP address, which can change: ${remedy}`);
   }
   const ordinal = /^[^.]+-(\d+)(?:\.|$)/.exec(name)?.[1];
   if (/^\d+$/.test(name)) {

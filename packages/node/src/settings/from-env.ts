@@ -9,7 +9,6 @@ import { type BackupSetting, backupIn } from "./backup-settings.ts";
 import { identityIn } from "./directory-identity.ts";
 import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";
 import { mistakesInNames, mistakesInValues, reportMistakes } from "./mistakes.ts";
-import { hasData } from "./odd-directory.ts";
 import type { Env } from "./variable-names.ts";
 
 /** What {@link fromEnv} returns. */
@@ -30,8 +29,6 @@ const ALONE: EnvOptions = { id: 1, dir: DEFAULT_DIR };
 const SET_ALL = `set all of ${NAMES.join(", ")}`;
 /** Other `ETCD_` variables may be for a client of etcd in the same program. */
 const OF_ETCD_SERVER = /^ETCD_(DATA_DIR|INITIAL_|LISTEN_|ADVERTISE_|QUOTA_|PEER_.*_FILE)/;
-const RUNS_ALONE =
-  "Holdfast continues the cluster of one in ./data. Unset or fill in the variables";
 
 /**
  * Reads `HOLDFAST_MEMBERS`, such as `a:7101,b:7101,c:7101` or `1=a:7101,3=c:7101`; `HOLDFAST_ID`,
@@ -46,8 +43,8 @@ const RUNS_ALONE =
  * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS`, `HOLDFAST_BACKUP_KEEP` and
  * `HOLDFAST_BACKUP_RESTORE` give the option `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
- * It warns on stderr of other `HOLDFAST_` variables. Unless the directory has data, it throws for a
- * comment or `$NAME` in a value, and for a misspelling that would leave this member alone.
+ * It warns on stderr of other `HOLDFAST_` variables. It throws for a comment or `$NAME` in a
+ * value, and for a misspelling that would leave this member alone.
  *
  * @example
  * ```ts
@@ -80,6 +77,15 @@ export function addressesFromEnv(): readonly string[] | undefined {
   return list === "" ? undefined : [...listIn(list).values()];
 }
 
+/** The path in `HOLDFAST_DIR`; undefined if that is not set. Throws `NodeConfigError`. */
+export function dirFromEnv(env: Env = process.env): string | undefined {
+  const text = variableIn(env, "HOLDFAST_DIR");
+  if (text === undefined) return undefined;
+  const dir = pathIn("HOLDFAST_DIR", text);
+  if (dir === "") throw new NodeConfigError("HOLDFAST_DIR", "is empty: fill it in or unset it");
+  return dir;
+}
+
 /** The option `priority`, if it is set. Throws `NodeConfigError`. */
 export function priorityFromEnv(env: Env): Pick<EnvOptions, "priority"> {
   const text = trimmed(variableIn(env, "HOLDFAST_PRIORITY") ?? "");
@@ -97,13 +103,12 @@ function checkVariables(env: Env): void {
       problem: "has no effect on fromEnv: it is for holdfast serve",
     }));
   const mistakes = [...mistakesInNames(env, isAlone), ...mistakesInValues(env), ...ofEtcd];
-  const dir = pathIn(variableIn(env, "HOLDFAST_DIR") ?? "") || DEFAULT_DIR;
-  reportMistakes(mistakes, (line) => standardErrorLog().warn({}, line), dir);
+  reportMistakes(mistakes, (line) => standardErrorLog().warn({}, line));
 }
 
 function replicaIn(env: Env, discover: string): EnvOptions {
-  const dir = pathIn(variableIn(env, "HOLDFAST_DIR") ?? "");
-  if (dir === "") {
+  const dir = dirFromEnv(env);
+  if (dir === undefined) {
     const remedy = "with HOLDFAST_DISCOVER, it must name a directory on this replica's own disk";
     throw new NodeConfigError("HOLDFAST_DIR", `is not set: ${remedy}`);
   }
@@ -117,14 +122,10 @@ function placeIn(env: Env): EnvOptions {
   const values = NAMES.map((name) => variableIn(env, name));
   const lacking = NAMES.filter((_name, at) => trimmed(values[at] ?? "") === "");
   const empty = lacking.find((name) => variableIn(env, name) !== undefined);
-  if (lacking.length === NAMES.length && (empty === undefined || hasData(ALONE.dir))) {
-    // Earlier releases treated empty variables as unset. A cluster that they made keeps running.
-    if (empty !== undefined) process.emitWarning(`${empty} is empty: ${RUNS_ALONE}`);
-    return { ...ALONE, ...backupFromEnv(env) };
-  }
-  const [id, list, dir = ""] = values;
+  const [id, list, dir] = values;
   if (id === undefined && list === undefined && empty === undefined) {
-    return { ...aloneIn(pathIn(dir)), ...backupFromEnv(env) };
+    const alone = dir === undefined ? ALONE : aloneIn(pathIn("HOLDFAST_DIR", dir));
+    return { ...alone, ...backupFromEnv(env) };
   }
   const wrong = empty ?? lacking[0];
   if (wrong !== undefined) {
@@ -137,7 +138,7 @@ function placeIn(env: Env): EnvOptions {
   const members = listIn(list ?? "");
   return {
     id: idIn(members, trimmed(id ?? "")),
-    dir: pathIn(dir),
+    dir: pathIn("HOLDFAST_DIR", dir ?? ""),
     members: Object.fromEntries(members),
     ...backupFromEnv(env),
   };

@@ -1,14 +1,12 @@
 /**
  * Settings that would otherwise be ignored or misread in silence. Each gets a warning. A serious
- * one stops the first start of a member instead, before it founds the wrong cluster or writes
- * outside its volume. It never stops a member that has data: earlier releases ran with such
- * settings, and an upgrade must not take their clusters down.
+ * one stops the start of a member instead, before it founds the wrong cluster or writes outside its
+ * volume.
  */
 
 import { existsSync } from "node:fs";
-import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
+import { lineEndFlaw, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import { hasData } from "./odd-directory.ts";
 import { type Env, nearestName, unknownVariables, VARIABLE_NAMES } from "./variable-names.ts";
 
 export interface Mistake {
@@ -34,13 +32,9 @@ const SHELL_SYNTAX: readonly (readonly [RegExp, string])[] = [
   [/^["'][^"']*$|^[^"']*["']$/, "has a quote without its partner: remove the quotes"],
 ];
 
-/** Warns of each. Throws `NodeConfigError` for a serious one if `dir` is given and has no data. */
-export function reportMistakes(
-  mistakes: readonly Mistake[],
-  warn: (line: string) => void,
-  dir?: string,
-): void {
-  const fatal = mistakes.find(({ isSerious }) => isSerious && dir !== undefined && !hasData(dir));
+/** Throws `NodeConfigError` for the first serious mistake, after a warning for each other one. */
+export function reportMistakes(mistakes: readonly Mistake[], warn: (line: string) => void): void {
+  const fatal = mistakes.find(({ isSerious }) => isSerious);
   for (const one of mistakes) if (one !== fatal) warn(`${one.source} ${one.problem}`);
   if (fatal !== undefined) throw new NodeConfigError(fatal.source, fatal.problem);
 }
@@ -51,7 +45,8 @@ export function warnOfVariables(
   others: readonly string[] = [],
 ): void {
   const { env } = process;
-  reportMistakes([...mistakesInNames(env), ...mistakesInValues(env, [...WHERE, ...others])], warn);
+  const mistakes = [...mistakesInNames(env), ...mistakesInValues(env, [...WHERE, ...others])];
+  for (const { source, problem } of mistakes) warn(`${source} ${problem}`);
 }
 
 /** Unknown variables. `isAlone` says that the other settings make a cluster of one. */
@@ -86,13 +81,12 @@ export function mistakesInValues(
   });
 }
 
-/** The same for one setting of any kind. A path that exists may really have such a name. */
+/** The same for one setting of any kind. */
 export function shellSyntaxIn(source: string, text: string): readonly Mistake[] {
   const problem = SHELL_SYNTAX.find(([syntax]) => syntax.test(trimmed(text)))?.[1];
   // A value that has swallowed the next lines is refused with that cause when it is read.
   if (problem === undefined || lineEndFlaw(text) !== undefined) return [];
-  if (!existsSync(pathIn(text))) return [{ source, problem, isSerious: true }];
-  return [
-    { source, problem: `${problem}, and move what is at that path, unless you mean this name` },
-  ];
+  // If the user only corrected the setting, the member would leave that data behind.
+  const move = [text, trimmed(text)].some(existsSync) ? ", and move what is at that path" : "";
+  return [{ source, problem: problem + move, isSerious: true }];
 }

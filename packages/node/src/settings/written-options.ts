@@ -1,17 +1,25 @@
 /** Trims options like flags and variables, which is where they often come from. */
 
 import { bareAddress } from "@holdfast/member";
-import { pathIn } from "../basics/written.ts";
+import { lineEndFlaw, pathIn } from "../basics/written.ts";
+import { NodeConfigError } from "../errors.ts";
 
 const ADDRESSES = ["listen", "peers", "members"];
 
-/** Returns a copy with its directory and addresses trimmed. */
+/** Returns a copy with its directory and addresses trimmed. Throws `NodeConfigError`. */
 export function readOptions<T extends object>(options: T): T {
   if (typeof options !== "object" || options === null) return options;
   const read = { ...options } as Record<string, unknown>;
-  if (typeof read["dir"] === "string") read["dir"] = pathIn(read["dir"]);
+  if (typeof read["dir"] === "string") read["dir"] = directoryIn("dir", read["dir"]);
   for (const name of ADDRESSES) if (name in read) read[name] = bareAddresses(read[name]);
   return read as T;
+}
+
+/** Trims the option `name` for a directory that may be created. Throws `NodeConfigError`. */
+export function directoryIn(name: string, text: string): string {
+  const flaw = lineEndFlaw(text);
+  if (flaw !== undefined) throw new NodeConfigError(name, flaw);
+  return pathIn(name, text);
 }
 
 /** Trims an address, or each one in an array or object. Wrong types are left to the checks. */

@@ -36,7 +36,7 @@ export async function readBytes(file: string): Promise<Buffer> {
     throw new TlsError("An option for TLS has text in PEM format, but must name a file");
   }
   try {
-    return await readFile(pathIn(file));
+    return await readFile(pathIn("tls", file));
   } catch (cause) {
     const where = "path" in Object(cause) ? "" : ` '${file}'`;
     throw new TlsError(`A file can't be read: ${messageOf(cause)}${where}`, { cause });

@@ -1,7 +1,7 @@
 /** The values of etcd's settings, read as Go does. Errors name a setting as it was given. */
 
 import { addressOfUrl, itemsIn, pathIn, shown, trimmed } from "@holdfast/node";
-import { UsageError } from "../../program/cli-error.ts";
+import { asUsage, UsageError } from "../../program/cli-error.ts";
 
 export interface Given {
   readonly text: string;
@@ -63,7 +63,7 @@ export class EtcdSettings {
 
   path(name: string): string | undefined {
     const given = this.#given.get(name);
-    return given && pathIn(given.text);
+    return given && asUsage(() => pathIn(given.source, given.text));
   }
 
   list(name: string): readonly string[] {

@@ -1,6 +1,6 @@
 /** etcd's config file: YAML with the names of the flags, and two sections for TLS. */
 
-import { escaped, shown, trimmed } from "@holdfast/node";
+import { escaped, shown } from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
 import { readConfigText } from "../config-file.ts";
 import type { Given } from "./etcd-settings.ts";
@@ -39,13 +39,11 @@ export async function readYamlFile(file: string): Promise<readonly Row[]> {
 
 async function parse(file: string): Promise<unknown> {
   const text = readConfigText(file);
-  // Text from a web page has no-break spaces, which YAML takes for a part of the key.
-  const plain = text.replace(/\r\n?/g, "\n").replace(/(?<=^\s*|:)\u00a0/gm, " ");
   const yaml = await import("yaml");
   try {
     // Values stay text, so that a name like 007 or 1e3 isn't changed.
     const options = { schema: "failsafe", merge: true, mapAsMap: true, logLevel: "error" } as const;
-    return yaml.parse(plain, { customTags: ["null"], ...options });
+    return yaml.parse(text, { customTags: ["null"], ...options });
   } catch (cause) {
     // The lines after the first quote the file.
     const [why = ""] = (cause as Error).message.split(/:?\n/);
@@ -56,10 +54,16 @@ async function parse(file: string): Promise<unknown> {
 /** As for etcd, the case of a key doesn't matter. */
 function entriesOf(value: unknown, what: string): readonly (readonly [string, unknown])[] {
   if (!(value instanceof Map)) throw new UsageError(`${what} must have lines like "name: value"`);
-  return Array.from(value, ([key, item]) => [
-    trimmed(String(key)).toLowerCase().replaceAll("_", "-"),
-    item,
-  ]);
+  return Array.from(value, ([key, item]) => {
+    const name = String(key);
+    // YAML takes a no-break space for a part of the key, so the setting would be ignored.
+    if (/[\s\p{C}]/u.test(name)) {
+      throw new UsageError(
+        `${what} has a space or an invisible character in the key ${shown(name)}`,
+      );
+    }
+    return [name.toLowerCase().replaceAll("_", "-"), item];
+  });
 }
 
 function rowOf(name: string, value: unknown, source: string): Row {
