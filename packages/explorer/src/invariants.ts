@@ -1,8 +1,8 @@
 /** The invariants of a cluster (paper Fig. 3). */
 
-import type { Entry, Message, NodeId, RaftEvent } from "@holdfast/raft";
+import type { Entry, Index, Message, NodeId, RaftEvent, Term } from "@holdfast/raft";
 import { majorityOf } from "@holdfast/raft";
-import { type Disk, entryAt } from "./disk.ts";
+import { entryAt } from "./disk.ts";
 import type { Past, ServerState, World } from "./world.ts";
 
 /**
@@ -28,6 +28,7 @@ export interface Violation {
 }
 
 type Running = Pick<ServerState, "raft">;
+type Sender = Pick<ServerState, "raft" | "disk">;
 
 /** The first invariant that this world breaks. */
 export function brokenIn(world: World): Violation | undefined {
@@ -110,19 +111,31 @@ export function secondEntry(past: Past, id: NodeId, entry: Entry): Violation | u
 }
 
 /** A violation if `message` leaves before its promise is on the sender's disk (thesis §3.8). */
-export function brokenPromise(message: Message, disk: Disk): Violation | undefined {
+export function brokenPromise(message: Message, sender: Sender): Violation | undefined {
+  const { disk } = sender;
   const { term, vote } = disk.hardState;
   const { from, to, kind } = message;
-  const lastIndex = Math.max(disk.start.index + disk.entries.length, disk.snapshot?.index ?? 0);
   let isKept = term >= message.term;
   if (kind === "vote-request" && !message.preVote && term === message.term) {
     isKept = vote === from;
   } else if (kind === "vote-response" && !message.preVote && message.granted) {
     isKept = term > message.term || (term === message.term && vote === to);
   } else if (kind === "append-response" && message.accepted) {
-    isKept = isKept && lastIndex >= message.index;
+    isKept = isKept && isOnDisk(message.index, message.term, sender);
   } else if (kind === "snapshot-response") {
-    isKept = isKept && lastIndex >= message.matchIndex;
+    isKept = isKept && isOnDisk(message.matchIndex, message.term, sender);
   }
   return isKept ? undefined : { invariant: "promise", detail: `${kind} from ${from} to ${to}` };
+}
+
+/**
+ * Whether the disk has the entry at `index` that the sender acknowledges to the leader of `term`.
+ * The message doesn't name the entry's term, so that comes from the log in memory. If that log has
+ * compacted the entry, or a later leader may have replaced it, any entry at `index` counts.
+ */
+function isOnDisk(index: Index, term: Term, { raft, disk }: Sender): boolean {
+  if (index <= Math.max(disk.start.index, disk.snapshot?.index ?? 0)) return true;
+  const stored = entryAt(disk, index);
+  if (stored === undefined) return false;
+  return raft.term > term || index < raft.log.startIndex || raft.log.matches(index, stored.term);
 }

@@ -152,7 +152,7 @@ function crash(draft: Draft, kept: number): void {
 function send(draft: Draft, messages: readonly Message[]): void {
   for (const message of messages) {
     draft.sent.push(message);
-    const broken = brokenPromise(message, draft.server.disk);
+    const broken = brokenPromise(message, draft.server);
     if (broken !== undefined) report(draft, broken);
   }
 }

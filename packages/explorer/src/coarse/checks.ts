@@ -71,11 +71,11 @@ function forbid(violation: invariants.Violation | undefined): void {
   if (violation !== undefined) fail(violation.invariant, violation.detail);
 }
 
-function checkSent(message: Message, { id, disk }: Host, mail: Mailbox): void {
-  forbid(invariants.brokenPromise(message, disk));
+function checkSent(message: Message, host: Host, mail: Mailbox): void {
+  forbid(invariants.brokenPromise(message, host));
   if (message.kind !== "vote-request" || !message.forced) return;
   if (has(mail, ({ kind, term }) => kind === "timeout-now" && term === message.term - 1)) return;
-  fail("transfer", `${id} forces the election of term ${message.term} unasked`);
+  fail("transfer", `${host.id} forces the election of term ${message.term} unasked`);
 }
 
 /** A new leader must have been sent the votes of a majority in each half of its configuration. */
