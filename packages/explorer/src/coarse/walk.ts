@@ -38,8 +38,30 @@ export class Walk {
       const rounds = this.#below(odds) === 0 ? this.#below(EARLY_ROUNDS) : undefined;
       cluster = this.#player.play(cluster, { ...move, group, slow, rounds });
       for (const host of cluster.hosts) checkTimers(host);
+      this.#readFromDeposed(cluster);
     }
     this.#recover(cluster);
+  }
+
+  /**
+   * Plays the reads of each deposed leader and of its followers, each on a copy. Only the servers
+   * that know no later term take part, since any other would make the leader step down. Random
+   * moves rarely draw such a read with such a group while the leader lasts.
+   */
+  #readFromDeposed(cluster: Cluster): void {
+    const { hosts, past } = cluster;
+    const { trail } = this.#player;
+    const { length } = trail;
+    for (const { id, raft } of leadersOf(cluster)) {
+      if (raft.term === past.leaders.length - 1) continue;
+      const group = hosts.filter((host) => host.raft.term <= raft.term).map((host) => host.id);
+      const followers = hosts.filter(({ leader }) => leader === id).map((host) => host.id);
+      for (const from of [undefined, ...followers]) {
+        const stimulus = { kind: "read", id: past.committed.length, from } as const;
+        this.#player.play(cluster, { id, stimulus, cost: 1, group });
+        trail.length = length;
+      }
+    }
   }
 
   /** Draws the kind first, because some kinds have far more moves than others. */
