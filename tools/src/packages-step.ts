@@ -24,7 +24,14 @@ import { listFiles } from "./project.ts";
 import type { Step } from "./steps.ts";
 
 /** Programs in `examples` that the oldest supported TypeScript must compile, too. */
-const EXAMPLES = ["counter", "nightly-job", "single-worker", "lock", "live-configuration"];
+const EXAMPLES = [
+  "raft-core",
+  "counter",
+  "nightly-job",
+  "single-worker",
+  "lock",
+  "live-configuration",
+];
 const OLD_FLAGS = ["--noEmit", "--allowImportingTsExtensions", "--lib", "es2023,esnext.disposable"];
 const INSTALL = ["install", "--no-audit", "--no-fund"];
 const LIMIT_MS = 60_000;
@@ -107,10 +114,22 @@ function use(root: string, user: string): readonly string[] {
     ...run(user, process.execPath, ["first.js"], /^3\n$/),
     ...run(user, process.execPath, ["entries.js"], /^true true\n$/),
     ...run(user, process.execPath, ["cluster.js"], /^200\n200\n$/),
+    ...raftExample(root, user),
     ...run(user, "npx", ["--offline", "holdfast", "--version"], /^\d+\./),
     ...run(user, process.execPath, ["stack.js"], /at fromEnv \(.*\.js:\d+/),
     ...run(user, process.execPath, ["--enable-source-maps", "stack.js"], /from-env\.ts:\d+/),
     ...deadLinks(path.join(user, "node_modules/holdfast")),
+  ];
+}
+
+/** Copies the example of the core out of the installed package, and runs it. */
+function raftExample(root: string, user: string): readonly string[] {
+  const installed = path.join(user, "node_modules/holdfast/examples/raft-core");
+  cpSync(installed, path.join(user, "raft-core"), { recursive: true });
+  const printed = /from a snapshot: .*\n(After a restart .* one two three four five\n){3}$/;
+  return [
+    ...compile(root, user, ["--rewriteRelativeImportExtensions", "raft-core/raft-core.ts"]),
+    ...run(user, process.execPath, ["raft-core/raft-core.js"], printed),
   ];
 }
 

@@ -32,6 +32,6 @@ test("holdfast loads neither the simulator, nor the server, nor the command", ()
   assert.deepEqual(loadedBy("holdfast"), ["cluster", "kv", "member", "node", "raft", "replica"]);
 });
 
-test("holdfast/raft loads only the core", () => {
-  assert.deepEqual(loadedBy("holdfast/raft"), ["raft"]);
+test("holdfast/raft loads only the core, and its checks of types", () => {
+  assert.deepEqual(loadedBy("holdfast/raft"), ["holdfast", "raft"]);
 });

@@ -109,7 +109,14 @@ export const DEFAULTS: Omit<RaftConfig, "id" | "members"> = {
   applyAfterSync: false,
 };
 
-/** An option is invalid. The message names the field and the value; correct the option. */
+/**
+ * An option or an argument is invalid. The message names the field and the value; correct it.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof ConfigError) console.error(`Correct ${error.field}`);
+ * ```
+ */
 export class ConfigError extends Error {
   readonly code = "RAFT_CONFIG";
   readonly field: string;
