@@ -56,7 +56,7 @@ test("each case in docs/reference/failures.md links to a test", () => {
 
 /** The pages on upgrades and on formats. */
 const MAY_NAME_RELEASES =
-  /(holdfast-versions|-format|client-protocol|member-calls|key-layout)\.md$/;
+  /(stability|-format|client-protocol|member-calls|key-layout)\.md$/;
 /** Such as "version 0.4" or "members of 0.2", but not "of 0.3 s". */
 const RELEASE =
   /\b(?:versions?|release|Holdfast|of|before|runs?)\s+0\.\d+\b(?!\s+(?:m?s\b|MB|%))/gi;
@@ -67,7 +67,7 @@ test("only the pages on upgrades and formats name a release", () => {
     .filter((page) => page.endsWith(".md") && !MAY_NAME_RELEASES.test(page))
     .concat("ARCHITECTURE.md", "SECURITY.md");
   assert.ok(pages.length > 40, `only ${pages.length} pages`);
-  assert.match(read("docs/reference/holdfast-versions.md"), RELEASE);
+  assert.match(read("docs/reference/stability.md"), RELEASE);
   assert.deepEqual(
     pages.flatMap(
       (page) =>

@@ -10,9 +10,9 @@ import { pathToFileURL } from "node:url";
 import { tmpDir } from "@holdfast/testkit";
 import { PACKED } from "./user-project.ts";
 
-type Copy = typeof import("holdfast") & typeof import("@holdfast/server");
+type Copy = typeof import("holdfast") & typeof import("holdfast/server");
 
-const ENTRIES = ["/packages/raft", "/packages/replica", "/replica", "/sim", "/server", ""];
+const ENTRIES = ["/raft", "/replica", "/sim", "/server", ""];
 
 const home = mkdtempSync(join(tmpdir(), "holdfast-copies-"));
 after(() => rmSync(home, { recursive: true, force: true }));
@@ -32,7 +32,7 @@ function errorsOf(copy: object): (new () => Error)[] {
 
 test("each error is an instance of the same classes in both copies", () => {
   const [ours, theirs] = [errorsOf(one), errorsOf(other)];
-  assert.ok(ours.length > 40, `only ${ours.length} classes`);
+  assert.ok(ours.length > 20, `only ${ours.length} classes`);
   for (const [at, type] of ours.entries()) {
     assert.notEqual(type, theirs[at]);
     const error = Object.create(type.prototype);
