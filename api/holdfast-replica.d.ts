@@ -4709,8 +4709,6 @@ type Input =
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
-type InputUse = "none" | "optional" | "required";
-
 type JobState = "stuck" | "overdue" | "failing";
 
 type Kind = "data" | "locks" | "leases" | "access";
@@ -4742,7 +4740,7 @@ type LockAges = readonly (readonly [token: number, holds: boolean, ageMs: number
 type MachineNames = Readonly<Record<"commands" | "queries", readonly {
     name: string;
     hasValidator: boolean;
-    input?: InputUse;
+    input: string;
 }[]>>;
 
 type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;

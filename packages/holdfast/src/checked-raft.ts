@@ -7,12 +7,27 @@
  * stall without a word. The checks are here so that Holdfast's own driver doesn't pay for them.
  */
 
-import type { ConfigOptions, Input, Message, Raft, RaftConfig, Restored } from "@holdfast/raft";
+import type {
+  ConfigOptions,
+  Input,
+  Members,
+  Message,
+  NodeId,
+  Raft,
+  RaftConfig,
+  Restored,
+} from "@holdfast/raft";
 import * as core from "@holdfast/raft";
 import { ConfigError } from "@holdfast/raft";
 
 /** Throws `ConfigError` if the value has the wrong type. `field` names the value in the message. */
 type Check = (value: unknown, field: string) => void;
+
+/** Returns the members of a cluster that these voters found. Throws `ConfigError`. */
+export function membersOf(voters: readonly NodeId[]): Members {
+  IDS(voters, "voters");
+  return core.membersOf(voters);
+}
 
 /** Adds the defaults and checks every option. Throws `ConfigError`. */
 export function makeConfig(options: ConfigOptions): RaftConfig {
@@ -22,6 +37,8 @@ export function makeConfig(options: ConfigOptions): RaftConfig {
     const known = Object.keys(OPTION_FIELDS).join(", ");
     throw new ConfigError(`options.${unknown}`, `is not an option, expected one of ${known}`);
   }
+  const flaw = options.members.voters.length === 0 ? "" : core.flawOf(options.members);
+  if (flaw !== "") throw new ConfigError("options.members", flaw);
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   return core.makeConfig(Object.fromEntries(given) as ConfigOptions);
 }
@@ -49,6 +66,7 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
  * and then leaves `raft` as it was.
  */
 export function step(raft: Raft, input: Input, now: number): core.StepResult {
+  RAFT(raft, "raft");
   INPUT(input, "input");
   NUMBER(now, "now");
   return core.step(raft, input, now);
@@ -63,6 +81,7 @@ function must(expected: string, isRight: (value: unknown) => boolean): Check {
 function shown(value: unknown): string {
   if (Array.isArray(value)) return "an array";
   if (typeof value === "object" && value !== null) return "an object";
+  if (typeof value === "bigint") return `${value}n`;
   return typeof value === "string" ? JSON.stringify(value.slice(0, 40)) : String(value);
 }
 
@@ -117,6 +136,7 @@ const BYTES = must(
   "a Uint8Array",
   (value) => Object.prototype.toString.call(value) === "[object Uint8Array]",
 );
+const RAFT = must("what createRaft has returned", (value) => "outbox" in Object(value));
 const IDS = listOf(ID);
 const NODES = listOf(objectWith({ id: ID, storeId: NUMBER, name: TEXT, address: TEXT }));
 

@@ -15,7 +15,6 @@ export {
   leaderOf,
   type Members,
   type Message,
-  membersOf,
   NO_NODE,
   NOTHING_RESTORED,
   type NodeId,
@@ -33,4 +32,4 @@ export {
   takeEffects,
   type Write,
 } from "@holdfast/raft";
-export { createRaft, makeConfig, step } from "./checked-raft.ts";
+export { createRaft, makeConfig, membersOf, step } from "./checked-raft.ts";

@@ -28,12 +28,13 @@ test("makeConfig names an option that is missing, unknown or wrong", () => {
     [undefined, /^options: must be an object, got undefined$/],
     [{ id: "1", members }, /^options\.id: must be a positive whole number, got "1"$/],
     [{ id: 1, members: [1, 2, 3] }, /^options\.members: .* membersOf\(.*, got an array$/],
-    [{ id: 1, members: membersOf([0, 1]) }, /^options\.members\.voters\[0\]: .*, got 0$/],
+    [{ id: 1, members: { ...members, learners: [9, 4] } }, /^options\.members: ids must be sorted/],
     [{ id: 1, members, heartbeat: 50 }, /^options\.heartbeat: is not an option.* heartbeatMs,/],
     [{ id: 1, members, preVote: "no" }, /^options\.preVote: must be true or false/],
     [{ id: 1, members, heartbeatMs: 5000 }, /^heartbeatMs: .* below electionTimeoutMs/],
   ];
   for (const [options, message] of cases) refuses(() => makeConfig(options as never), message);
+  refuses(() => membersOf([0, 1]), /^voters\[0\]: must be a positive whole number, got 0$/);
 });
 
 test("an option that is undefined gets its default", () => {
@@ -71,6 +72,7 @@ test("step refuses a value of the wrong type, and leaves the member as it was", 
   ];
   for (const [input, message] of cases) refuses(() => step(raft, input as Input, 5), message);
   refuses(() => step(raft, { kind: "tick" }, Number.NaN), /^now: must be a finite number/);
+  refuses(() => step(config as never, { kind: "tick" }, 5), /^raft: must be what createRaft/);
   assert.deepEqual(raft, createRaft(config, NOTHING_RESTORED, 0));
 
   assert.ok(step(raft, { kind: "received", message: append }, 5).ok);
