@@ -9,7 +9,7 @@ import { READ_BUGS } from "../src/bugs/reads.ts";
 import { TRANSFER_BUGS } from "../src/bugs/transfers.ts";
 
 const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
-/** The rarest of the bugs takes about 1,500 walks. */
+/** The rarest of the bugs takes about 9,000 walks. */
 const WALKS_MAX = "30000";
 
 function search(...flags: readonly string[]) {
@@ -43,6 +43,21 @@ for (const { name, changes } of [...MEMBER_BUGS, ...TRANSFER_BUGS, ...READ_BUGS]
   test(`a walk finds ${name}`, () => {
     const { status, stdout, stderr } = search("--walks", WALKS_MAX, "--bug", name);
     assert.match(stdout, /^violated +.+: .*\nrepeat +--walks 1 --seed \d+$/m, stderr);
+    assert.equal(status, 1);
+  });
+}
+
+/** Walks miss these without the reads from deposed leaders, or the terms of promised entries. */
+const RARE_BUGS = [
+  ["read-by-majority-of-receivers", "stale-read"],
+  ["read-asker-ignores-old-voters", "stale-read"],
+  ["replaced-entry-counts-as-durable", "promise"],
+] as const;
+
+for (const [name, check] of RARE_BUGS) {
+  test(`a walk finds ${name} by the check ${check}`, () => {
+    const { status, stdout, stderr } = search("--walks", WALKS_MAX, "--bug", name);
+    assert.match(stdout, new RegExp(`^violated +${check}: `, "m"), stderr);
     assert.equal(status, 1);
   });
 }

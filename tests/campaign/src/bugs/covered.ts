@@ -146,6 +146,54 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     },
   },
   {
+    name: "read-by-majority-of-receivers",
+    title: "A majority of all who receive the log confirms a read, whichever votes they have",
+    cites: ["F5", "thesis §6.4"],
+    changes: [
+      {
+        file: READS,
+        find: "reachedByMajority(log.members,",
+        put: "reachedByMajority({ voters: [config.id, ...leader.peers.map(({ id }) => id)], outgoing: [] },",
+      },
+    ],
+    ...IN_SIMULATOR,
+    coveredBy: {
+      file: "packages/raft/test/reads.test.ts",
+      name: "B6 reads-4 thesis §4.3 while members change, a read needs a majority of the old and of the new voters",
+    },
+  },
+  {
+    name: "read-asker-ignores-old-voters",
+    title:
+      "While the members change, a follower's request confirms its read without the old voters",
+    cites: ["F5", "thesis §4.3"],
+    changes: [
+      {
+        file: READS,
+        find: "isMajority(raft.log.members,",
+        put: "isMajority({ ...raft.log.members, outgoing: [] },",
+      },
+    ],
+    ...IN_SIMULATOR,
+    coveredBy: {
+      file: "packages/raft/test/reads.test.ts",
+      name: "reads-7 a request needs a round unless its sender and the leader are a majority",
+    },
+  },
+  {
+    name: "replaced-entry-counts-as-durable",
+    title: "The first entry after a truncation is acknowledged while the disk holds the old one",
+    cites: ["B15"],
+    changes: [
+      { file: "raft/log.js", find: "this.durable = from - 1;", put: "this.durable = from;" },
+    ],
+    ...IN_SIMULATOR,
+    coveredBy: {
+      file: "packages/raft/test/catalogue-commit.test.ts",
+      name: "B1 Figure 8 (d): S5 overwrites an entry of an earlier term, though a majority had it",
+    },
+  },
+  {
     name: "read-off-by-one",
     title: "The answer to the last request before a read confirms it",
     cites: ["F1"],
