@@ -92,6 +92,7 @@ peer-transport-security:\n`;
   for (const [content, message] of [
     ["name: a\nname: b", /is not YAML: .* at line 2/],
     ["peer-transport-security:\n\u00a0\u00a0key-file: k", /etcd.yml has a space or an invisible/],
+    ["name: a\n# The volume\rdata-dir: b", /etcd.yml has a stray carriage return/],
     ["ETCD_NAME=a", /must have lines like/],
     ["etcd:\n  name: a", /has no setting of etcd/],
   ] as const) {

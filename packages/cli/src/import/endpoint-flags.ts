@@ -45,7 +45,8 @@ export function parseEndpoint(settings: Settings, flag: string): EndpointOptions
   };
   if (!given("user") && !given("password-file")) return { flag, urls, tls };
   const name = required(settings, `${flag}-user`);
-  const password = fileIn(settings, `${flag}-password-file`, textIn).replace(/\r?\n$/, "");
+  // Spaces may be part of a password, but the line end and the blank lines after it are not.
+  const password = fileIn(settings, `${flag}-password-file`, textIn).replace(/[\r\n]\s*$/, "");
   return { flag, urls, tls, user: { name, password } };
 }
 

@@ -39,6 +39,11 @@ export async function readYamlFile(file: string): Promise<readonly Row[]> {
 
 async function parse(file: string): Promise<unknown> {
   const text = readConfigText(file);
+  // The library doesn't end a line there, so a comment would swallow the next setting.
+  if (/\r(?!\n)/.test(text)) {
+    const remedy = "save it with LF or CRLF line ends";
+    throw new UsageError(`Config file ${file} has a stray carriage return: ${remedy}`);
+  }
   const yaml = await import("yaml");
   try {
     // Values stay text, so that a name like 007 or 1e3 isn't changed.
