@@ -105,7 +105,11 @@ test("a page port in use gives one sentence before anything is started or writte
   );
   assert.equal(existsSync(join(dir, "data")), false);
 
-  const other = await runCli(t, ["page", `--listen=127.0.0.1:${base - 1}`], dir);
+  const other = await runCli(
+    t,
+    ["page", `--listen=127.0.0.1:${base - 1}`, `--members=127.0.0.1:${base}`],
+    dir,
+  );
   assert.deepEqual([other.code, other.stdout], [1, ""]);
   assert.match(
     other.stderr,

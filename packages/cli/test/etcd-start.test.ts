@@ -189,7 +189,7 @@ test("serve, also by a link named etcd, has etcd's first line for --version", as
     [link, "--name=a", "-version=true"],
   ]) {
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
-    assert.match(stdout, /^etcd Version: 3\.6\.5\nHoldfast Version: \d+\.\d+\.\d+\n$/);
+    assert.match(stdout, /^etcd Version: 3\.6\.5\nHoldfast Version: \d+\.\d+\.\d+(-dev)?\n$/);
   }
 });
 

@@ -122,8 +122,6 @@ describe("all disks are gone", { concurrency: 3 }, () => {
 
     await assertOneCluster([first, second, third], "saved");
     assert.doesNotMatch(warnings.join("\n"), /ignores/);
-    // A script for release 0.4 adds them by hand.
-    await second.members.add(3, members[3] ?? "");
     await assert.rejects(second.members.add(3, "127.0.0.1:1"), /has a member 3 already/);
   });
 

@@ -243,7 +243,7 @@ test("help lists all commands and shows their flags", async (t) => {
   const group = await runCli(t, ["help", "member"]);
   assert.match(group.stdout, /^usage: .*\n\n( {2}holdfast member .*\n)+ {2}holdfast help /);
   assert.deepEqual(await runCli(t, ["member", "--help"]), { ...group, code: 0 });
-  assert.match((await runCli(t, ["--version"])).stdout, /^\d+\.\d+\.\d+\n$/);
+  assert.match((await runCli(t, ["--version"])).stdout, /^\d+\.\d+\.\d+(-dev)?\n$/);
 });
 
 test("status shows every node, and fails if there is no leader", async (t) => {
