@@ -114,7 +114,7 @@ describe("all disks are gone", { concurrency: 3 }, () => {
   });
 
   test("restore-2 restored on one member, all start with their list and become one cluster", async (t) => {
-    const { members, warnings, listed, lost, restore } = await scene(t);
+    const { warnings, listed, lost, restore } = await scene(t);
     await lost("old", "saved");
     await restore(2, "--id=2");
 
