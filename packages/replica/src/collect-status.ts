@@ -47,7 +47,7 @@ export function collectStatus<R>(
   const core = replica.coreStatus();
   const status: StatusDraft = {
     clusterId: identity.clusterId,
-    format: parts.handshakes.peers.format,
+    format: parts.sessions.format,
     state: core.state,
     walBytes: wal.usedBytes,
     snapshotIndex,

@@ -29,6 +29,13 @@ export interface ReplicaHooks {
   readonly isPaced?: ((command: Uint8Array) => boolean) | undefined;
   /** Called for a machine with `position` while its kept results are large (sessions-13). */
   readonly onLargeResults?: (bytes: number) => void;
+  /**
+   * Whether this node begins the newest cluster format when it leads (formats-1). Default: no, so
+   * the log of a replica that is only studied has no entry for that.
+   */
+  readonly beginsFormat?: boolean;
+  /** While this returns true, the cluster doesn't begin the newest format (formats-4). */
+  readonly holdsFormat?: () => boolean;
 }
 
 export interface ReplicaOptions<R> {

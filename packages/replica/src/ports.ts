@@ -148,6 +148,8 @@ export interface Network {
    * out.
    */
   setPeer?(id: NodeId, addresses: readonly string[]): void;
+  /** @internal Closes the connections to this peer at once, and dials it with a new hello. */
+  reconnect?(peer: NodeId): void;
   /** @internal Whether a welcomed connection from this peer has recently shown a sign of life. */
   isHeard?(peer: NodeId): boolean;
   /**

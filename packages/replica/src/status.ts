@@ -48,8 +48,8 @@ export interface ReplicaStatus {
   /** Random id of the cluster; 0 until it is founded. */
   readonly clusterId: number;
   /**
-   * Version of the formats that the cluster can use: the newest that all members can read. Lower
-   * than that of this release while a member runs an older one, or has never been heard.
+   * The cluster format at the last applied entry. A newer one begins once all members run a release
+   * that has it, and never ends. After that, no member can go back to an earlier release.
    */
   readonly format: number;
   /** The error message; only in state `failed`. */

@@ -96,7 +96,7 @@ function scene({ takeIfDue = () => undefined, fail, machineHas = 0 }: SceneOptio
 }
 
 async function* snapshotBytes(meta: SnapshotMeta): AsyncGenerator<Uint8Array> {
-  yield encodePart({ sessions: new Map(), termStarts: [] });
+  yield encodePart({ sessions: new Map(), termStarts: [], format: 6 });
   for (let i = 1; i <= meta.index; i++) yield bytes(`line ${i}\n`);
 }
 

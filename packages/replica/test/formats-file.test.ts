@@ -1,8 +1,7 @@
-/** What a node remembers of the formats of a member that is away. */
+/** What a node remembers of a member that is away. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FORMATS } from "../src/basics/formats.ts";
 import { DiskError } from "../src/ports.ts";
 import { FormatsFile } from "../src/store/formats-file.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
@@ -20,46 +19,18 @@ function withOneAway(scene: (cluster: Cluster) => Promise<void>): Promise<void> 
   });
 }
 
-async function formatAfterPowerFailure(cluster: Cluster, meanwhile = () => {}): Promise<number> {
+async function notedAfterPowerFailure(cluster: Cluster, meanwhile = () => {}) {
   cluster.crash(1, "none");
   meanwhile();
   const replica = await cluster.start(1);
   await cluster.clock.sleep(2000);
   await proposeMany(cluster, 1);
-  return replica.status().format;
+  return replica.formatsFile.newestOf(3);
 }
 
-test("identity-17 a member that is away doesn't lower the format, start after start", () =>
+test("identity-17 the file keeps a member that is away, start after start", () =>
   withOneAway(async (cluster) => {
-    for (let count = 0; count < 3; count++) {
-      assert.equal(await formatAfterPowerFailure(cluster), FORMATS.newest);
-    }
-  }));
-
-test("identity-17 a start gives its peers time to say that they have gone back", () =>
-  withOneAway(async (cluster) => {
-    cluster.crash(1, "none");
-    assert.equal((await cluster.start(1)).status().format, FORMATS.oldest);
-  }));
-
-test("identity-17 the hello of an earlier release overrides the file", () =>
-  withOneAway(async (cluster) => {
-    const { newest } = FORMATS;
-    try {
-      Object.assign(FORMATS, { newest: 3 });
-      await cluster.start(3);
-      await cluster.clock.sleep(2000);
-      await cluster.stop(3);
-    } finally {
-      Object.assign(FORMATS, { newest });
-    }
-    assert.equal(await formatAfterPowerFailure(cluster), 3);
-  }));
-
-test("identity-17 with a damaged file, a member that is away counts as the oldest release", () =>
-  withOneAway(async (cluster) => {
-    const damage = () => cluster.member(1).disk.flipBit(FILE, 8, 1);
-    assert.equal(await formatAfterPowerFailure(cluster, damage), FORMATS.oldest);
+    for (let count = 0; count < 3; count++) assert.equal(await notedAfterPowerFailure(cluster), 7);
   }));
 
 test("identity-17 the file counts only if it is whole, and from the last start of its directory", () =>
@@ -89,13 +60,13 @@ for (const method of ["write", "sync"] as const) {
         failures++;
         throw new DiskError("no-space", "The disk is full");
       };
-      const format = await formatAfterPowerFailure(cluster, () => {
+      const format = await notedAfterPowerFailure(cluster, () => {
         const { disk } = cluster.member(1);
         const open = disk.open.bind(disk);
         context.mock.method(disk, "open", async (name: string) => {
           return Object.assign(await open(name), name === FILE && { [method]: fail });
         });
       });
-      assert.deepEqual([format, failures], [FORMATS.newest, 1]);
+      assert.deepEqual([format, failures], [7, 1]);
     }));
 }

@@ -10,7 +10,7 @@ import type { Clock, Founding } from "@holdfast/replica";
 import { openIdentity } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
-import { FORMATS, type Formats, lowestFormat } from "../src/basics/formats.ts";
+import { FORMATS, type Formats } from "../src/basics/formats.ts";
 import { VERDICTS, type Verdict } from "../src/basics/verdict.ts";
 import { Handshakes } from "../src/identity/handshakes.ts";
 import { decodeAnswer, decodeHello, encodeAnswer, encodeHello } from "../src/identity/hello.ts";
@@ -265,7 +265,6 @@ test("a new format is used once all members can read it", async () => {
 
   call(one, await start(2, { formats: newer }), [1, 2]);
   assert.equal(one.handshakes.peers.format, 2);
-  assert.equal(lowestFormat(newer, undefined), 1);
 });
 
 test("members learn from each other what their programs can do", async () => {

@@ -25,7 +25,7 @@ function oldState(): ClusterState & { floor: number } {
   const [command, old] = entries(10, 11, 4);
   assert.ok(command !== undefined && old !== undefined);
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield encodePart({ sessions: new Map(), termStarts: [] });
+    yield encodePart({ sessions: new Map(), termStarts: [], format: 6 });
     yield bytes("one\n");
     yield bytes("two\n");
   }

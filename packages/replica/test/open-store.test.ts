@@ -20,7 +20,7 @@ test("E6 E15 start: a snapshot beyond the log replaces the log, and the term nev
     const disk = await cluster.stop(1);
     const snapshots = await openSnapshots(disk, { identity: IDENTITY, chunkBytes: 100 });
     const meta = { index: 9, term: 4, time: 0, members: membersOf([1]) };
-    const sessions = encodePart({ sessions: new Map(), termStarts: [] });
+    const sessions = encodePart({ sessions: new Map(), termStarts: [], format: 6 });
     await snapshots.save(meta, [sessions, bytes("one\n"), bytes("two\n")]);
     await snapshots.close();
     await cluster.start(1);

@@ -39,7 +39,7 @@ const FIRST_FOREIGN_ID = 1000;
 function open(disk: SimDisk, firstId = 1) {
   // The same id each time, as from a poor source of randomness.
   const id = firstId + Math.max(0, ...disk.names().map((name) => packIdOf(name) ?? 0));
-  const packOwner = { newId: () => id, allowPacks: async () => {} };
+  const packOwner = { newId: () => id, allowFormat: async () => {}, allowPacks: async () => {} };
   return openSnapshots(disk, { identity: IDENTITY, chunkBytes: CHUNK_BYTES, packOwner });
 }
 

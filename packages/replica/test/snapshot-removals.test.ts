@@ -14,7 +14,11 @@ import { snapshotMeta } from "./writes.ts";
 const PACK_ID = 1;
 
 function open(disk: SimDisk, kept = 2) {
-  const packOwner = { newId: () => PACK_ID, allowPacks: async () => {} };
+  const packOwner = {
+    newId: () => PACK_ID,
+    allowFormat: async () => {},
+    allowPacks: async () => {},
+  };
   return openSnapshots(disk, { identity: IDENTITY, chunkBytes: CHUNK_BYTES, packOwner, kept });
 }
 

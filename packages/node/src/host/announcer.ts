@@ -41,6 +41,8 @@ const NOTICE_IN_TROUBLE_MS = 200;
 /** With thousands of schedules, metrics are renewed less often, to stay at this share of a core. */
 const METRICS_SHARE = 0.01;
 const METRICS_MS_MAX = 10_000;
+/** Running workers find a new host within this time. They look for one at least every 200 ms. */
+const ARRIVAL_MS = 1000;
 const HELLO_LENGTH_MAX = 256 * 1024;
 
 export class Announcer {
@@ -53,6 +55,8 @@ export class Announcer {
   #removeSocket: (() => void) | undefined;
   #timer: Timer | undefined;
   #onNoneClosing: (() => void) | undefined;
+  /** Until then, workers that have used the directory before may be yet to connect. */
+  #arrivalEndsAt = 0;
   #isClosed = false;
 
   /** Call it as soon as the directory is locked, so that workers needn't poll during the start. */
@@ -64,6 +68,22 @@ export class Announcer {
   get candidates(): readonly Candidate[] {
     return [...this.#listeners.values()].flatMap(({ hello }) => hello?.candidate ?? []);
   }
+
+  /** Call it if this process has taken a directory that other workers may be using. */
+  expectWorkers(): void {
+    this.#arrivalEndsAt = this.#clock.now() + ARRIVAL_MS;
+  }
+
+  /**
+   * Whether a worker of release 0.10 or earlier may take over. It couldn't open the directory once
+   * cluster format 7 has begun, so that format waits for it (formats-4).
+   */
+  readonly mayHaveOldWorker = (): boolean => {
+    if (this.#clock.now() < this.#arrivalEndsAt) return true;
+    const isOld = ({ hello }: Listener): boolean =>
+      hello?.candidate !== undefined && hello.release === undefined;
+    return [...this.#listeners.values()].some(isOld);
+  };
 
   /** How many workers and clients follow the member through its directory. */
   get listenerCount(): number {

@@ -13,6 +13,8 @@ import type { FailureReport } from "./failures.ts";
 
 /** A worker sends this when it connects, and again when a field changes. */
 export interface Hello {
+  /** The sender's `RELEASE`. Absent in 0.10 and earlier. */
+  readonly release?: readonly [major: number, minor: number];
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
   readonly failures?: FailureReport;

@@ -18,7 +18,7 @@ import {
 } from "@holdfast/member";
 import { assert } from "@holdfast/raft";
 import type { Machine as ReplicaMachine } from "@holdfast/replica";
-import { messageOf, type ReplayHook, VERIFY_NAME } from "@holdfast/replica";
+import { IDENTITY_NAME, messageOf, type ReplayHook, VERIFY_NAME } from "@holdfast/replica";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { routineLog, standardErrorLog, writeLog } from "../basics/logger.ts";
@@ -124,7 +124,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
       const hooks = { ...own, onReplay, segmentBytes: budget.segmentBytes };
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
-        hooks,
+        { ...hooks, holdsFormat: announcer.mayHaveOldWorker },
         (disk) => listenIn(disk, announcer, options),
       );
       return parts.replica;
@@ -182,6 +182,7 @@ async function listenIn(
 ): Promise<void> {
   const { id, log = standardErrorLog(), isWorker = false } = options;
   const text = "can't be found through its directory by workers or the holdfast command";
+  if (isWorker && (await disk.list()).includes(IDENTITY_NAME)) announcer.expectWorkers();
   await announcer.listen(disk, isWorker).catch((error: unknown) => {
     writeLog(log, "warn", { node: id, event: "not-announced" }, `${text}: ${messageOf(error)}`);
   });

@@ -115,7 +115,7 @@ export async function openParts<R, M extends Machine<R>>(
     );
     // A member brings its own watch among the hooks. This one is for a bare node.
     meetings = new Meetings({ clock: given.clock, ...peerAccess(network.call.bind(network)) });
-    const all = { watchOrigin: meetings, ...given, ...hooks };
+    const all = { watchOrigin: meetings, beginsFormat: true, ...given, ...hooks };
     replica = await log.progress.during(openUnlessAborted(all, settings.signal));
     setImmediate(release);
     // The signal may have been aborted in the meantime.

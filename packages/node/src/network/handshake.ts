@@ -5,6 +5,7 @@
 
 import { crc32 } from "node:zlib";
 import type { Lane } from "@holdfast/replica";
+import { RELEASE } from "../basics/release.ts";
 
 /** Version of the handshake, the frames and the packets. */
 export const PROTOCOL_VERSION = 3;
@@ -48,6 +49,7 @@ export function encodeHandshake({ lane, body }: Handshake): Buffer {
   MAGIC.copy(bytes);
   bytes.writeUInt8(PROTOCOL_VERSION, 8);
   bytes.writeUInt8(LANES.indexOf(lane), 9);
+  bytes.set(RELEASE, 10);
   bytes.writeUInt32LE(body.length, 12);
   bytes.set(body, HEAD_BYTES);
   const end = HEAD_BYTES + body.length;

@@ -179,6 +179,13 @@ class RealNetwork implements TcpNetwork {
     }
   }
 
+  /** @internal */
+  reconnect(id: NodeId): void {
+    const peer = this.peers.get(id);
+    if (peer !== undefined && this.receiver !== undefined && this.closing === undefined)
+      this.dial(peer, this.receiver);
+  }
+
   setCutOff(isCutOff: boolean): void {
     const { receiver } = this;
     if (isCutOff === this.isCutOff || receiver === undefined || this.closing !== undefined) return;

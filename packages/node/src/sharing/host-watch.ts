@@ -8,6 +8,7 @@ import type { Socket } from "node:net";
 import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica";
+import { RELEASE } from "../basics/release.ts";
 import { userOf } from "../disk/directory-lock.ts";
 import { dialHost } from "../host/host-socket.ts";
 import { type Hello, type Notice, readMessages, writeMessage } from "../host/notices.ts";
@@ -60,7 +61,7 @@ export class HostWatch {
   /** Sends the current `hello` to the host. */
   greet(more?: Hello): void {
     if (this.#socket !== undefined)
-      writeMessage(this.#socket, { ...this.#events.hello(), ...more });
+      writeMessage(this.#socket, { release: RELEASE, ...this.#events.hello(), ...more });
   }
 
   /** Waits for a pending `onFree`, and rejects if that does. */

@@ -24,6 +24,7 @@ import {
 } from "@holdfast/raft";
 import { BrokenInvariantError, DiskFailedError } from "../errors.ts";
 import { CatchUp } from "../health.ts";
+import type { FormatSwitch } from "../identity/format-switch.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import type { ApplyPump } from "../machine/apply-pump.ts";
 import type { Ticks } from "../machine/tick.ts";
@@ -63,6 +64,7 @@ export interface DriverParts {
   readonly commits: Pick<CommitRequests, "renew">;
   readonly ticks: Pick<Ticks, "appendIfDue">;
   readonly handshakes: Pick<Handshakes, "follow">;
+  readonly formats: Pick<FormatSwitch, "isPending" | "beginIfDue">;
   readonly reads: Pick<Reads, "hasWork" | "ask">;
   readonly readIndex: Pick<ReadIndex, "ended">;
   readonly housekeeper: Pick<Housekeeper, "hasWork" | "check">;
@@ -178,8 +180,7 @@ export class Driver implements Core, DiskQueueEvents {
     const parts = this.#parts;
     if (parts === undefined) return STOPPED;
     const { kind } = input;
-    const adds = kind === "propose" && input.commands.length > 0;
-    if (adds && !input.isUrgent && this.#isOverloaded(parts)) return OVERLOADED;
+    if (kind === "propose" && !this.#admits(input, parts)) return OVERLOADED;
     this.hasNews ||= !ROUTINE.has(kind === "received" ? input.message.kind : kind);
     const { probe } = this.#options;
     const now = this.now();
@@ -200,6 +201,17 @@ export class Driver implements Core, DiskQueueEvents {
     if (this.#isTurnDue || (kind === "applied" && this.#isApplying)) return result;
     if (kind !== "persisted" || this.#awaitsDisk(parts)) this.requestTurn();
     return result;
+  }
+
+  /** If a new cluster format is due, its entry goes before the proposal (formats-1). */
+  #admits(
+    { commands, isUrgent }: Extract<Input, { kind: "propose" }>,
+    parts: DriverParts,
+  ): boolean {
+    if (commands.length === 0) return true;
+    if (!isUrgent && this.#isOverloaded(parts)) return false;
+    if (parts.formats.isPending) parts.formats.beginIfDue();
+    return true;
   }
 
   #notify({ from, listener }: AwaitedAnswer, input: Input): void {
@@ -401,7 +413,7 @@ export class Driver implements Core, DiskQueueEvents {
     return Math.min(stepAt, this.raft.now + Math.max(1, dueInMs));
   }
 
-  #keepUp({ retention, disk, handshakes, housekeeper }: DriverParts): void {
+  #keepUp({ retention, disk, handshakes, formats, housekeeper }: DriverParts): void {
     const { now, config, log, commit, outbox } = this.raft;
     if (this.hasNews || log.membersIndex > commit) this.#alertUntil = now + config.heartbeatMs;
     this.hasNews = false;
@@ -409,6 +421,7 @@ export class Driver implements Core, DiskQueueEvents {
     // Applying may have led to a compaction, which is in the write of the next turn.
     retention.check(!disk.isBlocked && outbox.compactTo === 0);
     handshakes.follow();
+    if (formats.isPending) formats.beginIfDue();
     housekeeper.check();
   }
 

@@ -5,6 +5,7 @@
  */
 
 import { assert, holdElectionUntil, receiversOf } from "@holdfast/raft";
+import { FORMATS } from "../basics/formats.ts";
 import { type Founding, foundingMembers, isFounder } from "../store/founding.ts";
 import { markedId } from "../store/founding-mark.ts";
 import {
@@ -134,7 +135,8 @@ export class Entrance {
   /** Commits a restore, whose copy of the backup must be durable (restore-8). */
   async commitRestore(founding: Founding): Promise<void> {
     assert(mayFound(this.#phase), "phase: restores although it may found no cluster");
-    await this.#write(founding);
+    // The backup may be of any format that this release reads (formats-2).
+    await this.#write(founding, { format: FORMATS.newest });
     this.moveTo({ kind: "restored" });
   }
 
@@ -151,8 +153,8 @@ export class Entrance {
     return now - (this.#veto?.since ?? now) > VETO_MS ? "known" : "recent";
   }
 
-  async #write(founding: Founding): Promise<void> {
+  async #write(founding: Founding, more?: { readonly format: number }): Promise<void> {
     this.moveTo({ kind: "entering", founding });
-    await this.#options.identity.saveFounding(founding);
+    await this.#options.identity.saveFounding(founding, more);
   }
 }

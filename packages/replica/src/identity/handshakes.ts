@@ -37,13 +37,15 @@ import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
 export interface HandshakeOptions extends JoiningOptions, ContactOptions, KnownPeersOptions {
-  readonly network: ContactOptions["network"] & Pick<Network, "isHeard">;
+  readonly network: ContactOptions["network"] & Pick<Network, "isHeard" | "reconnect">;
   /** See `ReplicaOptions`. */
   readonly replaceAfterMs: number;
   /** See `listeningMs`. Default 0. */
   readonly listenMs?: number;
   /** What this node can read. Default: the formats of this release. */
   readonly formats?: Formats;
+  /** See `ReplicaHooks`. */
+  readonly holdsFormat?: (() => boolean) | undefined;
   /** See `ReplicaOptions`. */
   readonly release?: Uint8Array | undefined;
 }
@@ -70,7 +72,9 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly peers: KnownPeers;
   readonly records: MemberRecords;
   readonly #options: HandshakeOptions;
-  readonly #formats: Formats;
+  /** What this node announces, and the format that it requires of a member. */
+  #formats: Formats;
+  #requiredFormat = 0;
   readonly #core: HandshakeCore;
   readonly #listening: Listening;
   readonly #listings: Listings;
@@ -83,11 +87,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** Fails the core only after the current event, never from within a method. */
   constructor(options: HandshakeOptions, core: HandshakeCore) {
-    const { identity, clock, replaceAfterMs, listenMs = 0, formats = FORMATS } = options;
+    const { identity, clock, replaceAfterMs, listenMs = 0 } = options;
     this.release = options.release;
     this.sightings = new Sightings(options.network, clock);
     this.#options = options;
-    this.#formats = formats;
+    this.#formats = announcedFormats(options);
     this.#core = core;
     const start = { hasDiscovery: options.neighborhood !== undefined, mustListen: listenMs > 0 };
     const entrance = new Entrance(options, core, start);
@@ -103,7 +107,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#restored = new RestoredFounder(options, core, entrance, this);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
     this.records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
-    this.peers = new KnownPeers({ ...options, formats }, core, this.meeting);
+    this.peers = new KnownPeers({ ...options, formats: () => this.#formats }, core, this.meeting);
     this.#startedAt = clock.now();
     const parts = { contacts: this.#contacts, records: this.records, entrance };
     const fail = (error: Error): void => this.#refuse(error);
@@ -170,6 +174,23 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#withdrawals.update();
     this.records.update();
     this.#restored.follow();
+    this.followFormats();
+  }
+
+  /**
+   * Only a new connection has a hello. So this node dials all peers again if it announces other
+   * formats (formats-4), and those that lack a format that it has come to require (formats-3).
+   */
+  followFormats(): void {
+    const { identity, network } = this.#options;
+    const formats = announcedFormats(this.#options);
+    const required = identity.format ?? 0;
+    const isChanged = formats.newest !== this.#formats.newest;
+    if (!isChanged && required === this.#requiredFormat) return;
+    [this.#formats, this.#requiredFormat] = [formats, required];
+    for (const id of this.peers.ids) {
+      if (isChanged || this.peers.formatOf(id) < required) network.reconnect?.(id);
+    }
   }
 
   stop(): void {
@@ -261,10 +282,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { founding } = identity;
     if (!isCompatible(this.#formats, hello.formats)) return "other-formats";
     if (founding === undefined) return this.#joining.judge(hello);
-    if (hello.founding === undefined) {
-      if (hello.to !== identity.number) return "other-node";
-      return this.#restored.awaits(hello) ? "joining" : this.records.judge(hello);
-    }
+    if (hello.founding === undefined) return this.#judgeEmpty(hello);
     if (founding.clusterId !== hello.founding.clusterId) {
       if (this.#restored.isRival(hello)) {
         this.#restored.rivals?.met(hello.from, hello.address, false);
@@ -275,8 +293,24 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);
       return "other-cluster";
     }
+    if (this.#isTooOld(hello)) return "other-formats";
     if (hello.to === identity.nodeId) return this.#judgeMember(hello, isHeard);
     return this.#mayBeRemoved(hello.to) ? "newcomer" : "other-node";
+  }
+
+  /** This node has a cluster, and the sender has none. */
+  #judgeEmpty(hello: Hello): Verdict {
+    if (hello.to !== this.#options.identity.number) return "other-node";
+    if (this.#isTooOld(hello)) return "other-formats";
+    return this.#restored.awaits(hello) ? "joining" : this.records.judge(hello);
+  }
+
+  /**
+   * Whether this node may have entries that the sender can't read (formats-3). It is asked only
+   * about nodes that want to take part, because two clusters must notice each other in any case.
+   */
+  #isTooOld({ formats }: Hello): boolean {
+    return formats.newest < (this.#options.identity.format ?? 0);
   }
 
   /** A node that doesn't vote asks for no votes, so no answer reports its removal (members-9). */
@@ -329,6 +363,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { founding, nodeId } = this.#options.identity;
     if (founding === undefined) return this.#joining.judgeAnswer(peer, answer);
     this.#restored.answered(peer, answer, this.#joining.unasked.size === 0);
+    if (TRUSTED.includes(verdict) && this.#isTooOld(hello)) return "other-formats";
     if (verdict === "newcomer") {
       this.records.found(peer, hello);
       return verdict;
@@ -369,4 +404,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #refuse(error: Error): void {
     this.#options.clock.soon(() => this.#core.fail(error));
   }
+}
+
+/** A hold hides the newest format, unless the directory has that already. */
+function announcedFormats({ formats = FORMATS, holdsFormat, identity }: HandshakeOptions): Formats {
+  const isHeld = identity.format === undefined && holdsFormat?.() === true;
+  return isHeld ? { ...formats, newest: formats.oldest } : formats;
 }

@@ -6,7 +6,7 @@
 
 import type { Index, Members, Message, NodeId, Term } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft";
-import { type Formats, lowestFormat } from "../basics/formats.ts";
+import type { Formats } from "../basics/formats.ts";
 import type { FormatsFile } from "../store/formats-file.ts";
 import type { Start } from "../store/identity.ts";
 import type { Core } from "../turn/core.ts";
@@ -17,11 +17,14 @@ import type { JoiningOptions } from "./joining.ts";
 export interface KnownPeersOptions {
   /** After a start, how long to wait for the hellos of all peers, in milliseconds. */
   readonly peerWaitMs: number;
-  readonly formatsFile?: Pick<FormatsFile, "newestOf" | "note">;
+  readonly formatsFile?: Pick<FormatsFile, "note">;
 }
 
 type Options = KnownPeersOptions &
-  Pick<JoiningOptions, "identity" | "clock"> & { readonly formats: Formats };
+  Pick<JoiningOptions, "identity" | "clock"> & {
+    /** What this node announces. */
+    readonly formats: () => Formats;
+  };
 
 /** What this node remembers of a peer, updated with each message. */
 interface KnownPeer {
@@ -69,19 +72,23 @@ export class KnownPeers {
     return this.#unheard.size === 0 || this.#options.clock.now() >= this.#waitEndsAt;
   }
 
-  /** The newest version of the formats that all members can read, as far as this node knows. */
+  /** The newest format that all members are ready for, by their hellos since this start. */
   get format(): number {
     const { log, config } = this.#core.raft;
-    const others = receiversOf(log.members).filter((id) => id !== config.id);
-    // A peer that runs may have gone back to an earlier release, so its hello is awaited first.
-    const file = this.hasHeardAll ? this.#options.formatsFile : undefined;
-    const newest = others.map((id) => file?.newestOf(id) ?? this.formatOf(id));
-    return Math.min(this.#options.formats.newest, ...newest);
+    return Math.min(...[config.id, ...receiversOf(log.members)].map((id) => this.formatOf(id)));
   }
 
-  /** The same for one peer, by its hello alone. */
-  formatOf(peer: NodeId): number {
-    return lowestFormat(this.#options.formats, this.#programOf(peer)?.formats);
+  /** The same for one node. One that hasn't been heard may run the oldest release that fits. */
+  formatOf(id: NodeId): number {
+    const { oldest, newest } = this.#options.formats();
+    return id === this.#core.raft.config.id
+      ? newest
+      : (this.#programOf(id)?.formats.newest ?? oldest);
+  }
+
+  /** The nodes whose hellos have been accepted. They needn't be members. */
+  get ids(): readonly NodeId[] {
+    return [...this.#peers.keys()];
   }
 
   /** The releases of the other members; undefined for those that have not said theirs. */

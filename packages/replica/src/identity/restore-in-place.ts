@@ -6,6 +6,7 @@
 
 import type { SnapshotMeta } from "@holdfast/raft";
 import { assert, beginFromSnapshot } from "@holdfast/raft";
+import { FORMATS } from "../basics/formats.ts";
 import type { Disk } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import { RESTORING_NAME } from "../store/finish-restore.ts";
@@ -65,7 +66,8 @@ export async function restoreInPlace(
   let bytes: number | undefined;
   try {
     const file = await disk.create(RESTORING_NAME);
-    const image = await writeImage(file, founding, meta, backup.chunks).finally(() => file.close());
+    const cluster = { clusterId: founding.clusterId, format: FORMATS.newest };
+    const image = await writeImage(file, cluster, meta, backup.chunks).finally(() => file.close());
     await disk.syncDirectory();
     if ((await isStillRight()) && mayFound(entrance.phase) && driver.isRunning) bytes = image.bytes;
   } finally {

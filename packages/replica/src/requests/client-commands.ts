@@ -20,7 +20,7 @@ import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resend
 import { withoutStack } from "./without-stack.ts";
 
 /** What a client can ask for: a session, or something in it. */
-export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" | "skip" }>;
+export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" | "skip" | "format" }>;
 
 /**
  * `forgotten`: the session has ended, and this node has missed entries since it was asked. So an

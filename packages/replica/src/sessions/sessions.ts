@@ -5,6 +5,7 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft";
+import { UNRECORDED_FORMAT } from "../basics/formats.ts";
 import type { Position, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
 import { SnapshotRefusedError } from "../errors.ts";
@@ -54,6 +55,10 @@ export class Sessions<R> {
   deadline: number = Number.POSITIVE_INFINITY;
   /** Which entries were committed in which term. */
   terms: TermStarts = new TermStarts();
+  /** The cluster format at the last entry that was taken. It never goes down (formats-1). */
+  format: number = UNRECORDED_FORMAT;
+  /** The entry at which that format has begun, if it was taken here, and the format before it. */
+  #switch = { index: 0, from: UNRECORDED_FORMAT };
   readonly #results: ResultCodec<R> | undefined;
   readonly #onLargeResults: ((bytes: number) => void) | undefined;
   /** By id, the least recently used first. */
@@ -91,7 +96,9 @@ export class Sessions<R> {
           "snapshot while the last command in it is applied",
       );
     }
-    return encodePart({ sessions: this.#sessions, termStarts: this.terms.upTo(index) });
+    // A machine may ask for a snapshot at its last command, which can be before the switch.
+    const format = index < this.#switch.index ? this.#switch.from : this.format;
+    return encodePart({ sessions: this.#sessions, termStarts: this.terms.upTo(index), format });
   }
 
   /**
@@ -113,6 +120,7 @@ export class Sessions<R> {
     this.#changedAt = index;
     this.deadline = firstDeadline(this.#sessions);
     this.terms = new TermStarts(part.termStarts);
+    this.format = part.format;
     return rest;
   }
 
@@ -205,6 +213,7 @@ export class Sessions<R> {
 
   #serve(entry: Entry, command: ServiceCommand): Uint8Array | undefined {
     if (command.kind === "tick" || command.kind === "skip") return undefined;
+    if (command.kind === "format") return this.#begin(command.format, entry.index);
     this.#changedAt = entry.index;
     if (command.kind === "open") {
       const id = this.#open(entry, command);
@@ -227,6 +236,13 @@ export class Sessions<R> {
     session.answers.set(command.seq, kept);
     this.#applying = { id: command, kept };
     return command.command;
+  }
+
+  /** A new leader may repeat the entry, if it hasn't applied that of its predecessor yet. */
+  #begin(format: number, index: Index): undefined {
+    if (format <= this.format) return;
+    this.#switch = { index, from: this.format };
+    this.format = format;
   }
 
   /** The state machine gets nothing from this entry. */

@@ -5,6 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import { assert, EMPTY } from "@holdfast/raft";
+import { UNRECORDED_FORMAT } from "../basics/formats.ts";
 import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
@@ -17,12 +18,14 @@ export interface SavedPart {
   /** In the order of the map. */
   readonly sessions: ReadonlyMap<Index, Session>;
   readonly termStarts: readonly Position[];
+  /** The cluster format at the last entry of the snapshot. */
+  readonly format: number;
 }
 
 const LENGTH_BYTES = 4;
 
 /** Encodes the part, with its length. */
-export function encodePart({ sessions, termStarts }: SavedPart): Uint8Array {
+export function encodePart({ sessions, termStarts, format }: SavedPart): Uint8Array {
   const body = new ByteWriter(1 << 10);
   body.count(termStarts.length);
   for (const { index, term } of termStarts) {
@@ -31,6 +34,8 @@ export function encodePart({ sessions, termStarts }: SavedPart): Uint8Array {
   }
   body.count(sessions.size);
   for (const [id, session] of sessions) writeSession(body, id, session);
+  // Until a format is recorded, members of the previous release must be able to read the part.
+  if (format > UNRECORDED_FORMAT) body.count(format);
   const whole = new ByteWriter(LENGTH_BYTES + body.length);
   whole.u32(body.length);
   whole.raw(body.view());
@@ -46,12 +51,13 @@ export async function readPart(
   const reader = new ByteReader(await front.take(length));
   const termStarts = reader.list(() => ({ index: reader.count(), term: reader.count() }));
   const sessions = new Map(reader.list(() => readSession(reader)));
+  const format = reader.isDone ? UNRECORDED_FORMAT : reader.count();
   if (!reader.isDone) {
     // If the file is damaged, reading it to the end throws the error that says so.
     for await (const _chunk of front.rest());
     assert(false, "sessions: invalid part of a snapshot");
   }
-  return { part: { sessions, termStarts }, rest: front.rest() };
+  return { part: { sessions, termStarts, format }, rest: front.rest() };
 }
 
 /** `part`, then the bytes of the state machine. */

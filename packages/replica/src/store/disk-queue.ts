@@ -10,6 +10,15 @@ import { assert, entryBytes, sometimes } from "@holdfast/raft";
 export interface DiskTargets {
   readonly wal: { append(write: Write): Promise<void> };
   readonly snapshots: { install(meta: SnapshotMeta): Promise<void> };
+  /** Says whether a write may go to the log yet. Without it, all may. */
+  readonly gate?: WriteGate;
+}
+
+/** Makes a write, and all later ones, wait until the directory is ready for it. */
+export interface WriteGate {
+  holds(write: Write): boolean;
+  /** Resolves when `write` may be stored. */
+  open(write: Write): Promise<void>;
 }
 
 /** The events of the queue. */
@@ -27,7 +36,7 @@ export interface DiskQueueEvents {
 export class DiskQueue {
   readonly #targets: DiskTargets;
   readonly #events: DiskQueueEvents;
-  /** Writes that wait for a snapshot to be installed, starting with the write that contains it. */
+  /** Writes that wait for a snapshot to be installed, or for the gate. The first is the cause. */
   readonly #waiting: Write[] = [];
   readonly #idlers: (() => void)[] = [];
   readonly #installing: { readonly index: Index; readonly resolve: () => void }[] = [];
@@ -52,7 +61,7 @@ export class DiskQueue {
     return this.#pendingBytes;
   }
 
-  /** Whether writes wait for a snapshot, so that the log hasn't been given them yet. */
+  /** Whether writes wait for a snapshot or the gate, so that the log hasn't been given them yet. */
   get isBlocked(): boolean {
     return this.#isBlocked;
   }
@@ -66,7 +75,7 @@ export class DiskQueue {
     if (this.#isBlocked) {
       sometimes("disk queue: a write waits for a snapshot");
       this.#waiting.push(write);
-    } else if (write.snapshot === undefined) {
+    } else if (write.snapshot === undefined && this.#targets.gate?.holds(write) !== true) {
       this.#append(write, bytes);
     } else {
       this.#waiting.push(write);
@@ -116,6 +125,8 @@ export class DiskQueue {
     this.#isBlocked = true;
     for (let write = this.#waiting[0]; write !== undefined; write = this.#waiting[0]) {
       if (write.snapshot !== undefined && !(await this.#install(write.snapshot))) break;
+      const { gate } = this.#targets;
+      if (gate?.holds(write) === true && !(await this.#open(gate, write))) break;
       this.#waiting.shift();
       this.#append(write);
       if (write.snapshot !== undefined) this.#wakeInstalled(write.snapshot.index);
@@ -132,6 +143,11 @@ export class DiskQueue {
     } catch (error) {
       this.#fail("installing a snapshot", error);
     }
+    return !this.#hasFailed;
+  }
+
+  async #open(gate: WriteGate, write: Write): Promise<boolean> {
+    await gate.open(write).catch((error: unknown) => this.#fail("raising the format", error));
     return !this.#hasFailed;
   }
 

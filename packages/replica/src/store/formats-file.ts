@@ -1,8 +1,8 @@
 /**
- * The file in which a node keeps the newest format that each peer has announced, so that a member
- * which is away doesn't count as the oldest release after a restart (identity-17). It is only a
- * hint: if it is damaged or can't be written, the node waits for hellos as if it were new.
- * The member keeps the quotas of its peers here for the same reason.
+ * The file in which a member keeps the quotas that its peers have announced, so that it still knows
+ * them after a restart while those are away (identity-17). It is only a hint: if it is damaged or
+ * can't be written, the member waits for hellos as if it were new. Each row also has the peer's
+ * newest format, which release 0.10 goes by after a rollback.
  * Layout: docs/reference/disk-format.md, "Formats of peers".
  */
 

@@ -20,6 +20,11 @@ const PACKS_VERSION = 3;
  * doesn't know the origin would not finish the restore, and could serve an empty cluster.
  */
 const RESTORED_VERSION = 4;
+/**
+ * For a directory that may hold entries of cluster format 7 or later, which release 0.10 would
+ * misread (formats-2). It has the byte of version 4, and then the format.
+ */
+const FORMAT_VERSION = 5;
 const CRC_BYTES = 4;
 /**
  * The founder of a restored cluster has no address, so that field holds the origin. Release 0.4
@@ -37,13 +42,19 @@ export interface IdentityContent {
   /** The random words of the last starts, newest last. */
   readonly words: readonly number[];
   readonly mayHavePacks?: true;
+  /** The newest recorded cluster format that the directory may hold, if any. */
+  readonly format?: number;
 }
 
 export function encodeIdentity(content: IdentityContent): Uint8Array {
   const writer = new ByteWriter(256);
   writer.ascii(MAGIC);
-  const { founding, storeId, mayHavePacks } = content;
-  if (founding?.origin !== undefined && founding.founders[0]?.storeId === storeId) {
+  const { founding, storeId, mayHavePacks, format } = content;
+  if (format !== undefined) {
+    writer.byte(FORMAT_VERSION);
+    writer.byte(mayHavePacks ? 1 : 0);
+    writer.count(format);
+  } else if (founding?.origin !== undefined && founding.founders[0]?.storeId === storeId) {
     writer.byte(RESTORED_VERSION);
     writer.byte(mayHavePacks ? 1 : 0);
   } else writer.byte(mayHavePacks ? PACKS_VERSION : VERSION);
@@ -64,11 +75,12 @@ export function decodeIdentity(name: string, bytes: Uint8Array): IdentityContent
     throw new IdentityDamagedError(name);
   }
   const version = reader.byte();
-  if (reader.ok && (version < VERSION || version > RESTORED_VERSION)) {
-    throw new StoreVersionError(name, version, RESTORED_VERSION);
+  if (reader.ok && (version < VERSION || version > FORMAT_VERSION)) {
+    throw new StoreVersionError(name, version, FORMAT_VERSION);
   }
-  const hasPacks = version === RESTORED_VERSION ? reader.byte() === 1 : version === PACKS_VERSION;
+  const hasPacks = version >= RESTORED_VERSION ? reader.byte() === 1 : version === PACKS_VERSION;
   const content = {
+    ...(version === FORMAT_VERSION && { format: reader.count() }),
     number: reader.count(),
     storeId: reader.count(),
     founding: readFounding(reader),

@@ -6,6 +6,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";
+import { UNRECORDED_FORMAT } from "../basics/formats.ts";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { joinedId } from "../basics/node-id.ts";
 import type { Disk } from "../ports.ts";
@@ -133,6 +134,8 @@ export class Identity {
   readonly #random: () => number;
   #content: IdentityContent;
   #rewriting: Promise<void> | undefined;
+  /** The newest format that `allowFormat` was asked for. It may not be on disk yet. */
+  #askedFormat: number | undefined;
 
   /** @internal Use `openIdentity`. */
   constructor(disk: Disk, random: () => number, content: IdentityContent) {
@@ -166,6 +169,11 @@ export class Identity {
   /** Whether `allowPacks` has ever marked this directory. */
   get mayHavePacks(): boolean {
     return this.#content.mayHavePacks === true;
+  }
+
+  /** The newest recorded cluster format that this directory may hold, or is about to. */
+  get format(): number | undefined {
+    return this.#askedFormat ?? this.#content.format;
   }
 
   /** What the log of this directory is marked with. */
@@ -213,12 +221,12 @@ export class Identity {
     await this.#change({ starts: starts + 1, words: next });
   }
 
-  /** Writes the founding record to disk. */
-  saveFounding(founding: Founding): Promise<void> {
+  /** Writes the founding record to disk. A restore gives the format of what it has copied, too. */
+  saveFounding(founding: Founding, more: Pick<IdentityContent, "format"> = {}): Promise<void> {
     assert(founding.clusterId !== 0, "identity: a record without a cluster");
     assert([0, founding.clusterId].includes(this.clusterId), "identity: enters a second cluster");
     assert(this.leaving === undefined, "identity: enters a cluster while it leaves");
-    return this.#change({ founding });
+    return this.#change({ founding, ...more });
   }
 
   /**
@@ -236,7 +244,7 @@ export class Identity {
   }
 
   /** Replaces a damaged file by the content in memory. */
-  rewrite(parts: Pick<IdentityContent, "mayHavePacks"> = {}): Promise<void> {
+  rewrite(parts: Pick<IdentityContent, "mayHavePacks" | "format"> = {}): Promise<void> {
     const change = (): Promise<void> => this.#change(parts);
     this.#rewriting = this.leaving ?? this.#rewriting?.then(change, change) ?? change();
     return this.#rewriting;
@@ -245,6 +253,18 @@ export class Identity {
   /** See `PackOwner`. */
   async allowPacks(): Promise<void> {
     if (!this.#content.mayHavePacks) await this.rewrite({ mayHavePacks: true });
+  }
+
+  /** Whether the file says already that the directory may hold data of this cluster format. */
+  allows(format: number): boolean {
+    return format <= (this.#content.format ?? UNRECORDED_FORMAT);
+  }
+
+  /** Resolves once releases without this cluster format refuse the directory (formats-2). */
+  async allowFormat(format: number): Promise<void> {
+    if (this.allows(format)) return;
+    this.#askedFormat = Math.max(format, this.#askedFormat ?? format);
+    await this.rewrite({ format: this.#askedFormat });
   }
 
   /** A new random id. */

@@ -12,6 +12,7 @@ import {
   type NodeId,
   type SnapshotMeta,
 } from "@holdfast/raft";
+import { FORMATS } from "../basics/formats.ts";
 import type { Moment } from "../basics/machine.ts";
 import type { Disk } from "../ports.ts";
 import { type Founder, type Founding, foundingMembers, type Origin } from "./founding.ts";
@@ -87,12 +88,14 @@ export async function foundCluster(
     snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
     entries: newEntries(entries, snapshot?.meta, (end) => skipEntry(end, floor, unconfirmed)),
   };
-  await writeState(disk, founding, { nodeId, storeId }, state);
+  // The state may be of any format that this release reads (formats-2).
+  const format = FORMATS.newest;
+  await writeState(disk, { clusterId: founding.clusterId, format }, { nodeId, storeId }, state);
 
   // Last, because a directory with an identity may be used. One start counts as done, so the log
   // must be there from now on.
   const start = { starts: 1, words: [drawId(random)] };
-  await writeIdentity(disk, { number: nodeId, storeId, founding, ...start });
+  await writeIdentity(disk, { number: nodeId, storeId, founding, format, ...start });
   return founding;
 }
 

@@ -4,7 +4,7 @@
  * Layout: docs/reference/wire-format.md, "Service commands".
  */
 
-import type { Index } from "@holdfast/raft";
+import type { Entry, Index } from "@holdfast/raft";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 
@@ -39,7 +39,9 @@ export type ServiceCommand =
   /** Lets log time pass, so that something can expire (sessions-7). */
   | { readonly kind: "tick" }
   /** Raises the counters that a new cluster has taken over from an old one (recovery-5). */
-  | { readonly kind: "skip"; readonly floor: number; readonly unconfirmed: number };
+  | { readonly kind: "skip"; readonly floor: number; readonly unconfirmed: number }
+  /** Begins a cluster format, unless that or a newer one has begun before (formats-1). */
+  | { readonly kind: "format"; readonly format: number };
 
 /** The first byte. Never change these codes. */
 const CODES: Readonly<Record<ServiceCommand["kind"], number>> = {
@@ -48,12 +50,17 @@ const CODES: Readonly<Record<ServiceCommand["kind"], number>> = {
   apply: 2,
   settle: 3,
   skip: 4,
+  format: 5,
 };
 const TICK: ServiceCommand = { kind: "tick" };
 
 export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand): void {
   writer.byte(CODES[command.kind]);
   if (command.kind === "tick") return;
+  if (command.kind === "format") {
+    writer.count(command.format);
+    return;
+  }
   if (command.kind === "skip") {
     writer.count(command.floor);
     writer.count(command.unconfirmed);
@@ -81,7 +88,8 @@ export function readServiceCommand(reader: ByteReader): ServiceCommand {
     const [client, nth, ttlMs] = [reader.count(), reader.count(), reader.count()];
     return { kind: "open", client, nth, ttlMs };
   }
-  if (code > CODES.skip) reader.fail("Unknown service command");
+  if (code === CODES.format) return { kind: "format", format: reader.count() };
+  if (code > CODES.format) reader.fail("Unknown service command");
   const session = reader.count();
   const seq = reader.count();
   const floor = reader.difference(seq);
@@ -103,4 +111,11 @@ export function decodeServiceCommand(data: Uint8Array): ServiceCommand | undefin
   const reader = new ByteReader(data);
   const command = readServiceCommand(reader);
   return reader.isDone ? command : undefined;
+}
+
+/** The cluster format that this entry begins; 0 for all other entries, which aren't decoded. */
+export function formatBegunBy({ kind, data }: Entry): number {
+  if (kind !== "service" || data[0] !== CODES.format) return 0;
+  const command = decodeServiceCommand(data);
+  return command?.kind === "format" ? command.format : 0;
 }

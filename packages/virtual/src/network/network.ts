@@ -47,6 +47,9 @@ export class SimNetwork {
     this.#portOwner = {
       started: (port) => this.#started(port),
       send: (port, to, lane, packet, id) => this.#transport.send(port, to, lane, packet, id),
+      hangUp: (port, to) => {
+        if (this.#ports[to] !== undefined) this.breakConnections([{ from: port.id, to }]);
+      },
       isPassable: (port, to, lane) => {
         if (this.#ports[to] === undefined) return false;
         const { isCut, isClogged } = this.#links.get(port.id, to).lane(laneNumber(lane));

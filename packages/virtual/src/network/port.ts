@@ -10,6 +10,8 @@ export interface PortOwner {
   started(port: Port): void;
   /** Sends to the node `id` at the place `to`. */
   send(port: Port, to: NodeId, lane: Lane, packet: Uint8Array, id: NodeId): boolean;
+  /** Breaks the connections to the place `to`. */
+  hangUp(port: Port, to: NodeId): void;
   /** Whether no fault holds up this lane to the place `to`. */
   isPassable(port: Port, to: NodeId, lane: Lane): boolean;
 }
@@ -80,6 +82,12 @@ export class Port implements Network {
   setPeer(id: NodeId, addresses: readonly string[]): void {
     // No node is at an address that isn't a number.
     this.#places.set(id, Number(addresses[0]) || 0);
+  }
+
+  /** The next packet dials the peer again. */
+  reconnect(peer: NodeId): void {
+    const place = this.#places.get(peer) ?? peer;
+    if (this.isOpen && place !== 0) this.#owner.hangUp(this, place);
   }
 
   /** Whether its process has asked for a connection to this place. */

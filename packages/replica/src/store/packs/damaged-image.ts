@@ -116,7 +116,7 @@ export class DamagedImage {
 
   #described(): Parameters<typeof openImage>[1] {
     const { name, header, table } = this;
-    return { name, meta: header.meta, clusterId: header.clusterId, ...(table && { table }) };
+    return { ...header, name, ...(table && { table }) };
   }
 
   #crcWith(packs: readonly ChangedPack[], sessionBytes: number): number {

@@ -15,11 +15,13 @@ import { type ClusterIdentity, type ImageHeader, writeImage } from "../snapshots
 import { SectionReader } from "../snapshots/sections.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
 import type { Piece } from "./pack.ts";
-import { fillPack, type PackStore } from "./pack-store.ts";
+import { fillPack, type PackOwner, type PackStore } from "./pack-store.ts";
 import { decodeTable, encodeTable, type PackTable } from "./pack-table.ts";
 
 /** An image begins with another letter, so the first byte of a transfer tells them apart. */
 const MAGIC = "PACK";
+/** Takes the place of `MAGIC` if the header that is left out is of cluster format 7. */
+const FORMAT_7_MAGIC = "PAC7";
 const TABLE_AT = MAGIC.length + 4;
 /** Enough for a store of many terabytes. */
 const TABLE_BYTES_MAX = 16 << 20;
@@ -28,13 +30,14 @@ export interface CheckpointTarget {
   readonly disk: Disk;
   readonly packs: PackStore;
   readonly identity: ClusterIdentity;
+  readonly packOwner?: PackOwner;
 }
 
 /** What a sender puts before the payload of an image. */
-export function encodePreamble(table: PackTable): Uint8Array {
+export function encodePreamble(table: PackTable, format?: number): Uint8Array {
   const encoded = encodeTable(table);
   const writer = new ByteWriter(TABLE_AT + encoded.length);
-  writer.ascii(MAGIC);
+  writer.ascii(format === undefined ? MAGIC : FORMAT_7_MAGIC);
   writer.u32(encoded.length);
   writer.raw(encoded);
   return writer.take();
@@ -115,15 +118,20 @@ export class IncomingCheckpoint {
   async #write(file: DiskFile, input: SectionReader): Promise<void> {
     const { packs, identity } = this.#target;
     const head = new ByteReader(await input.take(TABLE_AT));
+    const magic = head.ascii(MAGIC.length);
+    const cluster = {
+      clusterId: identity.clusterId,
+      ...(magic === FORMAT_7_MAGIC && { format: 7 }),
+    };
     // Without a length, the table is invalid.
-    const length = head.ascii(MAGIC.length) === MAGIC ? head.u32() : 0;
+    const length = magic === MAGIC || magic === FORMAT_7_MAGIC ? head.u32() : 0;
     const announced = decodeTable(file.name, await input.take(Math.min(length, TABLE_BYTES_MAX)));
     // Ids are random. If one is taken here nevertheless, all packs stay inside of the image.
     const apart = announced.packs.every((pack) => packs.mayReceive(pack)) ? announced.packs : [];
     for (const pack of apart) this.#releases.push(packs.keep(pack));
     if (apart.length > 0) await packs.allow();
     const pieces = this.#pieces(file.name, input, { ...announced, packs: apart });
-    this.table = (await writeImage(file, identity, this.#meta, pieces)).table;
+    this.table = (await writeImage(file, cluster, this.#meta, pieces)).table;
     this.#payloadCrc = announced.payloadCrc;
   }
 

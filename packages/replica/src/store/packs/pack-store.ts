@@ -19,6 +19,8 @@ export interface PackOwner {
   newId(): number;
   /** Resolves once older releases refuse the directory. They would take its packs for damage. */
   allowPacks(): Promise<void>;
+  /** The same for a snapshot of this cluster format. */
+  allowFormat(format: number): Promise<void>;
 }
 
 /** A usable snapshot. */

@@ -20,6 +20,11 @@ const MAGIC = "HFSN";
 const VERSION = 2;
 /** The same, but the payload leaves out its packs, and ends with a table of them. */
 const CHECKPOINT_VERSION = 3;
+/**
+ * Added to either version if the payload may be of cluster format 7. The layout is the same, but
+ * release 0.10 refuses the file, also as a backup (formats-2).
+ */
+const FORMAT_7_STEP = 2;
 /** Length of magic, version and header length, in bytes: enough to know how much more to read. */
 const PREFIX_BYTES = 9;
 const CRC_BYTES = 4;
@@ -28,6 +33,8 @@ const HEADER_BYTES_LIMIT = 1 << 20;
 /** The cluster that a snapshot belongs to. Any node of it can use the snapshot. */
 export interface ClusterIdentity {
   readonly clusterId: number;
+  /** Set if its snapshots may be of this recorded cluster format. */
+  readonly format?: number | undefined;
 }
 
 /**
@@ -36,8 +43,7 @@ export interface ClusterIdentity {
  */
 export const SLICE_BYTES: number = 256 << 10;
 
-export interface ImageHeader {
-  readonly clusterId: number;
+export interface ImageHeader extends ClusterIdentity {
   readonly meta: SnapshotMeta;
   readonly payloadBytes: number;
   readonly payloadCrc: number;
@@ -69,7 +75,7 @@ export function encodeHeader(
   writer.span(encodeMembers(meta.members));
   const fields = writer.take();
   writer.ascii(MAGIC);
-  writer.byte(version);
+  writer.byte(identity.format === undefined ? version : version + FORMAT_7_STEP);
   writer.u32(fields.length);
   writer.raw(fields);
   writer.u32(crc32(writer.view()));
@@ -132,9 +138,8 @@ function headerEnd(name: string, prefix: Uint8Array, fileBytes: number): number 
     throw new SnapshotDamagedError(name, "not a snapshot");
   }
   const version = reader.byte();
-  if (version !== VERSION && version !== CHECKPOINT_VERSION) {
-    throw new StoreVersionError(name, version, CHECKPOINT_VERSION);
-  }
+  const newest = CHECKPOINT_VERSION + FORMAT_7_STEP;
+  if (version < VERSION || version > newest) throw new StoreVersionError(name, version, newest);
   const end = PREFIX_BYTES + reader.u32() + CRC_BYTES;
   if (!reader.ok || end > Math.min(fileBytes, HEADER_BYTES_LIMIT)) {
     throw new SnapshotDamagedError(name, "header is cut short");
@@ -154,7 +159,10 @@ function decodeHeader(
     throw new SnapshotDamagedError(name, "header checksum does not match");
   }
   const header = readFields(name, new ByteReader(bytes, PREFIX_BYTES, crcAt), identity, end);
-  return bytes[MAGIC.length] === VERSION ? header : { ...header, hasPacks: true };
+  const version = bytes[MAGIC.length] ?? VERSION;
+  const isFormat7 = version > CHECKPOINT_VERSION;
+  const hasPacks = version === CHECKPOINT_VERSION + (isFormat7 ? FORMAT_7_STEP : 0);
+  return { ...header, ...(hasPacks && { hasPacks }), ...(isFormat7 && { format: 7 }) };
 }
 
 function readFields(

@@ -3,7 +3,7 @@
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";
 import { StoreIdentityError } from "../../basics/identity-errors.ts";
-import type { DiskFile } from "../../ports.ts";
+import { type DiskFile, isFull } from "../../ports.ts";
 import {
   type CheckpointTarget,
   IncomingCheckpoint,
@@ -21,6 +21,8 @@ export class IncomingSnapshot {
   size = 0;
   /** The length of its image, once it has passed its check. */
   bytes = 0;
+  /** See `ClusterIdentity`. Known once it has passed its check. */
+  format: number | undefined;
   readonly #target: CheckpointTarget;
   readonly #file: DiskFile;
   readonly #sync: GradualSync;
@@ -63,16 +65,21 @@ export class IncomingSnapshot {
 
   /**
    * Whether the file is complete, undamaged, and the snapshot that the chunks named.
-   * Packs aren't read again: their checksums were computed as they arrived.
+   * Packs aren't read again: their checksums were computed as they arrived. A sound snapshot of a
+   * new cluster format raises the directory's version here, before it is installed (formats-2).
    */
   async check(chunkBytes: number): Promise<boolean> {
     try {
       const header = await verifyImage(this.#file, this.#target.identity, chunkBytes);
       const isWhole = this.#checkpoint?.matches(header) ?? !header.hasPacks;
       this.bytes = header.end + (this.table ?? header).payloadBytes;
-      return isWhole && isSameMeta(header.meta, this.meta);
+      if (!isWhole || !isSameMeta(header.meta, this.meta)) return false;
+      this.format = header.format;
+      if (header.format !== undefined) await this.#target.packOwner?.allowFormat(header.format);
+      return true;
     } catch (error) {
-      if (isContentError(error)) return false;
+      // After a failed check, the leader sends the snapshot again. There may be space by then.
+      if (isContentError(error) || isFull(error)) return false;
       throw error;
     }
   }

@@ -88,13 +88,14 @@ export async function examineSnapshot(
     const file = await disk.open(name);
     try {
       const header = await verifyImage(file, options.identity, options.chunkBytes);
-      const { meta, clusterId } = header;
+      const { meta, clusterId, format } = header;
       if (!isNamedRight(name, meta.index)) {
         throw new SnapshotDamagedError(name, "header belongs to another snapshot");
       }
-      if (!header.hasPacks) return { meta, clusterId, name, bytes: file.size };
+      const named = { meta, clusterId, name, ...(format !== undefined && { format }) };
+      if (!header.hasPacks) return { ...named, bytes: file.size };
       const table = await readTable(file);
-      const stored = { meta, clusterId, name, bytes: header.end + table.payloadBytes, table };
+      const stored = { ...named, bytes: header.end + table.payloadBytes, table };
       if (rows !== undefined && stored.bytes > rows.user.skipsValuesFrom) {
         for (const pack of table.packs) await examinePack(disk, pack, rows.verified, rows.user);
         return { ...stored, hasUnreadValues: true };
@@ -135,7 +136,8 @@ export async function patchNewest(
       if (!isNamedRight(name, meta.index)) continue;
       const patched = await image.patch(patchPacks);
       const packs = await damagedAmong(disk, table?.packs ?? [], verified);
-      const stored = { meta, clusterId: image.header.clusterId, name, bytes };
+      const { clusterId, format } = image.header;
+      const stored = { meta, clusterId, format, name, bytes };
       return { ...stored, ...(table && { table }), patched: { ...patched, packs, error } };
     } catch (cause) {
       if (!isSnapshotDamage(cause)) throw cause;

@@ -33,7 +33,7 @@ export async function readChunk(
   { offset, chunkBytes, announcesPacks, into }: ChunkOptions,
 ): Promise<Chunk | undefined> {
   const table = announcesPacks ? stored.table : undefined;
-  const preamble = table === undefined ? EMPTY : preambleOf(table);
+  const preamble = table === undefined ? EMPTY : preambleOf(table, stored.format);
   if (offset < preamble.length) {
     return { data: preamble.slice(offset, offset + chunkBytes), done: false };
   }
@@ -54,8 +54,8 @@ export async function readChunk(
   }
 }
 
-function preambleOf(table: PackTable): Uint8Array {
-  const preamble = PREAMBLES.get(table) ?? encodePreamble(table);
+function preambleOf(table: PackTable, format: number | undefined): Uint8Array {
+  const preamble = PREAMBLES.get(table) ?? encodePreamble(table, format);
   PREAMBLES.set(table, preamble);
   return preamble;
 }

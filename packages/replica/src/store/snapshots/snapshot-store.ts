@@ -46,7 +46,7 @@ export interface SnapshotOptions {
   readonly packUser?: PackUser | undefined;
 }
 
-type Content = Pick<Stored, "bytes" | "table" | "hasUnreadValues">;
+type Content = Pick<Stored, "bytes" | "format" | "table" | "hasUnreadValues">;
 
 export class SnapshotStore {
   /** For a warning: the unusable snapshots that `openSnapshots` found, or the last one since. */
@@ -268,7 +268,7 @@ export class SnapshotStore {
 
   /** @internal Installs a synced file that holds a plain snapshot of this cluster. */
   adopt(meta: SnapshotMeta, bytes: number, name: string): Promise<void> {
-    return this.#installFile(meta, { bytes }, name);
+    return this.#installFile(meta, { bytes, format: this.#options.identity.format }, name);
   }
 
   /** Waits for pending operations, then closes the files. */
@@ -308,14 +308,17 @@ export class SnapshotStore {
   }
 
   async #write(meta: SnapshotMeta, chunks: Pieces, meter: SpaceMeter): Promise<Content> {
+    const { clusterId, format } = this.#options.identity;
     try {
+      // A follower may apply the entry that begins a format before it has stored that (formats-2).
+      if (format !== undefined) await this.#options.packOwner?.allowFormat(format);
       const file = await meter.create(SAVING_NAME);
-      const content = await writeImage(file, this.#options.identity, meta, chunks);
+      const content = await writeImage(file, { clusterId, format }, meta, chunks);
       meter.requireWritten();
       // The names of the packs must be durable before that of a checkpoint (packs-1).
       if (content.table !== undefined) await this.#disk.syncDirectory();
       await file.close();
-      return content;
+      return format === undefined ? content : { ...content, format };
     } catch (error) {
       await meter.giveUp();
       throw error;
@@ -336,7 +339,7 @@ export class SnapshotStore {
   }
 
   async #installReceived(incoming: IncomingSnapshot): Promise<void> {
-    const { meta, name, bytes, table } = incoming;
+    const { meta, name, bytes, table, format } = incoming;
     const packs = table?.packs ?? [];
     const releases = packs.map((pack) => this.packs.keep(pack));
     try {
@@ -347,7 +350,8 @@ export class SnapshotStore {
       if (table !== undefined) await this.#disk.syncDirectory();
       const isLarge = bytes > (this.#options.packUser?.skipsValuesFrom ?? bytes);
       const unread = isLarge && { hasUnreadValues: true as const };
-      await this.#installFile(meta, { bytes, ...(table && { table, ...unread }) }, name);
+      const more = { ...(table && { table, ...unread }), ...(format !== undefined && { format }) };
+      await this.#installFile(meta, { bytes, ...more }, name);
     } finally {
       for (const release of releases) release();
     }

@@ -4,7 +4,7 @@ import type { Index, SnapshotMeta } from "@holdfast/raft";
 import type { Pack } from "../packs/pack.ts";
 import type { PackTable } from "../packs/pack-table.ts";
 import type { Patched } from "../packs/patches.ts";
-import type { ImageHeader } from "./image.ts";
+import type { ClusterIdentity, ImageHeader } from "./image.ts";
 
 /**
  * A snapshot that can't be used. Once another one replaces it, the file gets the ending
@@ -16,9 +16,8 @@ export interface DamagedSnapshot {
 }
 
 /** An installed snapshot. */
-export interface Stored {
+export interface Stored extends ClusterIdentity {
   readonly meta: SnapshotMeta;
-  readonly clusterId: number;
   readonly name: string;
   /** With its packs. */
   readonly bytes: number;
