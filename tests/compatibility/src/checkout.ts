@@ -37,7 +37,11 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.7", "3004150d"],
   ["0.8", "ed12ba75"],
   ["0.9", "80f9c65d"],
+  ["0.10", "88abd1a9"],
 ]);
+
+/** The only release from which a cluster upgrades one member at a time. */
+export const PREVIOUS_RELEASE: string = String([...RELEASES.keys()].at(-1));
 
 /** The releases that have fixtures. */
 export function pinnedReleases(): readonly string[] {

@@ -11,7 +11,6 @@ import {
   checkWrites,
 } from "../src/upgrade/checks.ts";
 import type { Record, Seen } from "../src/upgrade/program/records.ts";
-import { isBefore } from "../src/upgrade/steps.ts";
 
 const byOld = (seen: Seen): Record => ({ ...seen, by: "A", release: "old" });
 const byNew = (seen: Seen): Record => ({ ...seen, by: "B", release: "new" });
@@ -88,14 +87,4 @@ test("a value that a map has lost is found", () => {
   const records = [byOld({ kind: "map-set", key: "k", value: 2 })];
   assert.deepEqual(checkMap(records, [["k", 3]]), []);
   assert.deepEqual(checkMap(records, [["k", 1]]), ["The map has lost the value 2 of k"]);
-});
-
-test("an upgrade knows release 0.3 by its commit, and skips none of its runs as those of 0.2", () => {
-  const site = { checkouts: { old: "dist/releases/75df9679", new: "." } };
-  assert.deepEqual([isBefore("0.3", site), isBefore("0.4", site)], [false, true]);
-});
-
-test("an upgrade takes release 0.9 for older than 0.10, although it sorts later as text", () => {
-  const site = { checkouts: { old: "dist/releases/80f9c65d", new: "." } };
-  assert.deepEqual([isBefore("0.9", site), isBefore("0.10", site)], [false, true]);
 });

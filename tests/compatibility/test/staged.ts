@@ -5,7 +5,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { INSTALLED, tmpDir } from "@holdfast/testkit";
-import { FIXTURES, makeProject } from "../src/checkout.ts";
+import { FIXTURES, makeProject, WORKING_TREE } from "../src/checkout.ts";
 import { pinnedFiles } from "../src/pin/shared-fixtures.ts";
 
 const FREE_PORTS = new URL("free-ports.js", import.meta.resolve("@holdfast/testkit"));
@@ -13,7 +13,7 @@ const EPHEMERAL_ADDRESSES = /^export async function freeAddresses\(.*?^}$/ms;
 const RESERVED_ADDRESSES = `import { freeMembers } from ${JSON.stringify(FREE_PORTS)};
 export const freeAddresses = (count = 3) => freeMembers(count);`;
 
-/** An empty folder whose programs import the packages of today. */
+/** An empty folder whose programs import the package as users get it. */
 export function project(t: TestContext): string {
   return makeProject(tmpDir(t), INSTALLED);
 }
@@ -30,7 +30,8 @@ export function copyPinned(release: string, part: string, dir: string): readonly
  * before its member listens. Their copies use the test kit's reserved ports instead.
  */
 export function stagedReaders(t: TestContext, release: string): string {
-  const dir = project(t);
+  // Some readers need packages that only a checkout has, such as that for traces.
+  const dir = makeProject(tmpDir(t), WORKING_TREE);
   const helper = copyPinned(release, "readers", dir)
     .filter((name) => name.endsWith(".js"))
     .map((name) => join(dir, name))

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { DEFAULT_ENGINE } from "@holdfast/campaign/bugs/bug";
 import { PLANTED_BUGS } from "@holdfast/campaign/bugs/catalogue";
 import { MARKS_FROM, WORLDS, type World } from "@holdfast/campaign/worlds";
-import { FIRST_RELEASE, RELEASES, WORKING_TREE } from "../checkout.ts";
+import { PREVIOUS_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { SUITES } from "../consumers/consumers.ts";
 import { RUNS } from "../upgrade/upgrade.ts";
 import type { Counts } from "./journal.ts";
@@ -67,9 +67,7 @@ export function releaseRows(seeds: Seeds): readonly Row[] {
     ...WORLDS.map(bugRow),
     ...NODE_VERSIONS.map(nodeRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
-    ...[...RELEASES].flatMap(([version, commit]) =>
-      commit === FIRST_RELEASE ? [] : upgradeRow(version),
-    ),
+    upgradeRow(PREVIOUS_RELEASE),
     { name: "kills", unit: "kills", lane: "real", steps: [kills] },
     { name: "soak", unit: "requests", lane: "soak", steps: [soak] },
   ];

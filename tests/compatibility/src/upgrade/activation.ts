@@ -1,20 +1,16 @@
 /**
  * A new version of the application's machine waits for its activation, although only one member has
- * the option. The others run the old release, which doesn't know the option, and one of them leads.
+ * the option. The others run the old release, and one of them leads.
  */
 
 import { printLine } from "@holdfast/cli";
 import { freeMembers } from "@holdfast/testkit";
 import { Application } from "./application.ts";
 import type { Release } from "./program/records.ts";
-import { IDS, isBefore, type Site } from "./steps.ts";
+import { IDS, type Site } from "./steps.ts";
 
 /** Resolves with what is wrong. */
 export async function upgradeWithActivation(site: Site): Promise<readonly string[]> {
-  if (isBefore("0.4", site)) {
-    printLine("  skipped: it needs version 0.4 or later");
-    return [];
-  }
   const snapshot = { everyEntries: 100, trailingEntries: 0 };
   const application = new Application(site, await freeMembers(3), snapshot, { isLight: true });
   const faults: string[] = [];

@@ -1,6 +1,5 @@
 /** Upgrades the members of an application, while a client of each release is connected. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { printLine } from "@holdfast/cli";
@@ -21,10 +20,6 @@ import type { Contents, Message, Record, Release, Request } from "./program/reco
 import { roll, type Site, type Subject } from "./steps.ts";
 
 const PROGRAM = new URL("program/", import.meta.url);
-/** Version 0.2 lacks it. */
-const TIMERS = "packages/cluster/src/machine/timers.ts";
-/** Version 0.3 lacks it. */
-const SCHEDULES = "packages/cluster/src/schedules";
 /** What each process must do between two steps. */
 const WORK = { acknowledged: 60, held: 2, "job-skipped": 2, "map-set": 2, watched: 2 };
 
@@ -39,10 +34,10 @@ export async function upgradeApplication(
 }
 
 export class Application implements Subject {
+  readonly goesBack = true;
   readonly #site: Site;
   readonly #members: { readonly [id: number]: string };
   readonly #snapshot: SnapshotPolicyOptions;
-  readonly #hasSchedules: boolean;
   /** The processes make only a few calls each second. */
   readonly #isLight: boolean;
   /** If set, all processes are workers that share this directory. */
@@ -65,10 +60,10 @@ export class Application implements Subject {
     this.#site = site;
     this.#members = members;
     this.#snapshot = snapshot;
-    this.#hasSchedules = existsSync(join(site.checkouts.old, SCHEDULES));
     for (const release of ["old", "new"] as const) {
       stage(PROGRAM, site.checkouts[release], join(site.dir, release));
-      this.join(`${release}-client`, release);
+      // A directory that a new worker has founded is never one of the old release.
+      if (release === "old" || sharedDir === undefined) this.join(`${release}-client`, release);
     }
   }
 
@@ -104,7 +99,7 @@ export class Application implements Subject {
       await processes.until(`${name} is well`, async () => !(await this.ask(name, "trouble")));
     }
     const runs = (): number => only(this.#records.slice(from), "ran").length;
-    if (this.#hasSchedules) await processes.until("the schedules run", () => runs() >= 4);
+    await processes.until("the schedules run", () => runs() >= 4);
   }
 
   async lead(id: number): Promise<void> {
@@ -127,7 +122,7 @@ export class Application implements Subject {
     const { processes } = this.#site;
     const askAll = (request: Request): Promise<unknown[]> =>
       Promise.all(processes.names.map((name) => this.ask(name, request)));
-    if (this.#hasSchedules) await this.#passSchedules();
+    await this.#passSchedules();
     await askAll("rest");
     let contents: Contents = { writes: [], map: [] };
     // The copies of a map may be a moment late.
@@ -150,16 +145,15 @@ export class Application implements Subject {
       ...checkWrites(records, contents.writes),
       ...checkLock(records),
       ...checkJobs(records),
-      ...(this.#hasSchedules
-        ? [checkSchedules, checkExpiry].flatMap((check) => check(records))
-        : []),
+      ...checkSchedules(records),
+      ...checkExpiry(records),
       ...checkWatches(records),
       ...checkMap(records, contents.map),
       ...only(records, "differs").map(({ by, text }) => `${by} reports: ${text}`),
     ];
   }
 
-  /** A process of version 0.5 keeps a schedule while it lives, so the last old one restarts. */
+  /** The last old process restarts, so that each release gets a failed run to retry. */
   async #passSchedules(): Promise<void> {
     const { processes } = this.#site;
     const retries = (release: Release): Promise<unknown> => {
@@ -177,21 +171,14 @@ export class Application implements Subject {
   }
 
   #launch(name: string, release: Release, options: object): void {
-    const { dir, processes, checkouts } = this.#site;
-    const hasTimers = existsSync(join(checkouts.old, TIMERS));
+    const { dir, processes } = this.#site;
     const answers: unknown[] = [];
     this.#answers.set(name, answers);
     const command = [
       process.execPath,
       join(dir, release, "user.js"),
       name,
-      JSON.stringify({
-        ...options,
-        release,
-        isLight: this.#isLight,
-        hasTimers,
-        hasSchedules: this.#hasSchedules,
-      }),
+      JSON.stringify({ ...options, release, isLight: this.#isLight }),
     ];
     processes.start(name, command, { hasChannel: true }).child.on("message", (message: Message) => {
       if (message.kind === "answer") answers.push(message.value);

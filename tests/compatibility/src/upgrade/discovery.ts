@@ -2,11 +2,10 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { printLine } from "@holdfast/cli";
 import { freeMembers, freePorts } from "@holdfast/testkit";
 import type { Release } from "./program/records.ts";
 import { PROGRAM, Servers, upgradeUnderLoad } from "./server.ts";
-import { IDS, isBefore, type Site } from "./steps.ts";
+import { IDS, type Site } from "./steps.ts";
 
 const NEWCOMER = 4;
 const IPS = [...IDS, NEWCOMER].map((id) => `127.0.0.1${id}`);
@@ -28,10 +27,6 @@ export async function moveToDiscovery(site: Site): Promise<readonly string[]> {
 
 /** The release founds a cluster under the name. Resolves with what is wrong. */
 export async function upgradeReplicas(site: Site): Promise<readonly string[]> {
-  if (isBefore("0.5", site)) {
-    printLine("  skipped: this release has no discovery");
-    return [];
-  }
   const [port = 0] = await freePorts(1);
   class Replicas extends Servers {
     override readonly isBrief = true;

@@ -1,50 +1,38 @@
-/** The working tree restores a backup on one member, and members of the release join that one. */
+/**
+ * The release restores a backup, and the cluster that grows from it is upgraded. The release must
+ * then refuse a backup of that cluster.
+ */
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { printLine } from "@holdfast/cli";
-import { freeMembers, Program } from "@holdfast/testkit";
+import { freeMembers } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
-import type { Release } from "./program/records.ts";
+import { checkRefusal } from "./format-switch.ts";
 import { PROGRAM, Servers, upgradeUnderLoad } from "./server.ts";
-import { isBefore, type Site } from "./steps.ts";
-
-const SERVES = /listens for clients/;
+import type { Site } from "./steps.ts";
 
 /** Resolves with what is wrong. */
 export async function upgradeRestored(site: Site): Promise<readonly string[]> {
   const { checkouts, processes } = site;
   const addresses = await freeMembers(6);
-  const [dir, file] = [join(site.dir, "member-1"), join(site.dir, "backup.snap")];
+  const dir = join(site.dir, "member-1");
+  const [oldFile, newFile] = [join(site.dir, "old.snap"), join(site.dir, "new.snap")];
   const flags = ["--id=1", `--dir=${dir}`, `--peers=1=${addresses[1]}`, "--client=127.0.0.1:0"];
-  const serve = (release: Release) => [join(checkouts[release], PROGRAM), "serve", ...flags];
-  await processes.start("lost", [process.execPath, ...serve("old")]).prints(SERVES);
-  await outputOf(checkouts.old, PROGRAM, "snapshot", "save", file, `--peer=${addresses[1]}`);
+  const serve = [process.execPath, join(checkouts.old, PROGRAM), "serve", ...flags];
+  const peer = `--peer=${addresses[1]}`;
+  await processes.start("lost", serve).prints(/listens for clients/);
+  await outputOf(checkouts.new, PROGRAM, "snapshot", "save", oldFile, peer);
   await processes.stop("lost");
   rmSync(dir, { recursive: true });
-  await outputOf(checkouts.new, PROGRAM, "snapshot", "restore", file, dir);
+  await outputOf(checkouts.old, PROGRAM, "snapshot", "restore", oldFile, dir);
 
-  const old = new Program([process.execPath, ...serve("old")]);
-  await processes.until(
-    "the release ends or serves",
-    () => old.hasExited || SERVES.test(old.stdout),
-  );
-  await old.kill();
-  const expected = isBefore("0.5", site) ? /identity\.dat has format version 4/ : SERVES;
-  if (!expected.test(old.output)) {
-    return [`On a restored directory, the release doesn't print ${expected}: ${old.output}`];
-  }
-  if (isBefore("0.3", site)) {
-    printLine("  skipped: this release can't join a cluster that a later one has restored");
-    return [];
-  }
-  return await upgradeUnderLoad(new RestoredServers(site, addresses, false), site);
+  const faults = await upgradeUnderLoad(new RestoredServers(site, addresses, false), site);
+  await outputOf(checkouts.new, PROGRAM, "snapshot", "save", newFile, peer);
+  const restore = ["snapshot", "restore", newFile];
+  await outputOf(checkouts.new, PROGRAM, ...restore, join(site.dir, "restored"));
+  return [...faults, ...(await checkRefusal(site, ...restore, join(site.dir, "refused")))];
 }
 
 class RestoredServers extends Servers {
   override readonly isBrief = true;
-
-  override start(id: number, release: Release): void {
-    super.start(id, id === 1 ? "new" : release);
-  }
 }

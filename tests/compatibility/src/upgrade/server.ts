@@ -9,14 +9,14 @@ import { freeMembers } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import { checkWrites, only } from "./checks.ts";
 import type { Record, Release, Writes } from "./program/records.ts";
-import { IDS, isBefore, roll, type Site, type Subject } from "./steps.ts";
+import { IDS, roll, type Site, type Subject } from "./steps.ts";
 
 export const PROGRAM = "packages/cli/dist/src/main.js";
 /** Writes through each server between two steps. */
 const WRITES = 100;
 /** Of 1 MB each. With them a store is large enough for packs. */
 const LARGE_VALUES = 70;
-/** Far less than the large values, so most of them leave the memory, from version 0.5 on. */
+/** Far less than the large values, so most of them leave the memory. */
 const SMALL_CACHE = "--cache-mb=4";
 /** All keys have this lease, so they are lost if it is. */
 const LEASE = { ID: 1, TTL: 3600 };
@@ -59,8 +59,6 @@ export class Servers implements Subject {
   /** Such a run is about the members, and has only a light load. */
   readonly isBrief: boolean = false;
   readonly #isLarge: boolean;
-  /** Packs and priorities came with version 0.4. */
-  readonly #isBefore04: boolean;
   #largeValues = 0;
   #comparisons = 0;
   /** The highest that a member was given so far. */
@@ -70,14 +68,13 @@ export class Servers implements Subject {
   /** Three for peers, then three for clients. */
   readonly #addresses: { readonly [nth: number]: string };
   readonly #releases = new Map<number, Release>();
-  /** The members that have saved a backup since their start, and whether 0.3 ran beside them. */
-  readonly #saved = new Map<number, boolean>();
+  /** The members that have saved a backup since their start. */
+  readonly #saved = new Set<number>();
   readonly #records: Record[] = [];
 
   constructor(site: Site, addresses: { readonly [nth: number]: string }, isLarge: boolean) {
     this.goesBack = isLarge;
     this.#isLarge = isLarge;
-    this.#isBefore04 = isBefore("0.4", site);
     this.site = site;
     this.#addresses = addresses;
   }
@@ -86,12 +83,11 @@ export class Servers implements Subject {
     const { dir, processes } = this.site;
     this.#releases.set(id, release);
     this.#saved.delete(id);
-    const hasCache = release === "new" || !isBefore("0.5", this.site);
     const flags = [
       `--dir=${join(dir, `member-${id}`)}`,
       `--client=${this.#addresses[id + 3]}`,
       "--snapshot-entries=500",
-      ...(this.#isLarge && hasCache ? [SMALL_CACHE] : []),
+      ...(this.#isLarge ? [SMALL_CACHE] : []),
     ];
     const command = [...this.commandOf(id, release), ...flags];
     processes.start(`member-${id}`, command, { hasChannel: true });
@@ -117,7 +113,7 @@ export class Servers implements Subject {
     if (this.#isLarge) await this.#snapshotLargeStore();
   }
 
-  /** All that can write packs take a snapshot. None has packs while a member can't read them. */
+  /** Each member takes a snapshot, which must have packs. */
   async #snapshotLargeStore(): Promise<void> {
     const { dir, checkouts, processes } = this.site;
     const running = IDS.filter((id) => processes.names.includes(`member-${id}`));
@@ -125,17 +121,14 @@ export class Servers implements Subject {
       const put = largePair(this.#largeValues);
       if ((await this.post(1, "kv/put", put)).status === 200) this.#largeValues++;
     }
-    const knowsPacks = (id: number): boolean =>
-      !this.#isBefore04 || this.#releases.get(id) === "new";
-    const isMixed = !IDS.every(knowsPacks);
-    for (const id of running.filter(knowsPacks)) {
+    for (const id of running) {
       const [file, peer] = [join(dir, "backup.snap"), `--peer=${this.#addresses[id]}`];
-      if (this.#saved.get(id) !== isMixed)
+      if (!this.#saved.has(id))
         await outputOf(checkouts.new, PROGRAM, "snapshot", "save", file, peer);
-      this.#saved.set(id, isMixed);
+      this.#saved.add(id);
       rmSync(file, { force: true });
       const hasPacks = readdirSync(join(dir, `member-${id}`)).some((one) => one.endsWith(".pack"));
-      if (hasPacks === isMixed) this.faults.push(`Member ${id} ${isMixed ? "has" : "lacks"} packs`);
+      if (!hasPacks) this.faults.push(`Member ${id} lacks packs`);
       if (hasPacks && this.#releases.get(id) === "new") await this.#checkValuesOnDisk(id);
     }
   }
@@ -160,7 +153,7 @@ export class Servers implements Subject {
    */
   async lead(id: number): Promise<void> {
     const { checkouts, processes } = this.site;
-    const isByPriority = !this.#isBefore04 && !this.#isLarge && !this.isBrief;
+    const isByPriority = !this.#isLarge && !this.isBrief;
     const args = isByPriority ? ["priority", `${id}`, `${++this.#priority}`] : ["lead", `${id}`];
     const command = [PROGRAM, "member", ...args, `--peer=${this.#addresses[id]}`];
     // On a busy machine, the leader may not have heard that member lately.

@@ -1,10 +1,7 @@
 /** The order of a rolling upgrade of three members, the same for applications and servers. */
 
-import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import type { ProgramGroup } from "@holdfast/testkit";
-import { RELEASES } from "../checkout.ts";
 import type { Release } from "./program/records.ts";
 
 export const IDS: readonly number[] = [1, 2, 3];
@@ -26,15 +23,6 @@ export interface Subject {
   /** Resolves when all members are well, and all callers have got more work done. */
   progress(): Promise<void>;
   lead(id: number): Promise<void>;
-}
-
-/** Whether the old release is older than `version`, such as `0.4`. */
-export function isBefore(version: string, { checkouts }: Pick<Site, "checkouts">): boolean {
-  // The manifests of 0.2 and 0.3 still say 0.1.0, so a release is recognized by its commit.
-  const [release] = [...RELEASES].find(([, commit]) => commit === basename(checkouts.old)) ?? [];
-  const old: string =
-    release ?? JSON.parse(readFileSync(join(checkouts.old, "package.json"), "utf8")).version;
-  return version.localeCompare(old, "en", { numeric: true }) > 0;
 }
 
 /** Each release leads members of the other, and brings one up to date that was down. */

@@ -12,10 +12,11 @@ import {
   watchForStop,
 } from "@holdfast/cli";
 import { ProgramGroup } from "@holdfast/testkit";
-import { buildRelease, commitOf, FIRST_RELEASE, WORKING_TREE } from "../checkout.ts";
+import { buildRelease, PREVIOUS_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeWithActivation } from "./activation.ts";
 import { upgradeApplication } from "./application.ts";
 import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
+import { checkNoWayBack } from "./format-switch.ts";
 import { upgradeRestored } from "./restored.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
@@ -43,18 +44,18 @@ export const upgrade: Command = {
   call: "npm run upgrade --",
   summary: "Build a release, and upgrade three of its processes to this code, under load",
   flags: [
-    { name: "from", value: "VERSION", help: "The release or commit to begin with" },
+    {
+      name: "from",
+      value: "VERSION",
+      help: `The release or commit to begin with (default: ${PREVIOUS_RELEASE})`,
+    },
     { name: "only", value: "RUN", help: `One of ${[...RUNS.keys()].join(", ")} (default: all)` },
   ],
-  examples: ["npm run upgrade -- --from 0.5"],
+  examples: ["npm run upgrade -- --only workers"],
   async run(settings) {
-    const from = settings.get("from");
-    if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.5");
+    const from = settings.get("from") ?? PREVIOUS_RELEASE;
     const runs = [...RUNS].filter(([name]) => name === (settings.get("only") ?? name));
     if (runs.length === 0) throw new UsageError(`--only is one of ${[...RUNS.keys()].join(", ")}`);
-    if ((await commitOf(from)) === FIRST_RELEASE) {
-      throw new UsageError("Version 0.1 has no rolling upgrade: name 0.2 or later");
-    }
     const checkouts = { old: await buildRelease(from), new: WORKING_TREE };
     for (const [name, run] of runs) {
       printLine(`${name}:`);
@@ -71,7 +72,10 @@ async function runInScratch(run: Run, checkouts: Site["checkouts"]): Promise<voi
   const stop = watchForStop();
   try {
     const stopped = stop.requested.then(() => ["Stopped by a signal"]);
-    const faults = await Promise.race([run({ dir, checkouts, processes }), stopped]);
+    const site = { dir, checkouts, processes };
+    const faults = [...(await Promise.race([run(site), stopped]))];
+    await processes.killAll();
+    if (faults.length === 0) faults.push(...(await checkNoWayBack(site)));
     for (const fault of faults.slice(0, FAULTS_SHOWN)) printError(fault);
     if (faults.length > 0) throw new CliError("The upgrade has failed");
   } catch (error) {

@@ -3,8 +3,9 @@
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import { Application } from "./application.ts";
+import { hasFormat7 } from "./format-switch.ts";
 import type { Release } from "./program/records.ts";
-import { isBefore, type Site } from "./steps.ts";
+import type { Site } from "./steps.ts";
 
 /** How the host ends, and the release of its successor. Each release takes over in both ways. */
 const RELOADS: readonly (readonly [NodeJS.Signals, Release])[] = [
@@ -18,10 +19,6 @@ const RELOADS: readonly (readonly [NodeJS.Signals, Release])[] = [
 
 /** Resolves with what is wrong. */
 export async function upgradeWorkers(site: Site): Promise<readonly string[]> {
-  if (isBefore("0.8", site)) {
-    printLine("  skipped: it needs version 0.8 or later");
-    return [];
-  }
   const { processes } = site;
   const sharedDir = join(site.dir, "shared");
   const application = new Application(site, {}, { everyEntries: 100 }, { sharedDir });
@@ -30,6 +27,8 @@ export async function upgradeWorkers(site: Site): Promise<readonly string[]> {
     return "";
   };
   const faults: string[] = [];
+  await application.progress();
+  application.join("new-client", "new");
   await application.progress();
   for (const [at, [signal, release]] of RELOADS.entries()) {
     const [host, successor] = [await findHost(), `worker-${at + 1}`];
@@ -46,6 +45,12 @@ export async function upgradeWorkers(site: Site): Promise<readonly string[]> {
   }
   // Attempts rotate through the processes. Among three, the same one could always fail.
   await processes.stop(`worker-${RELOADS.length}`, "SIGTERM");
+  await application.progress();
+  if (hasFormat7(sharedDir)) faults.push("Format 7 has begun beside a worker of the old release");
+  await processes.stop("old-client", "SIGTERM");
+  await processes.until("format 7 begins", () => hasFormat7(sharedDir));
+  // A worker of the old release can't run the member any more, but can still use it.
+  application.join("old-client", "old");
   await application.progress();
   return [...faults, ...(await application.finish())];
 }

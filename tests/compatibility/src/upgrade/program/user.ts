@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, LeaseEnded, machine, NotDone, open, Unknown } from "holdfast";
+import { connect, LeaseEnded, machine, NotDone, open, share, Unknown } from "holdfast";
 import type { Contents, Message, Request } from "./records.ts";
 
 const JOB_MS = 250;
@@ -14,7 +14,7 @@ const DATES = "dates";
 
 const [name = "", options = ""] = process.argv.slice(2);
 const { id, dir, members, snapshot, release, version, ...given } = JSON.parse(options);
-const { isLight, hasTimers, hasSchedules, sharedDir } = given;
+const { isLight, sharedDir } = given;
 
 const first = machine({
   state: () => new Map<string, { times: number; value: string }>(),
@@ -22,7 +22,7 @@ const first = machine({
     write(writes, id: string, at) {
       const value = `${at.random()} ${at.random()} ${at.date}`;
       writes.set(id, { times: (writes.get(id)?.times ?? 0) + 1, value });
-      if (hasTimers) at.schedule(id, { afterMs: 500, command: "stamp" });
+      at.schedule(id, { afterMs: 500, command: "stamp" });
       return value;
     },
     stamp(writes, _input, at) {
@@ -51,11 +51,8 @@ const ledger = version === 2 ? second : first;
 
 const member =
   id === undefined ? undefined : await open({ id, dir, members, snapshot, machine: ledger });
-// Releases before 0.8 have no `share` that a static import could name.
 const worker =
-  sharedDir === undefined
-    ? undefined
-    : await (await import("holdfast")).share({ dir: sharedDir, snapshot, machine: ledger });
+  sharedDir === undefined ? undefined : await share({ dir: sharedDir, snapshot, machine: ledger });
 const cluster = member ?? worker ?? (await connect({ members, machine: ledger }));
 let isResting = false;
 
@@ -155,7 +152,7 @@ async function contents(): Promise<Contents> {
   }
 }
 
-if (hasSchedules) schedule();
+schedule();
 // A watch has no more answers once all rest, so nothing waits for its end.
 void repeat(50, watch);
 const loops = Promise.all([
@@ -163,7 +160,7 @@ const loops = Promise.all([
   repeat(10, hold),
   repeat(50, runJob),
   repeat(50, setInMap),
-  hasSchedules && repeat(50, expire),
+  repeat(50, expire),
 ]);
 
 const ANSWERS: { readonly [Name in Request]: () => unknown } = {

@@ -1,6 +1,6 @@
 /**
  * A worker or a script with the traits that its argument names. It appends what it sees to the
- * journal. It is copied beside each release, so it may import only what release 0.8 has.
+ * journal. It is copied beside each release, so it may import only what the previous release has.
  */
 
 import { appendFileSync, existsSync, rmSync } from "node:fs";

@@ -2,15 +2,10 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { RELEASES } from "../../../checkout.ts";
+import { PREVIOUS_RELEASE } from "../../../checkout.ts";
 
 /** `stranger` is a user who may not read the data. */
 export type User = "service" | "root" | "stranger";
-
-/** The earlier releases whose workers may meet those of the working tree during a reload. */
-export const SHARING_RELEASES: readonly string[] = [...RELEASES.keys()].slice(
-  [...RELEASES.keys()].indexOf("0.8"),
-);
 
 export interface Traits {
   /**
@@ -36,12 +31,6 @@ export interface Traits {
   /** How long each run of its frequent job blocks the event loop. */
   readonly blocksMs: number;
 }
-
-/**
- * Release 0.8 reaches its member only over loopback, so it can't work beside containers. Each era
- * therefore has only one of the two.
- */
-export type Era = "containers" | "releases";
 
 export class Dice {
   readonly #seed: number;
@@ -69,25 +58,18 @@ export class Dice {
   }
 }
 
-/** `others` are the processes that run, some of which may be from the last era. */
-export function drawTraits(
-  dice: Dice,
-  kind: Traits["kind"],
-  era: Era,
-  others: readonly Traits[],
-): Traits {
-  const isUnlike = !dice.oneIn(3);
-  const isOld = isUnlike && era === "releases" && !others.some((one) => one.isContainer);
-  const isContainer = isUnlike && era === "containers" && !others.some((one) => one.release);
+/** With `mayBeOld`, most processes run the previous release. */
+export function drawTraits(dice: Dice, kind: Traits["kind"], mayBeOld: boolean): Traits {
+  const isOld = mayBeOld && !dice.oneIn(3);
+  const isContainer = dice.oneIn(2);
   const user = dice.pick<User>(
     kind === "worker" ? ["service", "service", "service", "root"] : ["service", "root"],
   );
   return {
     kind,
-    // With release 0.8, root locks the service out.
-    user: isOld ? "service" : user,
+    user,
     isClient: false,
-    release: isOld ? dice.pick(SHARING_RELEASES) : undefined,
+    release: isOld ? PREVIOUS_RELEASE : undefined,
     isContainer,
     hasOtherPath: dice.oneIn(3),
     hasMachine: kind === "worker" || dice.oneIn(2),
@@ -98,10 +80,9 @@ export function drawTraits(
   };
 }
 
-/** Only the working tree has `connect({ dir })`, and that takes none of a member's options. */
+/** `connect({ dir })` takes none of a member's options. */
 export const OF_CLIENT: Partial<Traits> = {
   isClient: true,
-  release: undefined,
   hasBackup: false,
   hasFixedPort: false,
   snapshotEntries: undefined,

@@ -12,20 +12,23 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import { sleep } from "@holdfast/testkit";
+import { PREVIOUS_RELEASE } from "../../../checkout.ts";
+import { hasFormat7 } from "../../../upgrade/format-switch.ts";
 import type { Scene } from "../../scene.ts";
 import { savedWrites } from "../saved-writes.ts";
 import { type Fleet, nameOf, type Process } from "./fleet.ts";
-import { Dice, drawTraits, type Era, OF_CLIENT, type Traits } from "./traits.ts";
+import { Dice, drawTraits, OF_CLIENT, type Traits } from "./traits.ts";
 
 const WORKERS = 4;
 const CLIENTS = 2;
-const STEPS_PER_ERA = 25;
+const STEPS_PER_CHECK = 25;
 
 export class Turmoil {
   readonly #scene: Scene;
   readonly #fleet: Fleet;
   readonly #dice: Dice;
-  #era: Era = "containers";
+  /** Workers of the previous release come and go during the first half of the steps. */
+  #isUpgrading = true;
 
   constructor(scene: Scene, fleet: Fleet, seed: number) {
     this.#scene = scene;
@@ -36,13 +39,13 @@ export class Turmoil {
   /** Each step kills or reloads at least one worker or client. */
   async run(steps: number): Promise<void> {
     await this.#check("four workers and two clients start", () => this.#found());
-    for (let done = 0; done < steps; done += STEPS_PER_ERA) {
-      const count = Math.min(STEPS_PER_ERA, steps - done);
-      this.#era = done % (2 * STEPS_PER_ERA) === 0 ? "containers" : "releases";
-      await this.#check(`kills and reloads ${done + 1} to ${done + count}, with ${this.#era}`, () =>
+    for (let done = 0; done < steps; done += STEPS_PER_CHECK) {
+      const count = Math.min(STEPS_PER_CHECK, steps - done);
+      this.#isUpgrading = done + count <= steps / 2;
+      await this.#check(`kills and reloads ${done + 1} to ${done + count}`, () =>
         this.#shake(count),
       );
-      if (this.#era === "releases") continue;
+      if (done % (2 * STEPS_PER_CHECK) !== 0) continue;
       await this.#check("a job that blocks for 12 s costs the others nothing", () => this.#dump());
       await this.#check("a user who can't read the data is refused", () => this.#letStrangerTry());
     }
@@ -75,14 +78,15 @@ export class Turmoil {
   }
 
   #start(kind: Traits["kind"], changes: Partial<Traits> = {}): Process {
-    const others = this.#fleet.running.map(({ traits }) => traits);
-    return this.#fleet.start({ ...drawTraits(this.#dice, kind, this.#era, others), ...changes });
+    // Once cluster format 7 has begun, the previous release can't run the member any more.
+    const mayBeOld = this.#isUpgrading && !hasFormat7(join(this.#fleet.volume, "data"));
+    return this.#fleet.start({ ...drawTraits(this.#dice, kind, mayBeOld), ...changes });
   }
 
   /** The first worker makes the directory, and so decides who owns it. A client waits for that. */
   async #found(): Promise<void> {
     this.#start("worker", OF_CLIENT);
-    this.#start("worker", { user: "service" });
+    this.#start("worker", { user: "service", release: PREVIOUS_RELEASE });
     await this.#untilAllWrite();
     await this.#refill();
   }

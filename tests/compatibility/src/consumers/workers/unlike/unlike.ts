@@ -5,12 +5,11 @@ import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import { freePorts, whyNoNamespaces } from "@holdfast/testkit";
-import { buildRelease, WORKING_TREE } from "../../../checkout.ts";
+import { buildRelease, PREVIOUS_RELEASE, WORKING_TREE } from "../../../checkout.ts";
 import { packedProduct } from "../../install.ts";
 import { npm, save } from "../../project.ts";
 import type { Scene } from "../../scene.ts";
 import { Fleet } from "./fleet.ts";
-import { SHARING_RELEASES } from "./traits.ts";
 import { Turmoil } from "./turmoil.ts";
 
 export async function runUnlike(scene: Scene): Promise<void> {
@@ -23,10 +22,9 @@ export async function runUnlike(scene: Scene): Promise<void> {
   chmodSync(scene.dir, 0o755);
   const projects = new Map<string | undefined, string>();
   projects.set(undefined, await installIn(scene, "current", WORKING_TREE));
-  for (const release of SHARING_RELEASES) {
-    projects.set(release, await installIn(scene, release, await buildRelease(release)));
-  }
-  printLine(`  unlike workers of seed ${SEED}, beside releases ${SHARING_RELEASES.join(" and ")}`);
+  const old = await buildRelease(PREVIOUS_RELEASE);
+  projects.set(PREVIOUS_RELEASE, await installIn(scene, PREVIOUS_RELEASE, old));
+  printLine(`  unlike workers of seed ${SEED}, beside release ${PREVIOUS_RELEASE}`);
   const [port = 0] = await freePorts(1);
   await new Turmoil(scene, new Fleet(scene, projects, port), Number(SEED)).run(Number(STEPS));
 }
