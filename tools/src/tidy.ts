@@ -6,6 +6,7 @@ import { citedIds } from "./tidy/citation-rules.ts";
 import { coreState } from "./tidy/core-state-rule.ts";
 import { floorRules } from "./tidy/floor-rules.ts";
 import { links } from "./tidy/link-rules.ts";
+import { oldData } from "./tidy/old-data-rule.ts";
 import { packageRules } from "./tidy/package-rules.ts";
 import { removals } from "./tidy/removal-rule.ts";
 import type { Rule } from "./tidy/rule.ts";
@@ -18,6 +19,7 @@ export const RULES: readonly Rule[] = [
   citedIds,
   links,
   removals,
+  oldData,
   coreState,
 ];
 

@@ -31,6 +31,7 @@ const CLEAN: Readonly<Record<string, string>> = {
   "tools/layers.json": `{
     "mayDependOn": { "@x/raft": [], "x": ["@x/raft", "ws"] },
     "raftLayers": [["entry"], ["log"]],
+    "oldDataImporters": { "packages/kv/src/old-data": "packages/kv/src/open.ts" },
     "replicaFloors": [["ports.ts", "store"], ["driver"]],
     "replicaUpwardImports": { "ports.ts -> store/wal.ts": "A reason." },
     "replicaUpwardLinks": { "wal.onFull -> driver/driver.ts": "A reason." },
@@ -100,6 +101,12 @@ describe("tidy", () => {
     assert.deepEqual(check({}, 13), ["found 12 source files, expected at least 13"]);
     const noCore = { "packages/raft/src/entry.ts": undefined, [CORE]: undefined };
     assert.deepEqual(check(noCore), ["core-layers covers no file"]);
+  });
+
+  test("old-data: only one file imports the readers of old data", () => {
+    const text = `${HEADER}import { a } from "./old-data/format-1.ts";\n`;
+    passes("packages/kv/src/open.ts", text);
+    breaks("old-data", "packages/kv/src/store.ts", text);
   });
 
   test("package-dependencies: package.json declares only what the table allows", () => {

@@ -13,6 +13,8 @@ function statusWith(term: number, leader: number, more: Partial<StatusPage> = {}
   const status: StatusPage = {
     id: 1,
     clusterId: 1,
+    peerAddress: "",
+    members: [],
     state: "running",
     explanation: [],
     role: "follower",

@@ -35,11 +35,10 @@ export interface StorePort {
 }
 
 export interface KeysRequest extends RangeRequest {
-  /** Keys without a positive lease may be left out. Old members return them all the same. */
+  /** Keys without a positive lease may be left out. */
   readonly onlyLeased?: boolean;
   /**
    * The member may end the answer after a few megabytes, with at least one key and with `more`.
-   * Members before version 0.6 go only by `limit`.
    */
   readonly isPage?: boolean;
   /** A member without a majority answers from its local copy. Clients have none. */

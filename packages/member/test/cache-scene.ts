@@ -21,8 +21,6 @@ export class Cached {
   readonly running = new Map<number, Started>();
   /** Calls between members fail. */
   isCutOff = false;
-  /** Members refuse calls for values, as version 0.4 does. */
-  areOld = false;
 
   constructor(stage: MemberScene) {
     this.stage = stage;
@@ -102,8 +100,6 @@ export class Cached {
     const refusal = port.guard.guardOf(undefined)(request);
     if (refusal !== undefined)
       throw new CallError("CALL_REFUSED", refusal, { reason: "forbidden" });
-    if (this.areOld && request.call === "values")
-      throw new CallError("CALL_REFUSED", "unknown", { reason: "unknown-call" });
     return await new PeerPort({ replica, clock, administration: port, member: port }).operate(
       request,
       true,

@@ -55,14 +55,14 @@ test("a malformed quota or priority of a peer counts as missing, and the rest st
   assert.equal(decodeCapabilities(Uint8Array.of(0x81, 11, 9)), undefined);
 });
 
-test("the chain of versions has a name that version 0.9 ignores, unless it doesn't fit", () => {
+test("the chain of versions travels as a name, unless it doesn't fit", () => {
   const at = (version: number, ...names: string[]) => ({ version, commands: new Set(names) });
   const chain = [at(7, "add"), at(5, "add"), at(2, "free"), at(1, "add", "free")];
   const chained = { ...PLAIN, ...at(7, "add", "free"), chain, manualVersions: [7, 5, 2, 1] };
   const bytes = encodeCapabilities(chained);
   assert.deepEqual(decodeCapabilities(bytes), chained);
   const fields = ["\0manual=7,5,2,1", "\0manual=chain:7.1,5,2.0.1,1.0"];
-  assert.deepEqual(decodeRelease(bytes), at(1, "add", "free", ...fields));
+  assert.deepEqual(decodeRelease(bytes), at(7, "add", "free", ...fields));
 
   for (const text of ["", "7,", "7.1", "7.-1", "x"])
     assert.deepEqual(withNames(`\0manual=chain:${text}`), PLAIN, text);

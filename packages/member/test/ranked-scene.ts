@@ -12,8 +12,6 @@ type Started = Awaited<ReturnType<MemberScene["start"]>>;
 export class Ranked {
   readonly stage: MemberScene;
   readonly running: Map<number, Started> = new Map();
-  /** These run version 0.3: they do nothing about priorities, and don't know the calls. */
-  readonly old: Set<number> = new Set();
   /** How long a call takes. */
   callMs = 1;
   /** When each member last answered a call. */
@@ -39,13 +37,11 @@ export class Ranked {
   }
 
   async start(id: number): Promise<void> {
-    const isOld = this.old.has(id);
-    if (isOld) this.stage.peers.delete(id);
-    else this.stage.peers.set(id, { random: () => 1, hash: String, call: this.#call.bind(this) });
+    this.stage.peers.set(id, { random: () => 1, hash: String, call: this.#call.bind(this) });
     const member = await this.stage.start(id);
     const port = new PeerPort({
       ...{ replica: member.replica, clock: this.stage.clock, administration: member.port },
-      member: isOld ? undefined : member.port,
+      member: member.port,
       answers: { status: () => ({ trouble: member.replica.status().trouble }) },
     });
     this.running.set(id, member);
@@ -76,25 +72,19 @@ export class Ranked {
     const id = Number(address);
     this.answeredAt.set(id, this.stage.clock.now());
     if (!this.#ports.has(id)) throw new CallError("NOT_REACHED", "refused", { reason: "unsent" });
-    if (this.old.has(id) && request.call === "priority") {
-      throw new CallError("CALL_REFUSED", "Unknown request", { reason: "unknown-call" });
-    }
     return await this.at(id).peerPort.operate(request, true);
   }
 }
 
-/** An undefined priority stands for a member of version 0.3. */
 export function withPriorities(
-  priorities: readonly (number | undefined)[],
+  priorities: readonly number[],
   scene: (cluster: Ranked, stage: MemberScene) => Promise<void>,
 ): Promise<void> {
   return withMembers(async (stage) => {
     const cluster = new Ranked(stage);
     stage.options = { addresses: { 1: "1", 2: "2", 3: "3" } };
     for (const id of IDS) {
-      const priority = priorities[id - 1];
-      if (priority === undefined) cluster.old.add(id);
-      else stage.priorities.set(id, priority);
+      stage.priorities.set(id, priorities[id - 1] ?? 1);
       await cluster.start(id);
     }
     await stage.clock.sleep(3000);

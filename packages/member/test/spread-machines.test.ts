@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, nextVersion, Refused } from "@holdfast/cluster";
-import { FORMATS } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
+import { withoutLedgerFormat } from "./old-entries.ts";
 
 const v1 = machine({
   state: () => ({ money: 0 }),
@@ -53,9 +53,7 @@ test("application-22 a copy that doesn't name its source as previous refuses to 
 
 test("application-22 such a copy also stops on data of format 5, unless it has run already", (t) =>
   alone(async (stage) => {
-    const { newest } = FORMATS;
-    t.after(() => Object.assign(FORMATS, { newest }));
-    Object.assign(FORMATS, { newest: 5 });
+    const upgradeHoldfast = withoutLedgerFormat(t);
     const { cluster, replica } = await stage.start(1, v2);
     await cluster.do.add(2000);
     await replica.snapshot();
@@ -71,7 +69,7 @@ test("application-22 such a copy also stops on data of format 5, unless it has r
     await again.replica.snapshot();
     // A function of its own writes the log that an earlier release has written for the copy.
     await moneyWith({ ...copy, upgrade: (old: { money: number }) => ({ money: old.money * 100 }) });
-    Object.assign(FORMATS, { newest });
+    upgradeHoldfast();
     assert.equal(await moneyWith(copy), 200_000);
   }));
 
@@ -82,7 +80,7 @@ test("application-10 other class names are no change, also in a cluster that beg
       const refuse = (): void => assert.fail(Object.assign(new Refused("No"), { name }));
       const commands = { ...v1.commands, refuse, receipt: () => new Receipt() };
       const { cluster, events } = await stage.start(1, { ...v1, commands });
-      if (FORMATS.newest > 5) {
+      if (name !== "First") {
         await assert.rejects(cluster.do.refuse(), { name });
         await assert.rejects(cluster.do.receipt(), new RegExp(name));
       }
@@ -90,10 +88,8 @@ test("application-10 other class names are no change, also in a cluster that beg
       assert.deepEqual(events, []);
       await stage.kill(1);
     };
-    const { newest } = FORMATS;
-    t.after(() => Object.assign(FORMATS, { newest }));
-    Object.assign(FORMATS, { newest: 5 });
+    const upgradeHoldfast = withoutLedgerFormat(t);
     await run("First");
-    Object.assign(FORMATS, { newest });
+    upgradeHoldfast();
     for (const name of ["Second", "Third"]) await run(name);
   }));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { DiskError, FORMATS } from "@holdfast/replica";
+import { DiskError } from "@holdfast/replica";
 import { type Budget, budgetFor } from "../src/index.ts";
 import { Cached } from "./cache-scene.ts";
 import { withMembers } from "./member-scene.ts";
@@ -12,7 +12,6 @@ interface Cause {
   /** What a command writes on each member, and after a restart of all members. */
   readonly zones?: string;
   readonly laterZones?: string;
-  readonly format?: number;
   /** The members with `cacheBytes: Infinity`. */
   readonly uncached?: readonly number[];
   /** A member that neither sends nor takes reports of space, like one of version 0.5. */
@@ -25,7 +24,6 @@ const CAUSES: Record<string, Cause> = {
   "one state differs": { zones: "aab", isStuck: false },
   "all states differ": { zones: "abc", isStuck: false },
   "all members refuse their replay": { laterZones: "bbb", isStuck: true },
-  "the cluster format has no packs": { format: 3, isStuck: true },
   "no member has a limit for its cache": { uncached: [1, 2, 3], isStuck: true },
   "another member has no limit for its cache": { uncached: [3], isStuck: true },
   "an older member has no limit for its cache": { uncached: [3], old: 3, isStuck: true },
@@ -62,11 +60,8 @@ async function startAll(all: Cached, zones: string, { uncached, old }: Cause): P
 }
 
 for (const [name, cause] of Object.entries(CAUSES)) {
-  test(`space-10 values stay within the memory if ${name}`, (t) =>
+  test(`space-10 values stay within the memory if ${name}`, () =>
     withMembers(async (stage) => {
-      const { newest } = FORMATS;
-      t.after(() => Object.assign(FORMATS, { newest }));
-      Object.assign(FORMATS, { newest: cause.format ?? newest });
       const all = new Cached(stage);
       stage.packSizes = { thresholdBytes: 1, packBytes: 100_000 };
       await startAll(all, cause.zones ?? "aaa", cause);

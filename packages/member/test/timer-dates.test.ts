@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { FORMATS } from "@holdfast/replica";
+import { Calendar } from "../src/state/calendar.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const EVERY_MS = 1000;
@@ -76,10 +76,8 @@ test("application-18 a leader whose clock lags a little doesn't make a timer see
     assert.equal(fired, set + EVERY_MS);
   }));
 
-test("application-18 the log gets no date while a member can't read it", async (context) => {
-  const { newest } = FORMATS;
-  context.after(() => Object.assign(FORMATS, { newest }));
-  Object.assign(FORMATS, { newest: 2 });
+test("application-18 a log without dates replays as it ran, and then gets them", async (context) => {
+  const { mock } = context.mock.method(Calendar.prototype, "noteTime", () => {});
   await withMembers(async (stage) => {
     const all = await begin(stage);
     await Promise.all(all.map(({ cluster }) => cluster.close()));
@@ -89,7 +87,7 @@ test("application-18 the log gets no date while a member can't read it", async (
     assert.equal(one.parts.calendar.savedVersion, undefined);
     const before = [...one.state];
 
-    Object.assign(FORMATS, { newest });
+    mock.restore();
     for (const id of [1, 2, 3]) await stage.crash(id);
     const [again] = await stage.startAll(metronome);
     await again.cluster.ask.dates();

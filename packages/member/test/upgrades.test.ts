@@ -354,17 +354,3 @@ test("commands of a member keep their order while some wait for a version or a n
     await restart(stage, 3, later);
     await waiting;
   }));
-
-test("locks-9 a member writes no renewal of many before all are known to read it", () =>
-  withMembers(async (stage) => {
-    const [one] = await Promise.all([stage.start(1), stage.start(2)]);
-    const renew = () => one.port.store.execute({ kind: "lease-renew", runs: [] });
-    const lease = await one.cluster.lock("name", { ttlMs: 5000 });
-    await assert.rejects(renew(), { name: "NotDone", reason: "unknown-call" });
-    await stage.clock.sleep(6000);
-    await stage.start(3);
-    await stage.clock.sleep(4000);
-    assert.equal((await renew()).kind, "lease-renew");
-    assert.equal(lease.signal.aborted, false);
-    await lease.release();
-  }));

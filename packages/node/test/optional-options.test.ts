@@ -35,9 +35,6 @@ test("every optional field that a program passes to the package accepts undefine
   for (const entry of ENTRIES) {
     const module = checker.getSymbolAtLocation(program.getSourceFile(entry) ?? assert.fail(entry));
     for (const name of checker.getExportsOfModule(module ?? assert.fail(entry))) {
-      const isAlias = name.flags & ts.SymbolFlags.Alias;
-      const { declarations = [] } = isAlias ? checker.getAliasedSymbol(name) : name;
-      if (declarations.some((node) => node.getSourceFile().fileName.includes("/legacy/"))) continue;
       search.offered(checker.getTypeOfSymbol(name), name.name);
     }
   }

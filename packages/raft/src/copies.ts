@@ -13,7 +13,6 @@ export function shareClasses(
   classes: Readonly<Record<string, { readonly prototype: object }>>,
 ): void {
   for (const [name, shared] of Object.entries(classes)) {
-    // In lowercase, as version 0.3 marks its `Refused`.
     const mark = Symbol.for(`holdfast.${name.toLowerCase()}`);
     Object.defineProperty(shared.prototype, mark, { value: true });
     Object.defineProperty(shared, Symbol.hasInstance, {

@@ -95,7 +95,7 @@ export interface ReplicaStatus {
   readonly snapshotIndex: Index;
   readonly snapshotBytes: number;
   /**
-   * The directory has had packs, so version 0.3 can't open it. This stays true when the store
+   * The directory has had packs. This stays true when the store
    * shrinks and its packs are removed.
    */
   readonly usesPacks: boolean;

@@ -54,7 +54,7 @@ function assertWellTyped(packet: Packet): void {
 }
 
 function assertWellTypedCommand({ kind, ...fields }: ServiceCommand): void {
-  assert.ok(["open", "apply", "settle", "tick", "skip"].includes(kind));
+  assert.ok(["open", "apply", "settle", "tick", "skip", "format"].includes(kind));
   for (const [field, value] of Object.entries(fields)) {
     if (field === "command") assert.ok(value instanceof Uint8Array);
     else assert.ok(isCount(Number(value)), field);
@@ -217,7 +217,7 @@ const REFUSED: readonly (readonly [string, RegExp, readonly number[]])[] = [
     /Invalid members/,
     [0x05, 0, 1, 1, 1, 0, 0, 8, 2, 1, 0, ...NONE.slice(1), 0, 0],
   ],
-  ["service command 5", /Unknown service command/, [0x07, 1, 0x05]],
+  ["service command 6", /Unknown service command/, [0x07, 1, 0x06]],
   ["reason 0", /Unknown reason/, [0x08, 0, 1, 1]],
   ["a byte after the end", /bytes after its end/, [0x07, 1, 0x00, 0]],
 ];

@@ -1,7 +1,6 @@
 /** Where and for how long a token is valid, on members with their clocks. */
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { type Command, Store } from "@holdfast/kv";
 import { Tokens } from "../src/auth/tokens.ts";
@@ -103,14 +102,4 @@ test("a cluster that is restored from a backup shares no tokens with its source"
     assert.deepEqual(source.takes(...tokens), [true, false]);
     assert.deepEqual(restored.takes(...tokens), [false, true]);
   }
-});
-
-test("tokens pass between this version and 0.3", () => {
-  const member = new Member(SETUP, 999_982);
-  const sign = (text: string): string =>
-    `${text}.${createHmac("sha256", HASH).update(text).digest("base64url")}`;
-  const released = sign(`cm9vdA.${member.store.auth.revision}.${member.wallMs}`);
-  assert.deepEqual(member.takes(released), [true]);
-  const token = member.issue();
-  assert.equal(sign(/^cm9vdA\.\d{1,15}\.1000000000000/.exec(token)?.[0] ?? ""), token);
 });

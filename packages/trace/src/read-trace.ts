@@ -2,7 +2,7 @@
  * Reads trace files strictly: every line, kind and field must match docs/reference/trace-format.md.
  */
 
-import { fromVersion1 } from "./legacy/version-1.ts";
+import { fromVersion1 } from "./old-data/version-1.ts";
 import { TraceFormatError } from "./trace-error.ts";
 import {
   type Recording,

@@ -13,7 +13,6 @@ import {
   type VoteResponse,
 } from "@holdfast/raft";
 import type { ForwardResponse, Packet, ReadRequest, ReadResponse } from "@holdfast/replica";
-import { isAccepted } from "./legacy/version-1.ts";
 
 /** `count` consecutive entries of one term, starting at index `first`. */
 export type TraceRun = readonly [first: Index, count: number, term: Term];
@@ -133,7 +132,8 @@ export function narrateTraceMessage(message: TraceMessage): string {
     case "forward-request":
       return `${head} ${message.commands} from ${message.session}.${message.seq} ${message.bytes} bytes`;
     case "forward-response":
-      if (isAccepted(message)) return `${head} command 0.${message.seq} accepted`;
+      // In a trace of version 1, this message also reported success.
+      if (Object(message).ok === true) return `${head} command 0.${message.seq} accepted`;
       return `${head} command ${message.session}.${message.seq} refused: ${message.reason}`;
     case "read-request":
       return `${message.kind} ${message.from}->${message.to} request ${message.id}`;

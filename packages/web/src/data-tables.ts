@@ -17,29 +17,25 @@ import { counted, formatCount, formatDuration, members, sentence } from "./words
 export type TableName = "locks" | "jobs" | "maps" | "leases" | "watchers" | "machine";
 
 export const NOTHING: Table = { heads: [], rows: [], count: "", note: "" };
-export const TOO_OLD: Table = {
-  ...NOTHING,
-  note: "The members run a version that doesn't show this.",
-};
 const NO_MACHINE = "The members have no state machine besides the store.";
 const VERBS = { lock: "holds", semaphore: "holds", leader: "leads" } as const;
 
 export function tableOf(name: Exclude<TableName, "jobs">, data: StorePage): Table {
   switch (name) {
     case "locks":
-      return data.locks ? lockTable(data.locks) : TOO_OLD;
+      return lockTable(data.locks);
     case "maps":
-      return data.maps ? mapTable(data.maps) : TOO_OLD;
+      return mapTable(data.maps);
     case "leases":
       return leaseTable(data);
     case "watchers":
       return watcherTable(data);
     case "machine":
-      return data.machines?.length ? machineTable(data.machines) : TOO_OLD;
+      return machineTable(data.machines);
   }
 }
 
-export function hasMachine({ machines = [] }: Pick<StorePage, "machines">): boolean {
+export function hasMachine({ machines }: Pick<StorePage, "machines">): boolean {
   return machines.some(({ version }) => version > 0);
 }
 
@@ -164,7 +160,7 @@ function versionsOf(machines: readonly MachinePage[]): string {
   return [running > 0 ? `Version ${running} runs.` : "No version runs yet.", ...code].join(" ");
 }
 
-function leaseTable({ leases, leaseCount: all, jobLeaseCount = 0 }: StorePage): Table {
+function leaseTable({ leases, leaseCount: all, jobLeaseCount }: StorePage): Table {
   const leaseCount = all - jobLeaseCount;
   const inOrder = leases.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {

@@ -140,7 +140,7 @@ function hasFoundAll({ test }: Cluster): boolean {
 
 /**
  * How many more voters may fail. The leader counts them, but the page may see a fault a moment
- * earlier, and leaders of version 0.4 give no number. One that catches up doesn't count yet.
+ * earlier. One that catches up doesn't count yet.
  */
 function spareOf({ servers, voters, majority, leader }: Cluster): number {
   const out = servers.filter((one) => voters.includes(one.id) && (one.fault || isCatchingUp(one)));

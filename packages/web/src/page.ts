@@ -164,7 +164,7 @@ followWork(
   (store) => {
     // A lost lease is in the past, and the headline says how the cluster is now.
     state.problems = store?.problems?.filter((one) => one.state !== "lost") ?? [];
-    state.totals = store?.schedules?.totals;
+    state.totals = store?.schedules.totals;
     if (store?.schedules) setVariable(document.body, "--jobs", String(store.schedules.count));
     showLosses(store?.problems ?? []);
     if (store !== undefined) begin(firstTab(store));

@@ -108,7 +108,7 @@ function roleWord({ fault, view }: KnownServer, cluster: Cluster): string {
   if (cluster.leader?.id === view.id) return "leads";
   // It leads, but hears too few others.
   if (view.status?.role === "leader") return "no majority";
-  const own = view.status?.members?.find(({ id }) => id === view.id);
+  const own = view.status?.members.find(({ id }) => id === view.id);
   if (own?.part === "learner") return "learner";
   return view.status?.role === "follower" ? "follows" : "asks for votes";
 }
@@ -119,7 +119,6 @@ function noteOf({ fault, view: { status } }: KnownServer, cluster: Cluster): str
   if (status.snapshotFailure !== undefined) return "can't save snapshots";
   if (status.trouble !== undefined) return clause(status.trouble);
   const up = `up ${formatDuration(status.upMs)}`;
-  // Members of earlier releases have none, and count as 1.
   const isRanked = cluster.servers.some(({ view }) => (view.status?.priority ?? 1) !== 1);
   return isRanked ? `priority ${status.priority ?? 1}, ${up}` : `term ${status.term}, ${up}`;
 }

@@ -35,7 +35,6 @@ test("a name shows who holds it and who waits, unless keys may be missing", () =
   );
   assert.equal(shown(false).rows[0]?.[2], "queued");
   assert.match(shown(false).note, /may be missing/);
-  assert.match(tableOf("locks", viewOf([])).note, /version that doesn't show this/);
 });
 
 test("during an upgrade each member has its version, and a failure counts once", () => {

@@ -168,6 +168,8 @@ export class FakeCluster {
     return {
       id,
       clusterId: 1,
+      peerAddress: "",
+      members: [],
       state: "running",
       explanation: [],
       ...(leader === 0 && { trouble: `Node ${id} knows no leader.` }),

@@ -123,7 +123,7 @@ export class FakePageServer {
 
   #job(call: string, request: { readonly name: string }, response: ServerResponse): void {
     this.jobRequests.push({ call, ...request });
-    const runs = this.store.runs?.get(request.name) ?? [];
+    const runs = this.store.runs.get(request.name) ?? [];
     if (this.store.runs !== undefined) response.end(JSON.stringify({ runs, ...request }));
     else response.writeHead(404).end(JSON.stringify({ message: `no such path: /jobs/${call}` }));
   }

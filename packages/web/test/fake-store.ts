@@ -32,10 +32,10 @@ const START_BYTES = 100;
 export class FakeStore {
   leases: readonly LeasePage[] = [];
   watchers: readonly WatcherPage[] = [];
-  application: Pick<StorePage, "locks" | "schedules" | "maps" | "machines" | "problems"> = {};
+  application: Partial<StorePage> = {};
   machine: MachineState | undefined;
-  /** By schedule. Undefined for a member of version 0.8, which has no such route. */
-  runs: Map<string, readonly PastRun[]> | undefined = new Map();
+  /** By schedule. */
+  runs: Map<string, readonly PastRun[]> = new Map();
   compactedRevision = 0;
   /** Oldest first. */
   readonly #changes: Change[] = [];
@@ -64,9 +64,14 @@ export class FakeStore {
       compactedRevision,
       historyBytes: 0,
       leaseCount: leases.length,
+      jobLeaseCount: 0,
       leases,
       watcherCount: watchers.length,
       watchers,
+      locks: { first: [], count: 0, isWhole: true },
+      maps: { first: [], count: 0, isWhole: true },
+      schedules: { first: [], count: 0, at: 0 },
+      machines: [],
       ...this.application,
     };
   }

@@ -27,7 +27,6 @@ const STORM: Profile = {
   nodes: 3,
   load: { thinkMs: 100, clients: 2, reads: 0 },
 };
-const AS_IMAGE = { "snapshots: send a checkpoint as one image": 500 };
 
 /**
  * Plans for the marks that few seeds reach. They run only while a mark is missing. The later ones
@@ -42,7 +41,7 @@ const RARE_PLANS: readonly Plan[] = [
   { shrinking: 52, storm: 42 },
 ].flatMap(({ shrinking, storm }) => [
   engine.plan(shrinking, SHRINKING),
-  { ...engine.plan(storm, STORM), maybe: AS_IMAGE },
+  { ...engine.plan(storm, STORM), maybe: {} },
 ]);
 
 /** Returns the marks that the run has reached. */

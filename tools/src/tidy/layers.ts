@@ -14,6 +14,8 @@ export interface Layers {
   readonly mayDependOn: Readonly<Record<string, readonly string[]>>;
   /** Modules of `packages/raft/src`. Each may import only from the layers before its own. */
   readonly raftLayers: readonly (readonly string[])[];
+  /** By folder named `old-data`: the one file that may import from it. */
+  readonly oldDataImporters?: Readonly<Record<string, string>>;
   readonly replicaFloors: Floors;
   /** Named as "importer -> imported". */
   readonly replicaUpwardImports: Reasons;

@@ -22,7 +22,7 @@ const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]])[] = [
   [/virtual.dist.src.(disk|network).damage\.js$/, []],
   [/virtual.dist.src.network.stream\.js$/, []],
-  [/replica.dist.src.legacy.(convert|format-1)\.js$/, []],
+  [/replica.dist.src.old-data.(convert|format-1)\.js$/, []],
   [/upkeep.entry-loader\.js$/, []],
   [/store.wal.read-entries\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],

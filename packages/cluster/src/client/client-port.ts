@@ -143,7 +143,7 @@ class ClientStore implements StorePort {
     command: Parameters<StorePort["execute"]>[0],
     options: CallOptions = {},
   ): Promise<CommandResponse> {
-    // The extras travel beside the command, where a member of an earlier release ignores them.
+    // The extras travel beside the command, as release 0.10 expects them.
     const args =
       command.kind === "txn" && hasExtras(command)
         ? [

@@ -81,7 +81,7 @@ export class LeaseKeeper {
     for (const lease of leases) void lease.renewing(this.#isAlive(lease, verdict));
   }
 
-  /** If the batch fails, as it does beside members of the first release, renews the lease alone. */
+  /** If the batch fails, as it may at a member of 0.10 in a new cluster, renews the lease alone. */
   async #isAlive(lease: HeldLease, batch: Promise<Verdict | undefined>): Promise<Renewed> {
     const { store } = this.#platform;
     const { id } = lease;

@@ -109,7 +109,7 @@ export function hasExtras(command: Command): boolean {
   );
 }
 
-/** The command as an earlier release can read it. */
+/** The command without the fields that a client sends beside it. */
 export function withoutExtras(command: Command): Command {
   if (command.kind !== "txn") return command;
   const { kind, compare, success, failure } = command;

@@ -78,7 +78,7 @@ export class KeySpace {
   compactedTo: number = NONE;
   /** Space is freed up to here. Below `compactedTo` while watches of this node need the rest. */
   keptFrom: number = NONE;
-  /** The deletions up to this revision are not in the history: see `legacy/history.ts`. */
+  /** The deletions up to this revision are not in the history: see `old-data/history.ts`. */
   deletionsAfter = 0;
   /** One for each restore from a backup, oldest first. */
   gaps: readonly Gap[] = [];

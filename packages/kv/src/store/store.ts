@@ -9,7 +9,7 @@ import type { Caller } from "../auth/auth-request.ts";
 import { type LateValues, type Steps, withoutWaits } from "../cache/late-values.ts";
 import type { ValueCache } from "../cache/value-cache.ts";
 import { compareBytes } from "../key-range.ts";
-import { dropHistory, isConverted } from "../legacy/history.ts";
+import { dropHistory, isConverted } from "../old-data/history.ts";
 import type { PackReading, Pieces } from "../packs/pack-files.ts";
 import { type CheckpointOptions, writeCheckpoint } from "../packs/write-checkpoint.ts";
 import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";

@@ -1,8 +1,7 @@
 /**
  * What a member tells the others about itself when it connects: its machine, its quota and its
- * priority. Version 0.2 reads nothing but a version and names of commands there. So all other
- * fields travel as more names, which it takes for commands that it doesn't have. Layout:
- * docs/reference/wire-format.md.
+ * priority. Release 0.10 reads nothing but a version and names there, so until 0.12 all other
+ * fields travel as more names. Layout: docs/reference/wire-format.md.
  */
 
 import { decodeRelease, encodeRelease } from "@holdfast/cluster";
@@ -14,7 +13,7 @@ import { type ChainedRelease, decodeChain, encodeChain } from "./version-chain.t
 export interface Capabilities extends ChainedRelease {
   /** Infinity if the member has no quota. */
   readonly quotaBytes: number;
-  /** Set if only this much of the quota may be in memory. Version 0.4 has all in memory. */
+  /** Set if only this much of the quota may be in memory. */
   readonly memoryQuotaBytes?: number | undefined;
   readonly priority: number;
   /** How often the priority has been set since the member's start. */
@@ -22,11 +21,9 @@ export interface Capabilities extends ChainedRelease {
 }
 
 const QUOTA = "\0quota=";
-/** Version 0.4 reads only the first name that begins like a quota, and ignores the others. */
 const MEMORY_QUOTA = `${QUOTA}memory:`;
 const PRIORITY = "\0priority=";
 const MANUAL = "\0manual=";
-/** Version 0.9 ignores a name that begins like `MANUAL`, but would take another for a command. */
 const CHAIN = `${MANUAL}chain:`;
 
 /** The bytes of a peer stay the same until it connects again, and are read for each command. */
@@ -49,10 +46,8 @@ export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
   if (priority !== PRIORITY_DEFAULT || priorityChanges > 0)
     names.push(`${PRIORITY}${priority},${priorityChanges}`);
   if (manualVersions !== undefined) names.push(`${MANUAL}${manualVersions.join()}`);
-  // Version 0.5 switches as soon as all members announce a version. So it is shown only the oldest.
-  const shown = manualVersions?.at(-1) ?? version;
   const encode = (...more: string[]): Uint8Array =>
-    encodeRelease({ version: shown, commands: new Set([...names, ...more]) });
+    encodeRelease({ version, commands: new Set([...names, ...more]) });
   if (chain === undefined || version === 0) return encode();
   const bytes = encode(`${CHAIN}${encodeChain(chain, [...commands])}`);
   // A machine whose names only just fit must still start.

@@ -36,7 +36,7 @@ export interface MemberSettings {
   readonly acceptState?: number | undefined;
 }
 
-/** Also that of members of earlier releases. */
+/** Also that of a member that announces none. */
 export const PRIORITY_DEFAULT = 1;
 const PRIORITY_MAX = 100;
 /** Completes "must be". */

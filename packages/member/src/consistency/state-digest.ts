@@ -115,7 +115,7 @@ export class SliceReader {
 
   /**
    * Objects that share objects can have more places than a round could ever visit. So a very long
-   * round goes on after an object that it has already read. Version 0.4 ends the round instead.
+   * round goes on after an object that it has already read.
    */
   #skipRepeat(next: Cursor, before: readonly Frame[], after: readonly Frame[]): Cursor {
     if (++this.#count < SLICES_WITH_REPEATS) return next;

@@ -227,7 +227,6 @@ export class Discovery implements Neighborhood {
     if (numberOf(id) < DRAWN_MIN) return undefined;
     if (id === this.#parts.node.identity.nodeId) return this.#createdAt;
     const who = this.survey.answers.find((one) => one.id === id);
-    // Version 0.5 gives no date.
     return who && (Number(who.createdAt) || 0);
   }
 

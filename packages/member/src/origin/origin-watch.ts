@@ -101,7 +101,7 @@ async function findLife(
   return lifeIn([...views, ...(await viewsAt(further, member))], asker);
 }
 
-/** The views of other clusters. Releases since 0.3 answer both calls, even with auth enabled. */
+/** The views of other clusters. Members answer both calls, even with auth enabled. */
 async function viewsAt(addresses: readonly string[], member: RestoredMember): Promise<View[]> {
   const [{ replica }, { call }] = [member, member.host];
   const views = addresses.map((address) =>

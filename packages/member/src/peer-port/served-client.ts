@@ -347,9 +347,9 @@ function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined 
   return word === "operate" ? (args[0] as OperatorRequest) : undefined;
 }
 
-/** Clients up to 0.5 drop a repeated answer, so the member fetches ahead while they are busy. */
-function isOnDemand({ word, args }: OpenCall): boolean {
-  return word === "events" || (word === "watch" && args[2] === true);
+/** Whether the next answer is computed only once the client wants it, so that it is fresh. */
+function isOnDemand({ word }: OpenCall): boolean {
+  return word === "events" || word === "watch";
 }
 
 function isStream(answer: unknown): answer is AsyncIterable<unknown> {

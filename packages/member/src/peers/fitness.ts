@@ -12,7 +12,7 @@ export interface FitnessReport {
   readonly flaw: string | undefined;
   /** Time since its start, its last pause, or the last flaw of its disk or its state. */
   readonly fitForMs: number;
-  /** See `LoopDelay`. Versions up to 0.6 don't say. */
+  /** See `LoopDelay`. */
   readonly delayMs?: number;
   readonly applied: Index;
   /** The other members that it is connected to. */

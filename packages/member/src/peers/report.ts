@@ -4,13 +4,13 @@ import type { NodeId } from "@holdfast/raft";
 
 /**
  * The worst that a member's conditions say about its leading: see `health.ts`. A member that
- * `pauses` is fit between its pauses. Version 0.7 takes that word for `unfit`.
+ * `pauses` is fit between its pauses.
  */
 export type Leadership = "fit" | "pauses" | "unfit" | "resigns";
 
 export interface OwnReport {
   readonly leadership: Leadership;
-  /** The members that this voter has no connection to. Versions up to 0.7 don't say. */
+  /** The members that this voter has no connection to. */
   readonly unreached?: readonly NodeId[];
   readonly lacksMemory: boolean;
   readonly lacksDisk: boolean;

@@ -26,7 +26,7 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly logCommandsMax?: number | undefined;
   /** The member asks for no snapshots to keep its log short. */
   readonly hasFixedSnapshots?: boolean | undefined;
-  /** The other members may be servers of 17fdeedd: see `MemberMachine.isStoreOnly`. */
+  /** The log may have begun with servers of 0.2: see `MemberMachine.isStoreOnly`. */
   readonly isServer?: boolean | undefined;
   /** The part of `quotaBytes` that may be keys, and values that stay in memory. Default: all. */
   readonly memoryQuotaBytes?: number | undefined;

@@ -38,7 +38,7 @@ export interface Who {
   readonly restored?: Restored;
   /** When its directory first started, in ms since 1970. Only with a drawn number (votes-12). */
   readonly createdAt?: number | undefined;
-  /** Only of an empty directory: the newest format and the release, as in a hello. Since 0.6. */
+  /** Only of an empty directory: the newest format and the release, as in a hello. */
   readonly format?: number;
   readonly release?: Uint8Array | undefined;
 }

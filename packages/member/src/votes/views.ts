@@ -63,7 +63,7 @@ export function isComplete(outlook: Outlook): boolean {
   return heardIn(outlook).every((one) => recentAnswer(one, outlook) !== undefined);
 }
 
-/** Whether a member that isn't gone runs an earlier release, or has a list (votes-9). */
+/** Whether a member that isn't gone has a list instead of discovery (votes-9). */
 export function isMixed(outlook: Outlook): boolean {
   const listing = outlook.followers.filter(({ following }) => following.answer?.hasList);
   return listing.some((one) => ["heard", "silent"].includes(presenceOf(one, outlook)));

@@ -171,7 +171,7 @@ export class Announcer {
     if (this.#listeners.size === 0 && this.#ownWorker === undefined) return;
     const { pid } = process;
     const member = this.#member?.notice();
-    const order = inOrderOfSuccession(candidates, member?.version ?? 0, member?.hasBackup);
+    const order = inOrderOfSuccession(candidates, member?.version ?? 0);
     const latest = candidates.length > 0 ? this.#latestMetrics() : "";
     for (const [socket, listener] of this.#listeners) {
       // Notices must not pile up for a frozen worker.
@@ -214,10 +214,7 @@ export class Announcer {
 export function inOrderOfSuccession(
   candidates: readonly Candidate[],
   runningVersion: number,
-  hostHasBackup = false,
 ): readonly Candidate[] {
-  // A worker of release 0.8 doesn't say. In a rollback, it has the options of the host.
-  const hasBackup = (one: Candidate): boolean => one.hasBackup ?? hostHasBackup;
   const isUnfit = (one: Candidate): boolean => one.hasFailed || one.version < runningVersion;
   return candidates.toSorted(
     (one, other) =>
@@ -225,7 +222,7 @@ export function inOrderOfSuccession(
       Number(one.isClosing) - Number(other.isClosing) ||
       Number(one.version === 0) - Number(other.version === 0) ||
       Number(one.isRoot === true) - Number(other.isRoot === true) ||
-      Number(hasBackup(other)) - Number(hasBackup(one)) ||
+      Number(other.hasBackup === true) - Number(one.hasBackup === true) ||
       other.since - one.since,
   );
 }

@@ -11,8 +11,7 @@
  *
  * - The file system has no sockets. The socket then gets a name of the operating system.
  * - The mode of a socket can't be set, as in a folder that a Mac shares with containers. The socket
- *   then stays in the directory under another name, where other containers can reach it. Release
- *   0.8 knows only the first case, so the host also listens at a name of the operating system.
+ *   then stays in the directory under another name, where other containers can reach it.
  */
 
 import { randomBytes } from "node:crypto";
@@ -75,7 +74,7 @@ export async function listenAsHost(
       secret = undefined;
       renameSync(join(dir, door), join(dir, name));
     } else {
-      for (const path of await systemPathsOf(name)) await listen(path);
+      if (!hasSockets) for (const path of await systemPathsOf(name)) await listen(path);
       createForOwner(join(dir, name));
       writeFileSync(join(dir, name), secret, { mode: FILE_MODE });
     }

@@ -34,9 +34,9 @@ export interface Candidate {
   readonly isClosing: boolean;
   /** It has failed to run the member before. */
   readonly hasFailed: boolean;
-  /** It runs as root, but the data belongs to another user. Release 0.8 doesn't say. */
+  /** It runs as root, but the data belongs to another user. */
   readonly isRoot?: boolean;
-  /** It has the option `backup`. Release 0.8 doesn't say. */
+  /** It has the option `backup`. */
   readonly hasBackup?: boolean;
 }
 
@@ -53,7 +53,7 @@ export interface Notice {
   readonly offer?: RunOffer;
   /** Comes with an offer: the host's `PROGRAM`. */
   readonly program?: string;
-  /** From here on, the connection is like one to the member's port. Release 0.8 never says this. */
+  /** From here on, the connection is like one to the member's port. */
   readonly isPassedOn?: true;
 }
 
@@ -62,7 +62,7 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   readonly address: string;
   /** The address in the member's options. Its certificate is for that name. */
   readonly namedAddress: string;
-  /** The host's `networkId`. Releases up to 0.9 don't say. */
+  /** The host's `networkId`. */
   readonly network?: string | undefined;
   /** The list of members in its options; absent with discovery. */
   readonly list?: Readonly<Record<number, string>> | undefined;
@@ -71,7 +71,7 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   readonly hasAuth: boolean;
   /** The version of the machine that the cluster runs; 0 if there is none. */
   readonly version: number;
-  /** The member makes backups. Release 0.8 doesn't say. */
+  /** The member makes backups. */
   readonly hasBackup?: boolean;
   /** For how long the host's event loop stood still, if that has just ended. Otherwise 0. */
   readonly blockedMs?: number;

@@ -16,7 +16,7 @@ export async function inspectStore(
   { local: store, turns }: MemberStore,
   watchers: ReadonlyMap<OpenWatch, string>,
   logTimeMs: () => number,
-): Promise<StorePage> {
+): Promise<Omit<StorePage, "locks" | "schedules" | "machines">> {
   const leases: LeasePage[] = [];
   const { leaseCount } = store;
   const ids = store.leaseIds().filter((id) => id < MARK_LEASE_MIN);

@@ -19,7 +19,7 @@ export interface SchedulesPage {
   readonly count: number;
   /** The member's time, in ms since 1970. */
   readonly at: number;
-  /** The sums over all schedules, not only those in `first`. Releases up to 0.9 send none. */
+  /** The sums over all schedules, not only those in `first`. */
   readonly totals?: ScheduleTotals;
 }
 

@@ -5,11 +5,11 @@ import type { Condition, MemberInfo, Versions } from "@holdfast/member";
 export interface StatusPage {
   readonly id: number;
   readonly clusterId: number;
-  /** Where it listens for peers. Absent in older releases, like `members` and `machine`. */
-  readonly peerAddress?: string;
-  readonly members?: readonly MemberInfo[];
+  /** Where it listens for peers. */
+  readonly peerAddress: string;
+  readonly members: readonly MemberInfo[];
   readonly machine?: MachineStatus;
-  /** Absent without a machine, and in older releases. */
+  /** Absent without a machine. */
   readonly versions?: Versions;
   readonly state: "running" | "failed" | "closed";
   /** Why this node isn't ready to serve requests. Absent if it is. */
@@ -18,10 +18,10 @@ export interface StatusPage {
   readonly snapshotFailure?: string;
   /** What is wrong with the node and why, in sentences. Empty if all is well. */
   readonly explanation: readonly string[];
-  /** The same with codes and remedies. Absent if all is well, and in older releases. */
+  /** The same with codes and remedies. Absent if all is well. */
   readonly conditions?: readonly Condition[];
   readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
-  /** Absent in older releases, which count as 1. */
+  /** Absent on a member of `openNode`. */
   readonly priority?: number;
   /** Why it leads although another member has a higher priority, as a sentence. */
   readonly handOver?: string;
@@ -30,7 +30,7 @@ export interface StatusPage {
   readonly term: number;
   /** Id of the leader, or 0 if this node doesn't know one. */
   readonly leader: number;
-  /** How many more voters may fail. Absent without a leader, and in older releases. */
+  /** How many more voters may fail. Absent without a leader. */
   readonly spareVoters?: number;
   /** Time since this process opened the node. */
   readonly upMs: number;
@@ -39,7 +39,7 @@ export interface StatusPage {
   readonly log: LogPage;
   /** The newest snapshot, or null. */
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
-  /** The directory has had packs, so version 0.3 can't open it. Absent in older releases. */
+  /** The directory has had packs. */
   readonly usesPacks?: boolean;
   /** A snapshot that is being written, or received from the leader. */
   readonly snapshotProgress?: SnapshotProgress;

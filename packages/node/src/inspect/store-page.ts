@@ -12,22 +12,22 @@ export interface StorePage {
   /** Keys and values written since the last compaction, the current ones included. */
   readonly historyBytes: number;
   readonly leaseCount: number;
-  /** Those of them that keep the marks of jobs and the records of schedules. From 0.4 on. */
-  readonly jobLeaseCount?: number;
+  /** Those of them that keep the marks of jobs and the records of schedules. */
+  readonly jobLeaseCount: number;
   /** At most 100 of the others, those that end first. */
   readonly leases: readonly LeasePage[];
   /** Watches through this server. */
   readonly watcherCount: number;
   /** At most 100. */
   readonly watchers: readonly WatcherPage[];
-  /** Locks, leaders and semaphores. Absent in older releases, like the fields after it. */
-  readonly locks?: ListPage<LockPage>;
-  readonly maps?: ListPage<MapSize>;
-  readonly schedules?: SchedulesPage;
-  /** What is wrong with those schedules and with locks. From 0.8 on. */
+  /** Locks, leaders and semaphores. */
+  readonly locks: ListPage<LockPage>;
+  readonly maps: ListPage<MapSize>;
+  readonly schedules: SchedulesPage;
+  /** What is wrong with those schedules and with locks. */
   readonly problems?: readonly WorkProblem[];
   /** That of this member. A page server has one for each member that answers. */
-  readonly machines?: readonly MachinePage[];
+  readonly machines: readonly MachinePage[];
 }
 
 export interface ListPage<T> {

@@ -1,6 +1,6 @@
 /** What a member knows of all members, as it sends it to others and keeps it in `members.dat`. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
@@ -8,6 +8,7 @@ import { isNumber } from "@holdfast/replica";
 import { createForOwner } from "../disk/data-owner.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
+import { oldRosterIn } from "./old-data/members-json.ts";
 
 /** How a member that serves etcd's API presents itself. */
 export interface Profile {
@@ -33,14 +34,12 @@ export interface RosterData {
 
 /** It holds JSON, but nodemon restarts a program whenever a `.json` file below it is written. */
 const FILE_NAME = "members.dat";
-/** Until version 0.3. If both exist, that version has run here last. */
-const OLD_NAME = "members.json";
 
 /** Undefined if the file is missing or damaged: the other members have the same. */
 export function readRoster(dir: string): RosterData | undefined {
-  const name = existsSync(join(dir, OLD_NAME)) ? OLD_NAME : FILE_NAME;
+  const file = oldRosterIn(dir) ?? join(dir, FILE_NAME);
   try {
-    return rosterIn(JSON.parse(readFileSync(join(dir, name), "utf8")));
+    return rosterIn(JSON.parse(readFileSync(file, "utf8")));
   } catch {
     return undefined;
   }
@@ -51,7 +50,8 @@ export async function writeRoster(dir: string, text: string): Promise<void> {
   createForOwner(`${file}.tmp`);
   await writeFile(`${file}.tmp`, text, { flush: true, mode: FILE_MODE });
   await retryWhileHeld(() => rename(`${file}.tmp`, file));
-  await rm(join(dir, OLD_NAME), { force: true });
+  const old = oldRosterIn(dir);
+  if (old !== undefined) await rm(old, { force: true });
 }
 
 /** Undefined if the value is something else. */

@@ -140,7 +140,7 @@ export class Roster {
       const at = this.#replica.announcedBy(id) || address;
       this.#learn(rosterIn(await this.#network.call(at, request)), tag);
     } catch (error) {
-      // An older release refuses. It calls by itself once it is updated.
+      // A member that refuses has no roster, and calls by itself once it has one.
       const isRefused = error instanceof CallError && error.code === "CALL_REFUSED";
       if (!isRefused) this.#asked.delete(tag);
     }

@@ -2,7 +2,7 @@
  * Reaches the member of a directory, also if a worker has no network in common with its host. The
  * socket in the directory works between containers, but passes only about 200 kB in a turn of the
  * event loop, where TCP passes megabytes. So a worker on the host's network first tries the port.
- * Other members are dialed at their ports, and so is a host of release 0.8.
+ * Other members are dialed at their ports.
  */
 
 import type { Dialer } from "@holdfast/cluster";

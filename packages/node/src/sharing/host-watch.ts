@@ -53,7 +53,7 @@ export class HostWatch {
     this.#ended = this.#run();
   }
 
-  /** The holder is frozen, or doesn't announce a member, like a release before 0.8. */
+  /** The holder is frozen, or doesn't announce a member. */
   get isSilent(): boolean {
     return this.holder !== undefined && this.#isOverdue;
   }

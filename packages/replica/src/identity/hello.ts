@@ -33,7 +33,7 @@ export interface Place {
   readonly address: string;
   /** How long the node has been calling there for a new directory; undefined if one took part. */
   readonly vacantMs: number | undefined;
-  /** Its address in the options of the node, if that is another one. Not from 0.4 or earlier. */
+  /** Its address in the options of the node, if that is another one. */
   readonly listed?: string | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface Hello {
   readonly founding: Founding | undefined;
   /** The founders in the options of the sender. Empty once it has a cluster. */
   readonly members: readonly NodeId[];
-  /** Where the cluster of the sender has the receiver. Not in answers, and not from 17fdeedd. */
+  /** Where the cluster of the sender has the receiver. Not in answers. */
   readonly place?: Place | undefined;
   /** What the sender remembers of the receiver. */
   readonly memory: Memory | undefined;
@@ -64,7 +64,7 @@ export interface Hello {
 export interface Answer {
   readonly verdict: Verdict;
   readonly hello: Hello;
-  /** With a welcome, or one of `WAITS`. Not from 0.4 or earlier. */
+  /** With a welcome, or one of `WAITS`. */
   readonly listing?: Listing | undefined;
   /** With a listing: the IP addresses that other members call from. Empty except in a welcome. */
   readonly ips?: ReadonlyMap<NodeId, string>;
@@ -134,7 +134,7 @@ function putHello(writer: ByteWriter, hello: Hello): void {
   if (hello.release !== undefined) writer.span(hello.release);
 }
 
-/** A place is sent instead of the members, which 17fdeedd ignores if the sender has a cluster. */
+/** A sender with a cluster sends a place instead of the members, as release 0.10 expects. */
 function countsOf({ address, vacantMs }: Place): readonly number[] {
   return [vacantMs === undefined ? 0 : vacantMs + 1, ...codesOf(address)];
 }

@@ -21,7 +21,7 @@ export interface Listing {
   readonly isCurrent: boolean;
 }
 
-/** The answer of a member. Version 0.4 gives no listing. */
+/** The answer of a member. */
 export interface Reply {
   readonly verdict: (typeof WAITS)[number];
   readonly listing: Listing | undefined;

@@ -13,7 +13,7 @@ export function markedId(id: number, mark: number | undefined): number {
   return mark === undefined ? id : id - (id % MARK_LIMIT) + mark;
 }
 
-/** The list in a hello. To 17fdeedd, the mark is one more founder, so the lists differ. */
+/** The list in a hello. The mark counts as one more founder, so other lists differ. */
 export function markedList(
   founders: readonly number[],
   mark: number | undefined,

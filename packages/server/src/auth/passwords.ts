@@ -2,12 +2,11 @@
 
 import type { Host } from "../service/host.ts";
 import { RpcError } from "../service/rpc-error.ts";
+import { mayMatchUnsealed } from "./old-data/unsealed-hash.ts";
 
 const PREFIX = "scrypt1";
 const SALT_BYTES = 16;
 const KEY_BYTES = 32;
-/** scrypt pads a password to this length with NUL, and replaces a longer one by its SHA-256. */
-const BLOCK_BYTES = 64;
 
 /** Some seconds of work. */
 const WAITING_MAX = 128;
@@ -34,8 +33,8 @@ export class Passwords {
   }
 
   /**
-   * The text to store, which is empty for an empty password: nothing matches it. Version 0.3 reads
-   * only its first three parts. Rejects with `RpcError` if too many wait.
+   * The text to store, which is empty for an empty password: nothing matches it. Rejects with
+   * `RpcError` if too many wait.
    */
   async hash(password: string): Promise<string> {
     if (password === "") return "";
@@ -61,7 +60,8 @@ export class Passwords {
   async #matches(password: string, hash: string): Promise<boolean> {
     const [prefix, salt = "", key = "", seal] = hash.split("$");
     const found = await this.#derive(password, Buffer.from(salt, "base64"));
-    const isExact = seal === undefined ? isPlain(password) : isSame(this.#host, found.seal, seal);
+    const isExact =
+      seal === undefined ? mayMatchUnsealed(password) : isSame(this.#host, found.seal, seal);
     return prefix === PREFIX && isSame(this.#host, found.key, key) && isExact;
   }
 
@@ -81,15 +81,6 @@ async function derive(host: Host, password: string, salt: Buffer): Promise<Deriv
   const output = await host.scrypt(password, salt, 2 * KEY_BYTES);
   const seal = host.hmac(output.subarray(KEY_BYTES), Buffer.from(password, "utf16le"));
   return { key: output.subarray(0, KEY_BYTES), seal };
-}
-
-/**
- * Hashes of version 0.3 have no seal, and may be of an empty password. Of the passwords with one
- * key, they take the one without padding and without half of a surrogate pair, which UTF-8 lacks.
- */
-function isPlain(password: string): boolean {
-  const isPadded = password.endsWith("\0") && Buffer.byteLength(password) <= BLOCK_BYTES;
-  return password !== "" && !isPadded && !/\p{Surrogate}/u.test(password);
 }
 
 function isSame(host: Host, found: Buffer, base64: string): boolean {

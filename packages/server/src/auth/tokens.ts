@@ -106,17 +106,16 @@ export class Tokens {
 
   /**
    * A cluster that is restored from a backup has the same hashes. So each cluster counts revisions
-   * in tokens from another base, and never reaches those of the others. Members of version 0.3 take
-   * no further field, but do take a revision that is too high.
+   * in tokens from another base, and never reaches those of the others.
    */
   get #revisionBase(): number {
     return (1 + (this.#options.clusterId() % 999_983)) * 1e9;
   }
 
-  /** Version 0.3 counts from 0. */
+  /** The revision of another cluster counts as one that this cluster never reaches. */
   #revisionIn(digits: string | undefined): number {
     const [written, base] = [Number(digits), this.#revisionBase];
-    return written >= base ? written - base : written;
+    return written < base ? Number.POSITIVE_INFINITY : written - base;
   }
 
   #signatureOf(text: string, hash: string): string {

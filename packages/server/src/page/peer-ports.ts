@@ -25,7 +25,7 @@ import { backlogFor, FAILURES_PATH, RETRY_ALL_PATH, retryLines } from "../http/r
 import { oversized, RpcError, rpcError, storeError } from "../service/rpc-error.ts";
 
 const ANSWER_MS = 2000;
-const OLDER_RELEASE = "it runs an older release, or has no store";
+const NO_STORE = "it has no store";
 /** The page shows by itself which members don't answer. */
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -48,7 +48,7 @@ export class PeerPorts {
       return (await this.#call(address, { call: "look", after }, timeoutMs)) as Look;
     } catch (cause) {
       const isUnknown = cause instanceof CallError && cause.reason === "unknown-call";
-      throw isUnknown ? new Error(OLDER_RELEASE, { cause }) : cause;
+      throw isUnknown ? new Error(NO_STORE, { cause }) : cause;
     }
   }
 

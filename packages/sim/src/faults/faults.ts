@@ -2,7 +2,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Shape, Who } from "@holdfast/virtual";
-import { LEGACY_FAULTS, type LegacyFault } from "../legacy/faults.ts";
+import { OLD_FAULTS, type OldFault } from "../old-data/faults.ts";
 import { CRASH_FAULTS, type CrashFault } from "./crash.ts";
 import { DISK_FAULTS, type DiskFault } from "./disk.ts";
 import { DISK_CHANGE_FAULTS, type DiskChangeFault } from "./disk-change.ts";
@@ -21,7 +21,7 @@ type What =
   | DiskFault
   | DiskChangeFault
   | DiskRot
-  | LegacyFault;
+  | OldFault;
 
 export type FaultKind = What["kind"];
 
@@ -40,7 +40,7 @@ export const FAULTS: FaultTypes<What> = {
   ...DISK_FAULTS,
   ...DISK_CHANGE_FAULTS,
   ...DISK_ROT_FAULTS,
-  ...LEGACY_FAULTS,
+  ...OLD_FAULTS,
 };
 
 /** The kinds in random plans. A cluster survives them if they affect a minority. */

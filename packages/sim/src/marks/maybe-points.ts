@@ -37,7 +37,6 @@ const POINTS: Readonly<Record<string, readonly [oftenMax: number, meaning: strin
     "The disk may be a little slower, and report several writes at once.",
   ],
   "driver: tick before the deadline": [500, "An early tick is harmless."],
-  "sessions: append a copy of a command": [1000, "Members of version 0.4 append every copy."],
   "sessions: open one that ends soon": [
     500,
     "A client chooses how long its session lasts without use.",
@@ -47,7 +46,6 @@ const POINTS: Readonly<Record<string, readonly [oftenMax: number, meaning: strin
     "The snapshot may be replaced at any time. The transfer then starts again.",
   ],
   "snapshots: pause after a piece": [500, "Reading the state may take more turns."],
-  "snapshots: send a checkpoint as one image": [250, "A peer of version 0.4 gets it like that."],
   "snapshots: send a piece of one byte": [200, "Chunks may have any size except 0."],
   "snapshots: take long to check one": [
     200,

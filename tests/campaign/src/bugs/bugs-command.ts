@@ -1,9 +1,9 @@
 /** The flags `--bug` and `--bugs`: checks that campaigns find planted bugs. */
 
-import { writeRow } from "../legacy/hunt-table.ts";
 import type { PlantedBug } from "./bug.ts";
 import { PLANTED_BUGS, plantedBug } from "./catalogue.ts";
 import { type Hunt, type HuntOptions, runBug } from "./hunt.ts";
+import { writeRow } from "./hunt-table.ts";
 import { keepSeed, keptSeeds } from "./kept-seeds.ts";
 
 export interface BugsOptions extends HuntOptions {

@@ -344,19 +344,6 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     },
   },
   {
-    name: "joined-grant-beside-old-members",
-    title: "A transaction keeps its grant although a member can't read it",
-    cites: ["locks-15"],
-    changes: [
-      { file: "member/store/admission.js", find: "!hasExtras(command)", put: "!command.ttlsMs" },
-    ],
-    ...inLibrary("jobs", ["once:"]),
-    coveredBy: {
-      file: "packages/member/test/lock-entries.test.ts",
-      name: "locks-15 a client grants and revokes separately until the cluster has format 6",
-    },
-  },
-  {
     name: "joined-grant-beyond-quota",
     title: "The quota overlooks the lease that a transaction grants",
     cites: ["locks-15"],

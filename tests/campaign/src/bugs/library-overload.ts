@@ -18,8 +18,8 @@ const WINDOW = "cluster/waiting/call-window";
 export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
   bug("resend-appended", "Each resend of a command becomes an entry", "sessions-14", [
     "replica/requests/logged-commands",
-    "loggedAt <= passed ||",
-    "true ||",
+    "#unappliedAt(command) {",
+    "#unappliedAt(command) { return 0;",
   ]),
   bug("calls-unlimited", "A process sends all calls at once", "overload-1", [
     WINDOW,

@@ -26,7 +26,6 @@ const DISTURBING: ReadonlySet<string> = new Set([
   "apply: rest before a snapshot",
   "driver: find the disk busy with chunks",
   "driver: lose a packet",
-  "sessions: append a copy of a command",
   "sessions: open one that ends soon",
   "snapshots: a chunk for a peer can't be read",
   "snapshots: send a piece of one byte",

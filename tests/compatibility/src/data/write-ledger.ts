@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Command, runCommand } from "@holdfast/cli";
+import type { Command } from "@holdfast/cli";
 import { CommandFailed, type Machine, type Member, open } from "holdfast";
 import { countedSeats, SEATS, type SeatCommands, type SeatQueries } from "./seats.ts";
 import { holdfast, pretendDate, until } from "./surroundings.ts";
@@ -18,9 +18,9 @@ const SOON_MS = 5000;
 const CHECKED_MS = 3000;
 
 /** A busy host takes longer than `SOON_MS` to start a process, so this one takes the backup. */
-const { COMMANDS } = await import(
-  new URL("commands/all.js", import.meta.resolve("@holdfast/cli/main")).href
-);
+const MAIN = import.meta.resolve("@holdfast/cli/main");
+const { COMMANDS } = await import(new URL("commands/all.js", MAIN).href);
+const { runCommand } = await import(new URL("program/command.js", MAIN).href);
 const SAVE: Command = COMMANDS.find(({ call }: Command) => call === "holdfast snapshot save");
 
 type Three<C = SeatCommands> = [Member<C, SeatQueries>, ...Member<C, SeatQueries>[]];

@@ -1,9 +1,9 @@
-/** The table that `npm run sim -- --bugs --write` keeps in a document, as in release fc882c7. */
+/** The table that `npm run sim -- --bugs --write` keeps in a document. */
 
 import { readFile, writeFile } from "node:fs/promises";
-import type { PlantedBug } from "../bugs/bug.ts";
-import { PLANTED_BUGS } from "../bugs/catalogue.ts";
-import type { Hunt } from "../bugs/hunt.ts";
+import type { PlantedBug } from "./bug.ts";
+import { PLANTED_BUGS } from "./catalogue.ts";
+import type { Hunt } from "./hunt.ts";
 
 const BEGIN = "<!-- table: begin -->";
 const END = "<!-- table: end -->";

@@ -11,11 +11,6 @@ export function fromVersion1<E extends object>(line: object, read: (line: object
   return { ...event, message: { ...Object(event).message, ...message } };
 }
 
-/** Whether this is a forward-response of fc882c7, which also reported success. */
-export function isAccepted(message: object): boolean {
-  return "ok" in message && message.ok === true;
-}
-
 function completed(message: Fields): Fields {
   const { id, hash: _hash, ok: _ok, index: _index, leader: _leader, ...rest } = message;
   switch (message["kind"]) {

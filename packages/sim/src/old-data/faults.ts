@@ -19,12 +19,12 @@ type CrashLoop = OnNode<"crash-loop"> & Ending & { readonly times: number; reado
 type SlowLink = OnLinks<"slow-link"> &
   Lasting & { readonly bytesPerSecond: number; readonly lanes?: readonly Lane[] };
 
-export type LegacyFault = CrashLoop | SlowLink;
+export type OldFault = CrashLoop | SlowLink;
 
 const { crash } = CRASH_FAULTS;
 const { clog } = NETWORK_FAULTS;
 
-export const LEGACY_FAULTS: FaultTypes<LegacyFault> = {
+export const OLD_FAULTS: FaultTypes<OldFault> = {
   "crash-loop": {
     fields: { ...crash.fields, times: count, upMs: ms },
     describe: (fault) =>

@@ -1,0 +1,34 @@
+/** Makes members write the entries of a cluster before format 6, until the result is called. */
+
+import type { TestContext } from "node:test";
+import { withoutExtras } from "@holdfast/kv";
+import { MemberMachine } from "../src/state/member-machine.ts";
+
+const { prototype } = MemberMachine;
+
+/** The ledger's entries for a version have no `format`. */
+export function withoutLedgerFormat(t: TestContext): () => void {
+  const { ledgerEntry } = prototype;
+  const { mock } = t.mock.method(
+    prototype,
+    "ledgerEntry",
+    function (this: MemberMachine, entry: never) {
+      const { format: _, ...rest } = Object(entry);
+      return ledgerEntry.call(this, rest);
+    },
+  );
+  return () => mock.restore();
+}
+
+/** Transactions lose their TTLs, grants and revokes, as at a member of 0.10 in a new cluster. */
+export function withoutTxnExtras(t: TestContext): () => void {
+  const { storeCommand } = prototype;
+  const { mock } = t.mock.method(
+    prototype,
+    "storeCommand",
+    function (this: MemberMachine, ...[command, caller]: Parameters<typeof storeCommand>) {
+      return storeCommand.call(this, withoutExtras(command), caller);
+    },
+  );
+  return () => mock.restore();
+}
