@@ -69,9 +69,31 @@ const OWN: readonly PlantedBug[] = [
     ["member/peers/peer.js", " || holdsBackRelease(peer, around)", ""],
   ),
   bug(
-    ["restart-forgets-formats", "identity-17", "An absent member counts as the oldest release"],
-    ["deploy", "format:"],
-    ["replica/identity/known-peers.js", "file?.newestOf(id) ?? ", ""],
+    ["format-begins-early", "formats-1", "A leader begins a format that another member lacks"],
+    ["deploy", "format: it waits"],
+    [
+      "replica/identity/format-switch.js",
+      "handshakes.peers.format);",
+      "handshakes.peers.formatOf(core.raft.config.id));",
+    ],
+  ),
+  bug(
+    [
+      "format-entry-in-old-directory",
+      "formats-2",
+      "The entry is stored in a directory that 0.10 opens",
+    ],
+    ["deploy", "format: the directory"],
+    [
+      "replica/identity/format-switch.js",
+      "return !this.#parts.identity.allows(",
+      "return false && (",
+    ],
+  ),
+  bug(
+    ["snapshot-forgets-format", "formats-1", "A snapshot leaves out the format"],
+    ["deploy", "format: it never ends", "format: it begins"],
+    ["replica/sessions/sessions.js", "this.format = part.format;", ""],
   ),
   bug(
     ["release-ignores-learners", "application-2", "A release doesn't wait for the learners"],

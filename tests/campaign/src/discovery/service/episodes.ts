@@ -1,8 +1,10 @@
 /** What happens to the program of the replicas. Each episode begins with a healthy cluster. */
 
 import { NotDone } from "@holdfast/cluster";
+import { FORMATS } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim";
 import type { Instance } from "../instance.ts";
+import type { Caller } from "./context.ts";
 import type { State } from "./machine.ts";
 import type { ServiceEpisode } from "./plan.ts";
 import { CALL_MS, type Service, TURN_MS } from "./service.ts";
@@ -54,6 +56,12 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
   fleet.excuses = undefined;
   await startMissingVoters(service);
   await checkRelease(service);
+  const hasFormat = ({ member }: Caller): boolean =>
+    member.replica.status().format === FORMATS.newest;
+  const limitMs = fleet.site.replaceAfterMs + READY_MS;
+  await operator.until("format: it begins after the rollout", limitMs, () =>
+    service.callers.every(hasFormat),
+  );
 }
 
 /** Before half of the rollouts, a learner leaves with the old code and never returns. */

@@ -17,6 +17,8 @@ export interface ServicePlan {
   readonly episodes: readonly ServiceEpisode[];
   /** What the next release adds. */
   readonly change: "command" | "version";
+  /** The first release runs Holdfast 0.10, so the cluster lacks format 7 until a `deploy`. */
+  readonly upgradesHoldfast?: boolean;
   readonly everyMs: number;
   readonly missed: "latest" | "all";
   readonly snapshotEvery: number;
@@ -44,6 +46,7 @@ export function drawServicePlan(seed: number, only?: ServiceEpisode): ServicePla
   return {
     episodes: only === undefined ? episodes : [only],
     change: dice.pick(["command", "version"]),
+    upgradesHoldfast: dice.fork("holdfast").chance(60),
     everyMs: dice.between(5000, 12_000),
     missed: dice.pick(["latest", "all"]),
     snapshotEvery: dice.spreadWhole(40, 200),

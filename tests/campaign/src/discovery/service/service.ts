@@ -43,7 +43,7 @@ export class Service {
   /** The CPU time that each command takes. */
   commandMs = 0;
   readonly #diskPlan: DiskPlan;
-  readonly #formats = new FormatWatch();
+  readonly #formats: FormatWatch;
   readonly #callers = new Map<Instance, Caller>();
   readonly #clients = new Map<Caller, EtcdClient>();
   /** The last cluster in which auth was enabled. */
@@ -57,6 +57,7 @@ export class Service {
     this.operator = operator;
     this.judge = judge;
     this.journal = new Journal(judge, operator.operations);
+    this.#formats = new FormatWatch(fleet, judge);
     this.names = new Names(fleet, judge, plan);
     this.#diskPlan = new DiskPlan(plan.hasSizedDisks, fleet.site.hardware.realism?.maybe);
     fleet.programOf = (index, pod, own) => this.#programOf(index, pod, own);
@@ -78,7 +79,7 @@ export class Service {
         (await journal.do(caller, "write", CALL_MS)) ?? (await journal.ask(other, CALL_MS));
       judge.expect("call: succeeds while all is well", !error, program, () => `${error}`);
       journal.checkOrigin(caller);
-      this.#formats.note(caller);
+      this.#formats.check(caller);
       if (member.machine.store.store.onDiskBytes > 0) judge.uses("values on disk");
       const client = this.#clients.get(caller);
       if (plan.etcd === "auth" && instance.clusterId !== this.#securedId)
@@ -125,6 +126,7 @@ export class Service {
     if (plan.hasSizedDisks) judge.uses("sized disks");
     const sized = { disk: pod.disk, knobs: { ...knobs, trailingEntries } };
     const onSnapshotRead = (bytes: number): void => this.#diskPlan.snapshotRead(sized, bytes);
+    const isOld = plan.upgradesHoldfast === true && release === "first";
     let machine: MemberMachine | undefined;
     return {
       options: {
@@ -133,8 +135,12 @@ export class Service {
         cacheBytes: hasValuesOnDisk ? 0 : undefined,
         ...(hasPacks && { packSizes: { thresholdBytes: 1, packBytes, inlineBytesMax } }),
       },
-      knobs: { ...knobs, ...{ onSnapshotRead } },
-      probe: joinProbes(this.#diskPlan.probe(sized), {
+      knobs: {
+        ...knobs,
+        ...{ onSnapshotRead },
+        ...(isOld && { holdsFormat: this.#formats.runAsOld(pod) }),
+      },
+      probe: joinProbes(this.#diskPlan.probe(sized), this.#formats.probeOf(pod, own), {
         applied: (entry) => machine && this.journal.applied(own(), machine, entry.index),
       }),
       onMachine: (opened) => {
@@ -167,7 +173,6 @@ export class Service {
     const { journal, names, judge } = this;
     const { instance, dice, member, program } = caller;
     this.#callers.set(instance, caller);
-    this.#formats.start(caller, judge);
     names.schedule(caller);
     if (index < KEEPERS) this.#repeat(caller, 300, () => names.keep(caller));
     this.#repeat(caller, 4000, () => names.contend(caller));
