@@ -46,13 +46,13 @@ function thrownReasons(sources: readonly ProjectFile[]): ReadonlySet<string> {
   return new Set(Array.from(calls, ([, literal, name]) => literal ?? constant(name)));
 }
 
-/** True for sources of packages that users import: those with a main entry, and the member. */
+/** True for sources of packages that users import: those with a main entry. */
 function isPublicSource(file: ProjectFile, project: Project): boolean {
   const folder = packageOf(file);
   if (folder === undefined || !isCode(file)) return false;
   if (!file.path.startsWith(`packages/${folder}/src/`)) return false;
   const manifest = project.find(({ path }) => path === `packages/${folder}/package.json`);
-  return manifest === undefined || folder === "member" || /"\.":/.test(manifest.text);
+  return manifest === undefined || /"\.":/.test(manifest.text);
 }
 
 /** Tests and conformance suites. The tests of the tools contain made-up errors. */

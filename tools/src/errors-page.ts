@@ -47,8 +47,5 @@ function itemOf({ code, className, path, meaning }: ListedError): string {
 }
 
 function markdown(comment: string): string {
-  return comment
-    .replace(/\{@link (\w+)\}/g, "`$1`")
-    .replace("@deprecated", "Deprecated:")
-    .replaceAll("<", "&lt;");
+  return comment.replace(/\{@link (\w+)\}/g, "`$1`").replaceAll("<", "&lt;");
 }

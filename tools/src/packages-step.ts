@@ -34,6 +34,8 @@ const EXAMPLES = [
 ];
 const OLD_FLAGS = ["--noEmit", "--allowImportingTsExtensions", "--lib", "es2023,esnext.disposable"];
 const INSTALL = ["install", "--no-audit", "--no-fund"];
+/** Without a tag, npm refuses a version such as 1.0.0-dev. */
+const REHEARSAL = ["--dry-run", "--offline", "--tag=next"];
 const LIMIT_MS = 60_000;
 /** An install from git also installs the compiler, and builds. */
 const BUILD_LIMIT_MS = 300_000;
@@ -47,7 +49,7 @@ export function packagesStep(root: string): Step {
         const product = await pack(root, path.join(dir, "packs"));
         const faults = [
           ...lint(root, product),
-          ...run(dir, "npm", ["publish", product, "--dry-run", "--offline"], /^\+ holdfast@/m),
+          ...run(dir, "npm", ["publish", product, ...REHEARSAL], /^\+ holdfast@/m),
           ...fromTarball(root, dir, product),
           ...fromGit(root, dir),
         ];

@@ -55,8 +55,7 @@ test("each case in docs/reference/failures.md links to a test", () => {
 });
 
 /** The pages on upgrades and on formats. */
-const MAY_NAME_RELEASES =
-  /(stability|-format|client-protocol|member-calls|key-layout)\.md$/;
+const MAY_NAME_RELEASES = /(stability|-format|client-protocol|member-calls|key-layout)\.md$/;
 /** Such as "version 0.4" or "members of 0.2", but not "of 0.3 s". */
 const RELEASE =
   /\b(?:versions?|release|Holdfast|of|before|runs?)\s+0\.\d+\b(?!\s+(?:m?s\b|MB|%))/gi;

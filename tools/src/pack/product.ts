@@ -118,6 +118,8 @@ function copyDeclarations(root: string, entries: readonly Entry[], target: strin
       .replace(new RegExp(`^${TYPES}/([^/]+)`), "packages/$1/dist/src");
     const text = readFileSync(path.join(root, original), "utf8")
       .replace(/^\/\/# sourceMappingURL=.*/m, "")
+      // The type has no argument before TypeScript 5.7.
+      .replaceAll("Uint8Array<ArrayBuffer>", "Uint8Array")
       .replaceAll(TYPE_IMPORTS, (specifier) => {
         const relative = specifier.startsWith(".")
           ? specifier
