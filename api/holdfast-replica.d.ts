@@ -941,6 +941,7 @@ class Identity {
     get joinedId(): NodeId;
     get storeId(): number;
     get mayHavePacks(): boolean;
+    get format(): number | undefined;
     get directory(): StoreIdentity;
     get founding(): Founding | undefined;
     get clusterId(): number;
@@ -948,10 +949,12 @@ class Identity {
     get start(): Start;
     remembers({ number, word }: Start): boolean;
     begin(): Promise<void>;
-    saveFounding(founding: Founding): Promise<void>;
+    saveFounding(founding: Founding, more?: Pick<IdentityContent, "format">): Promise<void>;
     leaveFor(clusterId: number, number: NodeId): void;
-    rewrite(parts?: Pick<IdentityContent, "mayHavePacks">): Promise<void>;
+    rewrite(parts?: Pick<IdentityContent, "mayHavePacks" | "format">): Promise<void>;
     allowPacks(): Promise<void>;
+    allows(format: number): boolean;
+    allowFormat(format: number): Promise<void>;
     newId(): number;
 }
 
@@ -1570,6 +1573,7 @@ class Replica<R> {
     };
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
+    get formatAwaits(): readonly NodeId[];
     announce(release: Uint8Array): void;
     startOf(id: NodeId): number | undefined;
     reaches(id: NodeId): boolean;
@@ -1695,6 +1699,7 @@ class Sessions<R> {
     watcher: SessionWatcher<R> | undefined;
     deadline: number;
     terms: TermStarts;
+    format: number;
     constructor(results: ResultCodec<R> | undefined, onLargeResults?: (bytes: number) => void);
     save(index: Index): Uint8Array;
     restore(chunks: AsyncIterable<Uint8Array>, index: Index): Promise<AsyncIterable<Uint8Array>>;
@@ -2467,6 +2472,11 @@ interface ClusterEvent {
     readonly isTrouble?: boolean;
 }
 
+interface ClusterIdentity {
+    readonly clusterId: number;
+    readonly format?: number | undefined;
+}
+
 interface ClusterPort {
     readonly application: ApplicationPort;
     readonly store: StorePort;
@@ -2835,14 +2845,14 @@ interface IdentityContent {
     readonly starts: number;
     readonly words: readonly number[];
     readonly mayHavePacks?: true;
+    readonly format?: number;
 }
 
 interface ImageDisk {
     open(name: string): Promise<Image>;
 }
 
-interface ImageHeader {
-    readonly clusterId: number;
+interface ImageHeader extends ClusterIdentity {
     readonly meta: SnapshotMeta;
     readonly payloadBytes: number;
     readonly payloadCrc: number;
@@ -4055,8 +4065,8 @@ interface StateChunk {
 interface StatusPage {
     readonly id: number;
     readonly clusterId: number;
-    readonly peerAddress?: string;
-    readonly members?: readonly MemberInfo[];
+    readonly peerAddress: string;
+    readonly members: readonly MemberInfo[];
     readonly machine?: MachineStatus;
     readonly versions?: Versions;
     readonly state: "running" | "failed" | "closed";
@@ -4105,15 +4115,15 @@ interface StorePage {
     readonly compactedRevision: number;
     readonly historyBytes: number;
     readonly leaseCount: number;
-    readonly jobLeaseCount?: number;
+    readonly jobLeaseCount: number;
     readonly leases: readonly LeasePage[];
     readonly watcherCount: number;
     readonly watchers: readonly WatcherPage[];
-    readonly locks?: ListPage<LockPage>;
-    readonly maps?: ListPage<MapSize>;
-    readonly schedules?: SchedulesPage;
+    readonly locks: ListPage<LockPage>;
+    readonly maps: ListPage<MapSize>;
+    readonly schedules: SchedulesPage;
     readonly problems?: readonly WorkProblem[];
-    readonly machines?: readonly MachinePage[];
+    readonly machines: readonly MachinePage[];
 }
 
 interface StorePort {
@@ -4124,9 +4134,8 @@ interface StorePort {
     watch(request: EventsRequest, signal: Signal): AsyncIterable<StoreEvents>;
 }
 
-interface Stored {
+interface Stored extends ClusterIdentity {
     readonly meta: SnapshotMeta;
-    readonly clusterId: number;
     readonly name: string;
     readonly bytes: number;
     readonly table?: PackTable;
@@ -4522,7 +4531,7 @@ type ClientAnswer<R> = Answer<R> | {
 };
 
 type ClientCommand = Exclude<ServiceCommand, {
-    kind: "tick" | "skip";
+    kind: "tick" | "skip" | "format";
 }>;
 
 type Command = Extract<Operation, {
@@ -4747,7 +4756,7 @@ type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
 
 type Marks = ReadonlyMap<string, number>;
 
-type MemberReplica = Pick<Replica<unknown>, "propose" | "successors" | "outcome" | "read" | "peek" | "isDeposed" | "pause" | "clients" | "backlog" | "releases" | "reaches" | "formatsFile" | "status" | "coreStatus" | "standing" | "logTimeMs" | "members" | "snapshot" | "space" | "hasPacks" | "request" | "broken" | "fail">;
+type MemberReplica = Pick<Replica<unknown>, "propose" | "successors" | "outcome" | "read" | "peek" | "isDeposed" | "pause" | "clients" | "backlog" | "releases" | "reaches" | "formatAwaits" | "formatsFile" | "status" | "coreStatus" | "standing" | "logTimeMs" | "members" | "snapshot" | "space" | "hasPacks" | "request" | "broken" | "fail">;
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];
 
@@ -5021,6 +5030,10 @@ type ServiceCommand =
     readonly kind: "skip";
     readonly floor: number;
     readonly unconfirmed: number;
+}
+ | {
+    readonly kind: "format";
+    readonly format: number;
 };
 
 type SnapshotReason = ("interval" | "log-limit" | "space" | "space-retry" | "repair") | ("pin-state" | "large-state" | "scheduled-backup" | "backup" | "defragment" | "caller");

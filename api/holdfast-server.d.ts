@@ -27,8 +27,8 @@ export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "s
 export interface StatusPage {
     readonly id: number;
     readonly clusterId: number;
-    readonly peerAddress?: string;
-    readonly members?: readonly MemberInfo[];
+    readonly peerAddress: string;
+    readonly members: readonly MemberInfo[];
     readonly machine?: MachineStatus;
     readonly versions?: Versions;
     readonly state: "running" | "failed" | "closed";
@@ -63,15 +63,15 @@ export interface StorePage {
     readonly compactedRevision: number;
     readonly historyBytes: number;
     readonly leaseCount: number;
-    readonly jobLeaseCount?: number;
+    readonly jobLeaseCount: number;
     readonly leases: readonly LeasePage[];
     readonly watcherCount: number;
     readonly watchers: readonly WatcherPage[];
-    readonly locks?: ListPage<LockPage>;
-    readonly maps?: ListPage<MapSize>;
-    readonly schedules?: SchedulesPage;
+    readonly locks: ListPage<LockPage>;
+    readonly maps: ListPage<MapSize>;
+    readonly schedules: SchedulesPage;
     readonly problems?: readonly WorkProblem[];
-    readonly machines?: readonly MachinePage[];
+    readonly machines: readonly MachinePage[];
 }
 
 export function openServer(options: ServerOptions | (Omit<ServerOptions, "id" | "peers" | "listen"> & {

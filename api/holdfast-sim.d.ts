@@ -718,6 +718,7 @@ interface Network {
     acknowledgedMsAgo?(peer: NodeId): number;
     isDelivering?(to: NodeId, lane: Lane): boolean;
     setPeer?(id: NodeId, addresses: readonly string[]): void;
+    reconnect?(peer: NodeId): void;
     isHeard?(peer: NodeId): boolean;
     readonly calledWithinMs?: number;
     close(): Promise<void>;
@@ -1412,8 +1413,6 @@ type LeaseSignal = typeof globalThis extends {
     readonly reason: unknown;
 };
 
-type LegacyFault = CrashLoop | SlowLink;
-
 type Message = VoteRequest | VoteResponse | TimeoutNow | AppendRequest | AppendResponse | SnapshotRequest | SnapshotResponse;
 
 type MessageKind = Packet["kind"];
@@ -1436,6 +1435,8 @@ type NetworkFault = Storm | Partition | Flap | Clog | Break | FalseHint | Corrup
 type NoCalls = Readonly<Record<never, never>>;
 
 type NodeId = number;
+
+type OldFault = CrashLoop | SlowLink;
 
 type OperatorFault = Transfer | Members;
 
@@ -1576,6 +1577,10 @@ type ServiceCommand =
     readonly kind: "skip";
     readonly floor: number;
     readonly unconfirmed: number;
+}
+ | {
+    readonly kind: "format";
+    readonly format: number;
 };
 
 type Shape = 
@@ -1642,7 +1647,7 @@ type Verdict = (typeof VERDICTS)[number];
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
 
-type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | DiskRot | LegacyFault;
+type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | DiskRot | OldFault;
 
 type Who = NodeId | "leader" | "follower" | "candidate";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "@holdfast/kv";
-import { commandOf, decodeCommand, encodeCommand } from "@holdfast/kv";
+import { commandOf, decodeCommand, encodeCommand, normalizeTxn, Store } from "@holdfast/kv";
 
 const latin = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
 const keys = (key: string, end = "") => ({ key: latin(key), rangeEnd: latin(end) });
@@ -75,4 +75,14 @@ test("each kind of command is written and read as in stored logs", () => {
     // The operations of the transaction come back with their defaults.
     if (command !== TXN) assert.deepEqual(decoded, command);
   }
+});
+
+test("a stored transaction with a range at a negative revision is refused, as when it ran", () => {
+  const stored = {
+    kind: "txn",
+    success: [{ kind: "range", key: latin("a"), revision: -2 }],
+  } as const;
+  const store = new Store();
+  assert.equal(Object(store.apply(stored, 0)).error, "compacted");
+  assert.equal(store.apply(normalizeTxn(stored), 0)?.kind, "txn");
 });

@@ -1,6 +1,7 @@
 /** Encoding handshakes, and rejecting everything else. */
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Lane } from "@holdfast/replica";
 import {
@@ -79,4 +80,10 @@ test("HandshakeReader: rejects the first invalid byte", () => {
     const reader = new HandshakeReader();
     assert.throws(() => reader.push(Buffer.from(text, "latin1")), failsAs("not-a-peer"));
   }
+});
+
+test("a handshake names the release in package.json", () => {
+  const manifest = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
+  const [major, minor] = JSON.parse(manifest).version.split(".").map(Number);
+  assert.deepEqual([...encodeHandshake(HELLO).subarray(10, 12)], [major, minor]);
 });
