@@ -178,7 +178,7 @@ test("members with separate client certificates and other versions serve command
   const urls = [`--listen-peer-urls=http://${peer}`, `--listen-client-urls=http://${target}`];
   await startCli(t, ["serve", "--name=target", ...urls], dir).prints(/listens for clients/);
   const ends = [`--from=https://${clientB}`, `--to=http://${target}`];
-  // The import reads files as a server does: here one with a byte order mark, with the key and the chain.
+  // The import reads files as a server does: here a byte order mark, the key and the chain.
   const both = ["dialer.key", "dialer.crt"].map((name) => readFileSync(join(dir, name)));
   writeFileSync(join(dir, "dialer.pem"), `\ufeff${both.join("")}`);
   const from = ["--from-ca=ours.crt", "--from-certificate=dialer.pem", "--from-key=dialer.pem"];

@@ -38,7 +38,7 @@ export function memberDirOf(dir: string, id: number): string {
   return join(dir, `node-${id}`);
 }
 
-/** The directories of all members. Undefined unless `dir` is that of a cluster. Throws `CliError`. */
+/** The directories of all members; undefined unless `dir` is a cluster's. Throws `CliError`. */
 export function memberDirsIn(dir: string): readonly string[] | undefined {
   const length = existsSync(join(dir, FILE)) ? read(dir) : undefined;
   return length === undefined

@@ -61,9 +61,9 @@ export function textOf(bytes: Uint8Array): string {
 }
 
 /**
- * Copies ASCII into `bytes`, and leaves all other text to `TextEncoder`. That class allocates memory
- * outside the heap for each result. With it alone, `kv.put` took 21 % more CPU time, measured on
- * Node 20 with 64 callers, values of 8 bytes, and a cluster of one in `/dev/shm`.
+ * Copies ASCII into `bytes`, and leaves all other text to `TextEncoder`, which allocates memory
+ * outside the heap for each result. With that class alone, `kv.put` took 21 % more CPU time,
+ * measured on Node 20 with 64 callers, values of 8 bytes, and a cluster of one in `/dev/shm`.
  */
 function encodeInto(text: string, bytes: Uint8Array): Uint8Array {
   for (let at = 0; at < text.length; at++) {
