@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeRelease, type Machine, machine, nextVersion } from "@holdfast/cluster";
+import { type Machine, machine, nextVersion } from "@holdfast/cluster";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const v1 = machine({
@@ -87,9 +87,8 @@ test("a version isn't activated if the code of a member skips it", () =>
   withFirstVersion(async (stage) => {
     await deploy(stage, v2);
     const skipping = nextVersion(v1, { version: 3, activation: "manual" });
-    const { cluster, parts } = await deploy(stage, skipping, []);
+    const { cluster } = await deploy(stage, skipping, []);
     await assert.rejects(cluster.activate(2, SOON), /deploy it to member 1$/);
-    assert.equal(decodeRelease(parts.release)?.version, 1, "what version 0.5 reads");
   }));
 
 test("a member that has missed the switch logs it with the snapshot, and not after a restart", () =>

@@ -70,7 +70,7 @@ test("locks and marks don't count for a limit", () =>
   }));
 
 test("a job, a key and an item of a map can have one name, in any order", () =>
-  withKeys(async ({ client, stored }) => {
+  withKeys(async ({ client, stored, execute }) => {
     const { kv } = client;
     const orders = await client.map("orders");
     await orders.set("1", "web 12", { ttlMs: DAY_MS });
@@ -80,7 +80,11 @@ test("a job, a key and an item of a map can have one name, in any order", () =>
     const named = (await stored()).filter(({ key }) =>
       Buffer.from(key).toString().startsWith("orders/"),
     );
-    assert.equal(named.length, 5, "the first release takes all of them for done");
+    assert.equal(named.length, 2, "a mark takes no key of a program");
+    // A client of 0.10 also copies each mark to the job's name, if that is free.
+    const { value, lease } = (await stored()).at(-1) ?? assert.fail();
+    for (const id of [3, 4, 5])
+      await execute({ kind: "put", key: bytesOf(`orders/${id}`), value, lease });
 
     assert.equal(await kv.get("orders/3"), undefined);
     assert.equal(await kv.delete("orders/3"), 0);

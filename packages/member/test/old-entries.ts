@@ -2,6 +2,7 @@
 
 import type { TestContext } from "node:test";
 import { withoutExtras } from "@holdfast/kv";
+import { Releases } from "../src/application/releases.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 
 const { prototype } = MemberMachine;
@@ -9,15 +10,24 @@ const { prototype } = MemberMachine;
 /** The ledger's entries for a version have no `format`. */
 export function withoutLedgerFormat(t: TestContext): () => void {
   const { ledgerEntry } = prototype;
-  const { mock } = t.mock.method(
-    prototype,
-    "ledgerEntry",
-    function (this: MemberMachine, entry: never) {
-      const { format: _, ...rest } = Object(entry);
+  const { isUnsettled } = Releases.prototype;
+  const satisfied = new Set<Releases | undefined>();
+  let asked: Releases | undefined;
+  const mocks = [
+    t.mock.method(Releases.prototype, "isUnsettled", function (this: Releases, kind: never) {
+      asked = this;
+      return !satisfied.has(this) && isUnsettled.call(this, kind);
+    }),
+    t.mock.method(prototype, "ledgerEntry", function (this: MemberMachine, entry: never) {
+      const { format, ...rest } = Object(entry);
+      // The member repeats a version only to add the format, and its calls would wait for that.
+      if (format && rest.version === this.application.agreed?.version) satisfied.add(asked);
       return ledgerEntry.call(this, rest);
-    },
-  );
-  return () => mock.restore();
+    }),
+  ];
+  return () => {
+    for (const { mock } of mocks) mock.restore();
+  };
 }
 
 /** Transactions lose their TTLs, grants and revokes, as at a member of 0.10 in a new cluster. */

@@ -351,6 +351,8 @@ test("application-16 the state from before a snapshot is removed only if a major
 
     leader.state.euros -= 1000;
     await lag(first);
+    // After a power failure, the second member replays no further than its snapshot.
+    await second.replica.snapshot();
     const last = await lag(second);
     await stage.clock.sleep(10_000);
     assert.deepEqual([last.state.euros, said(last)], [leader.state.euros, ""]);

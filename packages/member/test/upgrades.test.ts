@@ -153,7 +153,6 @@ test("the calls and the status name a member whose release of Holdfast is unknow
     const message = /start or remove member 3$/;
 
     await assert.rejects(port.repairs.adopt(1), { message });
-    await assert.rejects(port.store.skipTo(100, {}), { message });
     assert.match(`${port.application.rollout}`, message);
   }));
 

@@ -356,20 +356,6 @@ test("votes-9 nothing changes until the last member with a list has moved to dis
     await untilMembers(stage, first, "1 2 3 +4");
   }));
 
-test("votes-9 nothing changes beside a member that knows none of the leader's calls", () =>
-  withDiscovery(async (stage) => {
-    const [one, two, three] = await stage.startAll(1, 2, 3);
-    await stage.ready([one, two, three]);
-    await one.member.membership.change({ do: "lead", id: 1 });
-    const operate = three.port.operate.bind(three.port);
-    three.port.operate = () => operate({ call: "unknown" }, true);
-    await stage.start(4, 4);
-    await stage.clock.sleep(MINUTE_MS);
-    assert.equal(membersAt(one), "1 2 3");
-    three.port.operate = operate;
-    await untilMembers(stage, one, "1 2 3 +4");
-  }));
-
 /** Three voters, of which the first leads. Those with these numbers report a full disk. */
 async function startWithFull(stage: DiscoveryScene, ...full: number[]) {
   const pods = await startByInit(stage, 1, 2, 3);

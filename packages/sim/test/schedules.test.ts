@@ -11,6 +11,11 @@ const HOUR = 60 * MINUTE;
 const EACH_MINUTE = { everyMs: MINUTE };
 const BERLIN = { timezone: "Europe/Berlin" };
 
+/** The key in the store that an operator deletes to take the name away. */
+function keyOf(lease: Lease | undefined): Uint8Array {
+  return Object(lease).key ?? assert.fail("no holder");
+}
+
 /** A task that notes the day and time, in UTC, of each run. */
 function recorder() {
   const runs: string[] = [];
@@ -327,13 +332,16 @@ test("a run that ends ten processes is given up", async () => {
 
 test("a task that returns without its lease is done, and no later turn runs it again", async () => {
   await using cluster = await testCluster({ date: 0 });
+  let holder: Lease | undefined;
   const takeAway = async () => {
-    const [holder] = await cluster.kv.list({ prefix: "sweep/" });
-    await cluster.kv.delete(holder?.key ?? assert.fail());
+    await cluster.kv.delete(keyOf(holder));
     await cluster.advance(0);
   };
   const finishes: (() => void)[] = [];
-  const task = () => new Promise<void>((resolve) => finishes.push(resolve));
+  const task = (run: ScheduledRun) => {
+    holder = run;
+    return new Promise<void>((resolve) => finishes.push(resolve));
+  };
   cluster.schedule("sweep", EACH_MINUTE, task);
   await cluster.advance(MINUTE);
   await takeAway();
@@ -432,13 +440,14 @@ test("lead runs its task again after a lost term or an outage, and resolves on c
   await using cluster = await testCluster();
   const leader = cluster.connect();
   const tokens: number[] = [];
+  let holder: Lease | undefined;
   const led = leader.lead("poller", (term) => {
+    holder = term;
     if (tokens.push(term.token) === 2) throw new NotDone("no-leader", "There is no leader");
     return untilAborted(term);
   });
   await cluster.advance(5000);
-  const [holder] = await cluster.kv.list({ prefix: "poller/" });
-  await cluster.kv.delete(holder?.key ?? assert.fail());
+  await cluster.kv.delete(keyOf(holder));
   await cluster.advance(5000);
   await leader.close();
   await led;

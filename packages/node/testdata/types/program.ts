@@ -226,7 +226,7 @@ export async function inferred(error: unknown) {
   for await (const event of member.events()) {
     lookUp(event.kind, { slow: 1 });
     logFields(event, member.status(), ...conditions);
-    const named: [NotDone, NotDone<any>, readonly Condition[], NodeEvent] = [error, error, conditions, event];
+    const named: [NotDone, NotDone, readonly Condition[], NodeEvent] = [error, error, conditions, event];
     // A declaration file must be able to spell out all of these.
     return { named, error, reason: error.reason, conditions, event, kind: event.kind };
   }
