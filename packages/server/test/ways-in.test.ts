@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
+import { RunningMember } from "@holdfast/node";
 import { serve } from "@holdfast/server";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
@@ -32,11 +33,9 @@ const DENIED = /permission denied|Auth is enabled/;
 const NO_SPACE = /space/;
 
 async function queueIs({ member }: Target, name: string, length: number): Promise<void> {
-  const all = { prefix: `${name}/` };
-  await eventually(
-    `${length} in the queue`,
-    async () => (await member.kv.list(all)).length === length,
-  );
+  const all = { key: Buffer.from(`${name}/`), rangeEnd: Buffer.from(`${name}0`) };
+  const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
+  await eventually(`${length} in the queue`, async () => (await store.range(all)).count === length);
 }
 
 function reading(needs: "watch" | "observe", name: string, isWritten: boolean): Rule {

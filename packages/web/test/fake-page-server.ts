@@ -124,8 +124,7 @@ export class FakePageServer {
   #job(call: string, request: { readonly name: string }, response: ServerResponse): void {
     this.jobRequests.push({ call, ...request });
     const runs = this.store.runs.get(request.name) ?? [];
-    if (this.store.runs !== undefined) response.end(JSON.stringify({ runs, ...request }));
-    else response.writeHead(404).end(JSON.stringify({ message: `no such path: /jobs/${call}` }));
+    response.end(JSON.stringify({ runs, ...request }));
   }
 
   async #post(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -136,15 +135,14 @@ export class FakePageServer {
       return;
     }
     if (area === "jobs") return this.#job(name, JSON.parse(body), response);
-    const { schedules } = this.store.application;
-    if (area === "schedules" && schedules !== undefined && this.store.runs !== undefined) {
+    if (area === "schedules") {
+      const { schedules } = this.store.view();
       const sums = { offset: 0, matches: schedules.count, attentionCount: 1, openFailures: 0 };
       response.end(JSON.stringify({ ...schedules, ...sums }));
       return;
     }
-    // As an older member does.
-    if (area === "keys" || area === "schedules") {
-      response.writeHead(404).end(JSON.stringify({ message: "no such path" }));
+    if (area === "keys") {
+      response.end(JSON.stringify(this.store.handle("range", JSON.parse(body))));
       return;
     }
     if (area === "v3") {
