@@ -61,7 +61,7 @@ export interface RangeOptions extends CallOptions {
 /** `revision` is that of the store when the keys were read. */
 export interface RangeAnswer extends RangeResponse {
   readonly revision: number;
-  /** What was committed when the read reached the leader. Old members don't say it. */
+  /** What was committed when the read reached the leader. */
   readonly readRevision?: number;
 }
 

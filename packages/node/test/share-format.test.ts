@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { dialHost } from "../src/host/host-socket.ts";
@@ -39,6 +40,8 @@ test("formats-4 a member holds the format back until its last old worker has gon
   assert.match(String(second.status().rollout), /update, start or remove member 1/);
 
   oldWorker.destroy();
+  await sleep(2000);
+  assert.equal(first.status().format, 6, "the worker may only be restarting");
   await eventually("format 7", () => [first, second].every((one) => one.status().format === 7));
   assert.equal(first.status().rollout, undefined);
 });

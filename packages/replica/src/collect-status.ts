@@ -56,7 +56,7 @@ export function collectStatus<R>(
     waitingProposals: parts.proposals.size,
     waitingReads: parts.reads.pending,
     waitingWrites: parts.disk.pending,
-    isDiskFull: wal.isWaitingForSpace,
+    isDiskFull: [wal, parts.formats].some((one) => one.isWaitingForSpace),
     waitingEntries: parts.pump.pending,
     waitingSnapshots: parts.snapshots.pending + parts.chunks.pending,
     waitingBytes:

@@ -170,13 +170,14 @@ test("formats-2 fault:disk-full a member without space for its identity waits, a
     await cluster.stop(3);
     member.disk = member.disk.kill({
       onOperation: (_, __, name) =>
-        isFull && name === "identity.tmp" && ++tries ? "no-space" : undefined,
+        isFull && /^identity.*tmp$/.test(name) && ++tries ? "no-space" : undefined,
     });
     await run(cluster, 3, NEW);
     isFull = true;
     await runAll(cluster, NEW, NEW);
     await cluster.clock.sleep(60_000);
     assert.deepEqual(formatsOf(cluster).slice(0, 2), [7, 7]);
+    assert.equal(cluster.replica(3).status().isDiskFull, true);
     assert(tries > 2 && tries < 200, `${tries} tries`);
     await checkCrashesOf(member.disk.copy(), "full");
 
@@ -184,6 +185,27 @@ test("formats-2 fault:disk-full a member without space for its identity waits, a
     await write(cluster);
     assert.equal(await hasFormat(member.disk), true);
     assert.deepEqual(member.failures, []);
+  }));
+
+test("formats-2 fault:disk-full members that can create no file begin the format all the same", () =>
+  inCluster(OPTIONS, async (cluster) => {
+    await runAll(cluster, OLD, OLD, OLD);
+    let isFull = false;
+    for (const id of [1, 2]) {
+      const disk = await cluster.stop(id);
+      const onOperation = (_: number, operation: string) =>
+        isFull && operation === "create" ? "no-space" : undefined;
+      cluster.member(id).disk = disk.kill({ onOperation });
+      await run(cluster, id, NEW);
+    }
+    isFull = true;
+
+    await run(cluster, 3, NEW);
+    await write(cluster);
+
+    assert.deepEqual(formatsOf(cluster), [7, 7, 7]);
+    for (const { disk } of cluster.members) assert.equal(await isRefusedByOld(disk), true);
+    isFull = false;
   }));
 
 test("formats-4 a hold delays the format, and its end needs no restart", async () => {

@@ -89,10 +89,6 @@ async function scanQueue(
   for (;;) {
     const page = await pageOf(read, request);
     if (page === "compacted") return scanQueue(read, name, filter);
-    if (page === "too-large") {
-      request = { ...request, limit: Math.ceil(request.limit / 8) };
-      continue;
-    }
     const revision = request.revision || page.revision;
     kvs.push(...page.kvs.filter((kv) => queueOf(kv) === name));
     const last = page.kvs.at(-1);

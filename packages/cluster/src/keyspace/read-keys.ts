@@ -77,10 +77,6 @@ async function readPages(
     // Pages grow with the keys that were left out.
     const pageLimit = Math.min(wanted - kvs.length + (read - kvs.length), pageKeys);
     const page = await pageOf(readPage, { ...range, revision, limit: pageLimit });
-    if (page === "too-large") {
-      pageKeys = Math.ceil(pageLimit / 8);
-      continue;
-    }
     if (page === "compacted") return page;
     revision ||= page.revision;
     read += page.kvs.length;
@@ -119,18 +115,14 @@ function pageKeysAfter(kvs: readonly KeyValue[]): number {
   return Math.min(PAGE_KEYS, Math.ceil((PAGE_BYTES * kvs.length) / bytes));
 }
 
-/**
- * - `too-large`: a client can't get as many of these values at a time from an old member.
- * - `compacted`: the store has forgotten the revision of the pages before.
- */
+/** Resolves with `compacted` if the store has forgotten the revision of the pages before. */
 export async function pageOf(
   read: Read,
   request: RangeRequest & { readonly revision: number },
-): Promise<RangeAnswer | "too-large" | "compacted"> {
+): Promise<RangeAnswer | "compacted"> {
   try {
     return await read({ isPage: true, ...request });
   } catch (error) {
-    if (isTooLarge(error) && request.limit !== 1) return "too-large";
     if (error instanceof Refused && request.revision > 0) return "compacted";
     throw error;
   }

@@ -39,7 +39,7 @@ export function withoutLeases({ key, rangeEnd }: KeyRange): Compare {
 const COPIES_SPARED_MAX = 200;
 
 export class Survey {
-  /** Copies of marks that a delete takes along. Only the first release reads them. */
+  /** Copies of marks that a delete takes along. The marks themselves stay. */
   readonly swept: number = 0;
   /** True while no hidden key has come or gone in a way that `spare` would get wrong. */
   readonly guards: Compare[] = [];

@@ -16,7 +16,7 @@ export interface ScheduleRecord {
   readonly next: number | null;
   /** The next times of up to three rules. Absent if they only repeat `after` and `next`. */
   readonly plans?: readonly Plan[] | undefined;
-  /** Processes of version 0.4 need this list, and fill it. They keep the fields that they lack. */
+  /** Processes of 0.10 expect this list, so it stays until 0.12. */
   readonly rules: readonly { readonly since: number }[];
   /** The process that is expected to make the next attempt: a random id. */
   readonly runner?: string | undefined;

@@ -43,6 +43,8 @@ const METRICS_SHARE = 0.01;
 const METRICS_MS_MAX = 10_000;
 /** Running workers find a new host within this time. They look for one at least every 200 ms. */
 const ARRIVAL_MS = 1000;
+/** An old worker that has left may only be restarting, or all workers may be about to stop. */
+const RETURN_MS = 10_000;
 const HELLO_LENGTH_MAX = 256 * 1024;
 
 export class Announcer {
@@ -55,8 +57,8 @@ export class Announcer {
   #removeSocket: (() => void) | undefined;
   #timer: Timer | undefined;
   #onNoneClosing: (() => void) | undefined;
-  /** Until then, workers that have used the directory before may be yet to connect. */
-  #arrivalEndsAt = 0;
+  /** Until then, an old worker may come although none is connected. */
+  #expectsUntil = 0;
   #isClosed = false;
 
   /** Call it as soon as the directory is locked, so that workers needn't poll during the start. */
@@ -71,19 +73,20 @@ export class Announcer {
 
   /** Call it if this process has taken a directory that other workers may be using. */
   expectWorkers(): void {
-    this.#arrivalEndsAt = this.#clock.now() + ARRIVAL_MS;
+    this.#expectFor(ARRIVAL_MS);
+  }
+
+  /** Call it when the worker in this process begins to close. The others may be stopping too. */
+  ownWorkerCloses(): void {
+    if (this.mayHaveOldWorker()) this.#expectFor(Number.POSITIVE_INFINITY);
   }
 
   /**
    * Whether a worker of release 0.10 or earlier may take over. It couldn't open the directory once
    * cluster format 7 has begun, so that format waits for it (formats-4).
    */
-  readonly mayHaveOldWorker = (): boolean => {
-    if (this.#clock.now() < this.#arrivalEndsAt) return true;
-    const isOld = ({ hello }: Listener): boolean =>
-      hello?.candidate !== undefined && hello.release === undefined;
-    return [...this.#listeners.values()].some(isOld);
-  };
+  readonly mayHaveOldWorker = (): boolean =>
+    this.#clock.now() < this.#expectsUntil || [...this.#listeners.values()].some(isOldWorker);
 
   /** How many workers and clients follow the member through its directory. */
   get listenerCount(): number {
@@ -123,6 +126,10 @@ export class Announcer {
     for (const socket of this.#listeners.keys()) socket.destroy();
   }
 
+  #expectFor(forMs: number): void {
+    this.#expectsUntil = Math.max(this.#expectsUntil, this.#clock.now() + forMs);
+  }
+
   #add(socket: Socket): void {
     const listener: Listener = {};
     const { pid } = process;
@@ -144,6 +151,7 @@ export class Announcer {
     this.#listeners.set(socket, listener);
     const stopReading = readMessages(socket, onHello, HELLO_LENGTH_MAX);
     socket.once("close", () => {
+      if (isOldWorker(listener)) this.#expectFor(RETURN_MS);
       if (this.#listeners.delete(socket)) this.#sendIn(0);
     });
     if (this.#isClosed) socket.destroy();
@@ -199,6 +207,10 @@ export class Announcer {
     }
     return this.#metrics.text;
   }
+}
+
+function isOldWorker({ hello }: Listener): boolean {
+  return hello?.candidate !== undefined && hello.release === undefined;
 }
 
 /**

@@ -174,6 +174,7 @@ export class Worker {
   /** Lets other workers take over first. This one still may, as its last calls need a member. */
   beginClosing(options: CloseOptions | undefined): void {
     this.#closing ??= { options };
+    RunningMember.partsOf(this.#takeover.member)?.announcer.ownWorkerCloses();
     this.#watch.greet();
   }
 

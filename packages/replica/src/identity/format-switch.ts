@@ -9,7 +9,7 @@
 
 import { type Index, type NodeId, receiversOf, type Term, type Write } from "@holdfast/raft";
 import { Backoff } from "../backoff.ts";
-import { type Clock, DiskError } from "../ports.ts";
+import { type Clock, DiskError, isFull } from "../ports.ts";
 import type { WriteGate } from "../store/disk-queue.ts";
 import type { Identity } from "../store/identity.ts";
 import type { Core } from "../turn/core.ts";
@@ -32,6 +32,8 @@ export interface FormatSwitchParts {
 const BACKOFF_MAX = 8;
 
 export class FormatSwitch implements WriteGate {
+  /** A write waits, because the disk has no space for the identity file. */
+  isWaitingForSpace = false;
   readonly #parts: FormatSwitchParts;
   readonly #pauses: Pauses;
   /** The commit index at the start of a term of this leader, and what it has appended since. */
@@ -92,9 +94,12 @@ export class FormatSwitch implements WriteGate {
       const raised = identity.allowFormat(newestFormatIn(write));
       handshakes.followFormats();
       try {
-        return await raised;
+        await raised;
+        this.isWaitingForSpace = false;
+        return;
       } catch (error) {
         if (!mayPass(error) || this.#isStopped) throw error;
+        this.isWaitingForSpace = isFull(error);
       }
       await this.#pauses.wait(backoff.next(), undefined);
     }

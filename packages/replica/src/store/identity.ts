@@ -9,7 +9,7 @@ import { assert } from "@holdfast/raft";
 import { UNRECORDED_FORMAT } from "../basics/formats.ts";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { joinedId } from "../basics/node-id.ts";
-import type { Disk } from "../ports.ts";
+import { type Disk, type DiskFile, isFull } from "../ports.ts";
 import { isDataFile } from "./data-files.ts";
 import { type Founding, isFounder } from "./founding.ts";
 import { decodeIdentity, encodeIdentity, type IdentityContent } from "./identity-bytes.ts";
@@ -21,6 +21,10 @@ export const IDENTITY_NAME = "identity.dat";
 /** The identity that the next start gives to this directory: see `Identity.leaveFor`. */
 export const JOINING_NAME = "identity.joining";
 const NEW_NAME = "identity.tmp";
+/** Holds the space for the identity with a new cluster format: see `Identity.reserveSpace`. */
+const SPARE_NAME = "identity-spare.tmp";
+/** The spare is this much longer than the identity, which may yet get its founding record. */
+const SPARE_MARGIN_BYTES = 1024;
 /** Number of starts whose words are kept. A peer that remembers an older start is believed. */
 const WORDS_MAX = 64;
 
@@ -136,6 +140,7 @@ export class Identity {
   #rewriting: Promise<void> | undefined;
   /** The newest format that `allowFormat` was asked for. It may not be on disk yet. */
   #askedFormat: number | undefined;
+  #hasSpare = false;
 
   /** @internal Use `openIdentity`. */
   constructor(disk: Disk, random: () => number, content: IdentityContent) {
@@ -260,6 +265,20 @@ export class Identity {
     return format <= (this.#content.format ?? UNRECORDED_FORMAT);
   }
 
+  /**
+   * Lets `allowFormat` succeed on a disk that is full by then. The log has its space reserved too,
+   * so the entry that begins a format would otherwise stop members that could still take deletes.
+   */
+  async reserveSpace(): Promise<void> {
+    const bytes = new Uint8Array(encodeIdentity(this.#content).length + SPARE_MARGIN_BYTES);
+    try {
+      await fill(await this.#disk.create(SPARE_NAME), bytes);
+      this.#hasSpare = true;
+    } catch (error) {
+      if (!isFull(error)) throw error;
+    }
+  }
+
   /** Resolves once releases without this cluster format refuse the directory (formats-2). */
   async allowFormat(format: number): Promise<void> {
     if (this.allows(format)) return;
@@ -275,7 +294,9 @@ export class Identity {
   /** Changes the content once it is on disk, because other nodes will rely on it. */
   async #change(parts: Partial<IdentityContent>): Promise<void> {
     const next = { ...this.#content, ...parts };
-    await writeIdentity(this.#disk, next);
+    const usesSpare = this.#hasSpare && parts.format !== undefined;
+    if (usesSpare) this.#hasSpare = false;
+    await (usesSpare ? writeIntoSpare : writeIdentity)(this.#disk, next);
     const isKept = this.clusterId === 0 || next.founding?.clusterId === this.clusterId;
     assert(isKept, "identity: a concurrent write has replaced the founding record");
     this.#content = next;
@@ -288,15 +309,27 @@ export async function writeIdentity(
   content: IdentityContent,
   name: string = IDENTITY_NAME,
 ): Promise<void> {
-  const file = await disk.create(NEW_NAME);
+  await fill(await disk.create(NEW_NAME), encodeIdentity(content));
+  await disk.rename(NEW_NAME, name);
+  await disk.syncDirectory();
+}
+
+/** Like `writeIdentity`, but it overwrites the spare file, which needs no new space. */
+async function writeIntoSpare(disk: Disk, content: IdentityContent): Promise<void> {
+  await fill(await disk.open(SPARE_NAME), encodeIdentity(content));
+  await disk.rename(SPARE_NAME, IDENTITY_NAME);
+  await disk.syncDirectory();
+}
+
+/** Makes these bytes the whole content of the file, syncs it, and closes it. */
+async function fill(file: DiskFile, bytes: Uint8Array): Promise<void> {
   try {
-    file.write(0, encodeIdentity(content));
+    file.write(0, bytes);
+    if (file.size > bytes.length) await file.truncate(bytes.length);
     await file.sync();
   } finally {
     await file.close();
   }
-  await disk.rename(NEW_NAME, name);
-  await disk.syncDirectory();
 }
 
 /**

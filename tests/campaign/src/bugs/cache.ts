@@ -98,7 +98,7 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
   ofMembers(
     bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
       file: "member/store/renewals/renewal-relay.js",
-      find: "void this.#relay(leader, due.slice(0, BATCH_MAX));",
+      find: "void this.#relay(id, batch);",
       put: ";",
     }),
     "lease.signal: outlasts slow reads",

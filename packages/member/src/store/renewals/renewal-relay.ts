@@ -3,9 +3,10 @@
  * leases (overload-7, cache-8, links-5).
  *
  * A renewal waits for each earlier command, and so does the read with which a holder checks its
- * key. The holder would give up its lock meanwhile, so both get the first answer of two routes:
+ * key. The holder would give up its lock meanwhile, so both get the first answer of three routes:
  * 1. This member proposes the renewal and applies it, as it does with any write (`race`).
  * 2. If this member lags, it also asks the leader, which answers before it applies (`#early`).
+ * 3. If that isn't possible, the member that was asked proposes and applies it (`#apply`).
  *
  * That is as safe as a retry by the caller: a renewal may be applied twice, and each attempt begins
  * after the call has begun.
@@ -27,9 +28,10 @@ import { backoffMs } from "@holdfast/replica";
 import { stopIfBug } from "../../basics/guard.ts";
 import type { MemberCalls } from "../../calls/member-calls.ts";
 import type { Exchange } from "../../peers/exchange.ts";
+import { othersOf } from "../../peers/peer-calls.ts";
 import type { MemberMachine } from "../../state/member-machine.ts";
 import { admit } from "../admission.ts";
-import { EarlyAnswers, type HolderRequest } from "./early-answers.ts";
+import { EarlyAnswers, type HolderRequest, rangeIn } from "./early-answers.ts";
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];
 
@@ -38,6 +40,8 @@ const PATIENCE_MS = 200;
 /** Admission control keeps the backlog shorter, unless the cost of commands has just risen. */
 const LAG_MS = 750;
 const BATCH_MAX = 1000;
+/** The other member may be waiting for its own disk. Then the next one gets the renewals. */
+const ANSWER_MS = 1000;
 /** Each step of a call waits for a slow command to end, on both members. */
 const CALL_MS = 4000;
 const RETRY_MS_MAX = 5000;
@@ -95,7 +99,10 @@ export class RenewalRelay {
   /** For another member: the answer to each of its requests, or null. It may send any value. */
   async answer(requests: readonly unknown[]): Promise<readonly unknown[]> {
     const batch = requests.slice(0, BATCH_MAX).map((one) => this.#decode(Object(one)));
-    return (await this.#early.to(batch)).map((answer) => answer ?? null);
+    const early = await this.#early.to(batch);
+    // These answers must not wait for the rest, which the other member will send again.
+    if (early.some(Boolean)) return early.map((answer) => answer ?? null);
+    return await Promise.all(batch.map((one) => (one ? this.#apply(one).catch(() => null) : null)));
   }
 
   #decode({ command: bytes, range: encoded }: Record<string, unknown>): HolderRequest | undefined {
@@ -111,6 +118,20 @@ export class RenewalRelay {
       stopIfBug(this.#calls.replica, error);
       return undefined;
     }
+  }
+
+  /** A refusal is left to the other member's own proposal, whose caller can deal with it. */
+  async #apply(request: HolderRequest): Promise<unknown> {
+    if ("entry" in request) {
+      const response = await this.#calls.propose(request.entry, { timeoutMs: ANSWER_MS });
+      return Object(response).kind === request.command.kind ? response : null;
+    }
+    const machine = this.#machine.store;
+    const look = (readIndex: number): RangeAnswer | null => {
+      const found = rangeIn(machine.store, request.range);
+      return found ? { readRevision: machine.revisionAt(readIndex), ...found } : null;
+    };
+    return await this.#calls.read(look, { timeoutMs: ANSWER_MS });
   }
 
   #race<T>(encode: () => Request, own: Promise<T>): Promise<T> {
@@ -146,7 +167,11 @@ export class RenewalRelay {
       this.#leader = leader;
     }
     const due = [...this.#waiting].filter(({ retryAt }) => retryAt <= now);
-    if (due.length > 0) void this.#relay(leader, due.slice(0, BATCH_MAX));
+    const ids = [leader, ...othersOf(replica).filter((id) => id !== leader)];
+    for (const [nth, id] of ids.entries()) {
+      const batch = due.filter(({ tries }) => tries % ids.length === nth).slice(0, BATCH_MAX);
+      if (batch.length > 0) void this.#relay(id, batch);
+    }
   }
 
   async #relay(id: NodeId, batch: readonly Waiting[]): Promise<void> {
