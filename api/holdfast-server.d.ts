@@ -365,6 +365,7 @@ interface KvCallOptions {
 
 interface KvChange {
     readonly key: string;
+    readonly keyBytes: Uint8Array;
     readonly revision: number;
     readonly item: KvItem | undefined;
 }

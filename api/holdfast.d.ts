@@ -221,6 +221,7 @@ export interface KvCallOptions {
 
 export interface KvChange {
     readonly key: string;
+    readonly keyBytes: Uint8Array;
     readonly revision: number;
     readonly item: KvItem | undefined;
 }

@@ -95,6 +95,17 @@ test("watch prints changes until Ctrl-C, or until its reader has gone", async (t
   assert.deepEqual([(await json.ended()).code, text.stderr, json.stderr], [0, "", ""]);
 });
 
+test("watch shows the bytes of a deleted key that isn't UTF-8", async (t) => {
+  const key = Uint8Array.of(0x75, 0x80);
+  const revision = (await member.kv.put(key, "x")) + 1;
+  await member.kv.delete(key);
+  const argv = ["watch", "--prefix", "u", `--revision=${revision}`];
+  const [text, json] = [startCli(t, argv), startCli(t, [...argv, "--json"])];
+  await eventually("both print", () => text.stdout.endsWith("\n") && json.stdout.endsWith("\n"));
+  assert.equal(text.stdout, `${revision}\tdel\tu\\x80\n`);
+  assert.deepEqual(JSON.parse(json.stdout), { type: "del", keyBase64: "dYA=", revision });
+});
+
 test("locks shows locks, leaders and semaphores with holders, tokens and waiters", async () => {
   const stop = new AbortController();
   const { signal } = stop;

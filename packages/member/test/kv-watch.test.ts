@@ -65,6 +65,22 @@ test("a program that changes the bytes of an item doesn't change those of anothe
     assert.deepEqual(seen, [["k", "value"]]);
   }));
 
+test("keyBytes tells deleted keys apart that aren't UTF-8, and is a hidden copy", () =>
+  withKeys(async ({ leader: { kv }, sleep }) => {
+    const [one, other] = [kv.watch({ prefix: "u" }), kv.watch({ prefix: "u" })];
+    collect(one, ({ keyBytes }) => keyBytes.fill(0));
+    const seen = collect(other, (change) => [change.keyBytes[1], change]);
+    await kv.put(Uint8Array.of(0x75, 0x80), "a");
+    const revision = (await kv.put(Uint8Array.of(0x75, 0x81), "b")) + 1;
+    await kv.delete({ prefix: "u" });
+    await sleep(100);
+    const deletion = { key: "u\ufffd", revision, item: undefined };
+    assert.deepEqual(seen.slice(2), [
+      [0x80, deletion],
+      [0x81, deletion],
+    ]);
+  }));
+
 test("a watch on a member that is behind has no earlier change", () =>
   withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
     stage.network.isolate(followerId);

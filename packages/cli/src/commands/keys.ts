@@ -8,7 +8,6 @@ import type { Command } from "../program/command.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
 import {
-  cell,
   decodeUtf8,
   harmless,
   printable,
@@ -151,19 +150,22 @@ function columnsOf({ keyBytes, bytes }: KvItem): string {
   return [keyBytes, bytes].map((one) => printable(one, one.length)).join("\t");
 }
 
-/** What isn't UTF-8 is in `keyBase64` or `valueBase64`. */
 function fieldsOf({ keyBytes, bytes, revision, createRevision }: KvItem): object {
-  const field = (name: string, content: Uint8Array): object => {
-    const text = decodeUtf8(content);
-    return text === undefined ? { [`${name}Base64`]: content } : { [name]: text };
-  };
-  return { ...field("key", keyBytes), ...field("value", bytes), revision, createRevision };
+  return { ...fieldOf("key", keyBytes), ...fieldOf("value", bytes), revision, createRevision };
 }
 
-function changeText({ key, revision, item }: KvChange): string {
-  return `${revision}\t${item ? `put\t${columnsOf(item)}` : `del\t${cell(key)}`}`;
+/** What isn't UTF-8 is in `keyBase64` or `valueBase64`. */
+function fieldOf(name: string, content: Uint8Array): object {
+  const text = decodeUtf8(content);
+  return text === undefined ? { [`${name}Base64`]: content } : { [name]: text };
 }
 
-function changeJson({ key, revision, item }: KvChange): string {
-  return jsonOf(item ? { type: "put", ...fieldsOf(item) } : { type: "del", key, revision });
+function changeText({ keyBytes, revision, item }: KvChange): string {
+  if (item !== undefined) return `${revision}\tput\t${columnsOf(item)}`;
+  return `${revision}\tdel\t${printable(keyBytes, keyBytes.length)}`;
+}
+
+function changeJson({ keyBytes, revision, item }: KvChange): string {
+  if (item !== undefined) return jsonOf({ type: "put", ...fieldsOf(item) });
+  return jsonOf({ type: "del", ...fieldOf("key", keyBytes), revision });
 }

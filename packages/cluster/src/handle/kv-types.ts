@@ -62,7 +62,10 @@ export function sharedItemOf(kv: KeyValue): KvItem {
 
 /** A key that was put or deleted, from `kv.watch`. */
 export interface KvChange {
+  /** The key as text. Bytes that aren't UTF-8 become U+FFFD, so two keys may have one text. */
   readonly key: string;
+  /** The exact key. It isn't enumerable, so printing, spreading and `deepEqual` leave it out. */
+  readonly keyBytes: Uint8Array;
   /** See `KvItem`. */
   readonly revision: number;
   /** Undefined if the key was deleted. */
