@@ -1,12 +1,13 @@
 /** A setting is used, or named in a refusal or a warning. No name here is ever looked up. */
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, mock, type TestContext, test } from "node:test";
 import { type Env, VARIABLE_NAMES } from "@holdfast/node";
 import { tmpDir } from "@holdfast/testkit";
-import { connect, fromEnv, open } from "holdfast";
+import { connect, fromEnv, open, share } from "holdfast";
+import { openClusterData } from "../src/local-cluster/cluster-data.ts";
 import { parseFlags } from "../src/program/flags.ts";
 import { withConfigFile } from "../src/serve/config-file.ts";
 import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
@@ -189,6 +190,56 @@ test("a path with spaces or quotes around it is refused if that name exists", as
   await assert.rejects(notesOf({}, "--config=own.json"), from("dir in own.json"));
   await assert.rejects(notesOf({ ETCD_DATA_DIR: "volume " }), from("ETCD_DATA_DIR"));
   assert.ok(!existsSync("volume"));
+});
+
+test("a start without data is refused if the data is in the untrimmed name beside it", async () => {
+  await (await open({ dir: "made" })).close();
+  renameSync("made", "volume\r");
+  const message = /volume has no data, but ".*volume\\r" has: rename that to .*volume, or move/;
+
+  for (const start of [open, share]) {
+    const closed = start({ dir: "volume" }).then((cluster) => cluster.close());
+    await assert.rejects(closed, { code: "HOLDFAST_CONFIG", message });
+  }
+  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=127.0.0.1:0"];
+  assert.match((await runHere(["serve", ...place])).stderr, message);
+  assert.ok(!existsSync("volume"));
+  mkdirSync("volume");
+  await assert.rejects(open({ dir: "volume" }), /has: move its files into .*volume, or/);
+  rmdirSync("volume");
+
+  renameSync("volume\r", "volume");
+  await (await open({ dir: "other" })).close();
+  renameSync("other", "volume ");
+  await (await open({ dir: "volume" })).close();
+  mkdirSync("empty ");
+  await (await open({ dir: "empty" })).close();
+});
+
+test("a local cluster is not founded beside its data in an untrimmed name", async () => {
+  await openClusterData("data\r", 3);
+  await assert.rejects(openClusterData("data", 3), /data has no data, but ".*data\\r" has: rename/);
+  assert.ok(!existsSync("data"));
+});
+
+test("each refusal of a directory's name advises to move the directory, if it exists", async () => {
+  const advice = /, and move what is at that path/;
+  for (const dir of ["volume # the disk", "$POD_NAME", "~/data", '"data']) {
+    await assert.rejects(
+      notesOf({}, `--dir=${dir}`),
+      ({ message }: Error) => !advice.test(message),
+    );
+    mkdirSync(dir, { recursive: true });
+    writeFileSync("own.json", JSON.stringify({ dir }));
+    assert.throws(() => fromEnv({ HOLDFAST_DIR: dir }), advice);
+    await assert.rejects(notesOf({ ...REPLICA, HOLDFAST_DIR: dir }), advice);
+    await assert.rejects(notesOf({}, `--dir=${dir}`), advice);
+    await assert.rejects(notesOf({}, "--config=own.json"), advice);
+    await assert.rejects(notesOf({ ETCD_DATA_DIR: dir }), advice);
+  }
+  // Without `data-dir`, the directory is named after the member.
+  mkdirSync("$HOST.etcd");
+  await assert.rejects(notesOf({ ETCD_NAME: "$HOST" }), /, and move the directory \$HOST\.etcd/);
 });
 
 test("serve doesn't start empty in a directory where etcdctl has failed to restore a backup", async () => {

@@ -2,8 +2,14 @@
 
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DIRECTORY_MODE, FILE_MODE, namingOwner, retryWhileHeld } from "@holdfast/node";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import {
+  checkUntrimmedNames,
+  DIRECTORY_MODE,
+  FILE_MODE,
+  namingOwner,
+  retryWhileHeld,
+} from "@holdfast/node";
+import { asUsage, CliError, lineOf } from "../program/cli-error.ts";
 
 const FILE = "cluster.json";
 
@@ -21,6 +27,7 @@ export async function openClusterData(dir: string, nodes: number): Promise<boole
         "or choose another --dir",
     );
   }
+  asUsage(() => checkUntrimmedNames(dir, FILE));
   try {
     mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE });
     const text = `${JSON.stringify({ nodes })}\n`;

@@ -72,7 +72,11 @@ export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, n
   });
   const unexpanded = etcd.names
     .filter((name) => ETCD_SETTINGS.get(name)?.kind === "honored")
-    .flatMap((name) => shellSyntaxIn(etcd.sourceOf(name), etcd.text(name) ?? ""));
+    .flatMap((name) => {
+      const namesDir = name === "name" && etcd.path("data-dir") === undefined;
+      const dir = namesDir ? dataDirIn(etcd) : undefined;
+      return shellSyntaxIn(etcd.sourceOf(name), etcd.text(name) ?? "", dir);
+    });
   const others = [
     ...mistakesInNames(env, isAlone),
     ...mistakesBeside(own, env, Object.keys(PLACE)),

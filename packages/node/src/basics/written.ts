@@ -4,7 +4,8 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { escaped, trimmed } from "@holdfast/member";
 import { NodeConfigError } from "../errors.ts";
 
@@ -51,10 +52,37 @@ export function pathIn(source: string, text: string): string {
 }
 
 /**
+ * Throws `NodeConfigError` if `dir` has no data, but a directory beside it with the same trimmed
+ * name has. A directory has data if it has `dataFile`. Earlier releases stored data under names
+ * such as `data\r`, and a user who corrects only the setting must not get an empty cluster.
+ */
+export function checkUntrimmedNames(dir: string, dataFile: string): void {
+  const path = resolve(dir);
+  if (existsSync(join(path, dataFile))) return;
+  const other = namesIn(dirname(path))
+    .filter((name) => trimmed(name) === basename(path))
+    .map((name) => join(dirname(path), name))
+    .find((sibling) => existsSync(join(sibling, dataFile)));
+  if (other === undefined) return;
+  const move = existsSync(path) ? "move its files into" : "rename that to";
+  const problem = `${shown(path)} has no data, but ${shown(other)} has`;
+  throw new NodeConfigError("dir", `${problem}: ${move} ${shown(path)}, or move it away`);
+}
+
+/**
  * The text of a file in UTF-8, without its byte order mark. Throws `TypeError` for other bytes, and
  * for zeros, which would let UTF-16 pass. The message never quotes the content.
  */
 export function textIn(bytes: Uint8Array): string {
   if (isUtf8(bytes) && !bytes.includes(0)) return new TextDecoder().decode(bytes);
   throw new TypeError("it is not text in UTF-8: save it with that encoding");
+}
+
+/** Lists a directory, or nothing if that fails: a parent may be missing, or closed to this user. */
+function namesIn(dir: string): readonly string[] {
+  try {
+    return readdirSync(dir);
+  } catch {
+    return [];
+  }
 }

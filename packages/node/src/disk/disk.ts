@@ -4,7 +4,8 @@
  */
 
 import { dirname, join, resolve } from "node:path";
-import { type Disk, DiskError, type DiskFile } from "@holdfast/replica";
+import { type Disk, DiskError, type DiskFile, IDENTITY_NAME } from "@holdfast/replica";
+import { checkUntrimmedNames } from "../basics/written.ts";
 import { codeOf } from "../system/error-code.ts";
 import { softLimit } from "../system/soft-limit.ts";
 import { createForOwner } from "./data-owner.ts";
@@ -42,14 +43,15 @@ export interface DirectoryDisk extends Disk {
 
 /**
  * Creates the directory if it doesn't exist, durably, and locks it before touching anything in it.
- * Rejects with `DirectoryInUseError` or `DiskError`. `onSync` is called with the duration of each
- * sync of a file, in ms.
+ * Rejects with `DirectoryInUseError` or `DiskError`, or like {@link checkUntrimmedNames}. `onSync`
+ * is called with the duration of each sync of a file, in ms.
  */
 export async function openDirectoryDisk(
   dir: string,
   onSync?: (tookMs: number) => void,
   onRead?: (bytes: number) => void,
 ): Promise<DirectoryDisk> {
+  checkUntrimmedNames(dir, IDENTITY_NAME);
   const read: FileSystem["read"] = (fd, bytes, position) => {
     onRead?.(bytes.length);
     return nodeFileSystem.read(fd, bytes, position);

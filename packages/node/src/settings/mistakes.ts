@@ -81,12 +81,13 @@ export function mistakesInValues(
   });
 }
 
-/** The same for one setting of any kind. */
-export function shellSyntaxIn(source: string, text: string): readonly Mistake[] {
+/** The same for one setting of any kind. `dir` is the directory that is named after it, if any. */
+export function shellSyntaxIn(source: string, text: string, dir?: string): readonly Mistake[] {
   const problem = SHELL_SYNTAX.find(([syntax]) => syntax.test(trimmed(text)))?.[1];
   // A value that has swallowed the next lines is refused with that cause when it is read.
   if (problem === undefined || lineEndFlaw(text) !== undefined) return [];
   // If the user only corrected the setting, the member would leave that data behind.
-  const move = [text, trimmed(text)].some(existsSync) ? ", and move what is at that path" : "";
+  let move = [text, trimmed(text)].some(existsSync) ? ", and move what is at that path" : "";
+  if (dir !== undefined && existsSync(dir)) move = `, and move the directory ${shown(dir)}`;
   return [{ source, problem: problem + move, isSerious: true }];
 }
