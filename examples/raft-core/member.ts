@@ -53,7 +53,7 @@ export class Member {
 
   private constructor(id: NodeId, storage: Storage) {
     this.#storage = storage;
-    const { stored } = storage;
+    const { bytes: _, ...stored } = storage.stored;
     const config = makeConfig({ id, members: FOUNDERS, ...OPTIONS, ...TIMING });
     this.raft = createRaft(config, { ...stored, random: Date.now() }, performance.now());
     if (stored.snapshot !== undefined) this.#load(stored.snapshot);

@@ -5,10 +5,15 @@
  * with it and decodes each message itself. A user's driver may be plain JavaScript, or may send
  * messages as JSON, which turns bytes into plain objects. The core would replicate such a value, or
  * stall without a word. The checks are here so that Holdfast's own driver doesn't pay for them.
+ *
+ * The core also reads fields that only Holdfast's own driver may set. For example, `from` in a read
+ * counts as that peer's confirmation, which can give a stale read. So an input, the options and the
+ * restored state may only have the fields of the guide. Nested objects have no such fields.
  */
 
 import type {
   ConfigOptions,
+  Effects,
   Input,
   Members,
   Message,
@@ -23,6 +28,14 @@ import { ConfigError } from "@holdfast/raft";
 /** Throws `ConfigError` if the value has the wrong type. `field` names the value in the message. */
 type Check = (value: unknown, field: string) => void;
 
+/** What a member without stored data starts from. It is frozen, because all members share it. */
+export const NOTHING_RESTORED: Restored = Object.freeze({
+  ...core.NOTHING_RESTORED,
+  hardState: Object.freeze({ ...core.NOTHING_RESTORED.hardState }),
+  start: Object.freeze({ ...core.NOTHING_RESTORED.start }),
+  entries: Object.freeze([]),
+});
+
 /** Returns the members of a cluster that these voters found. Throws `ConfigError`. */
 export function membersOf(voters: readonly NodeId[]): Members {
   IDS(voters, "voters");
@@ -32,20 +45,14 @@ export function membersOf(voters: readonly NodeId[]): Members {
 /** Adds the defaults and checks every option. Throws `ConfigError`. */
 export function makeConfig(options: ConfigOptions): RaftConfig {
   OPTIONS(options, "options");
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(OPTION_FIELDS, name));
-  if (unknown !== undefined) {
-    const known = Object.keys(OPTION_FIELDS).join(", ");
-    throw new ConfigError(`options.${unknown}`, `is not an option, expected one of ${known}`);
-  }
-  const flaw = options.members.voters.length === 0 ? "" : core.flawOf(options.members);
-  if (flaw !== "") throw new ConfigError("options.members", flaw);
+  if (options.members.voters.length > 0) checkFounders(options.members, "options.members");
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   return core.makeConfig(Object.fromEntries(given) as ConfigOptions);
 }
 
 /**
  * Creates a member as it is after a start at the time `now`, in ms: a follower that knows no
- * leader. Throws `ConfigError` for an invalid option, or if `restored` contradicts itself.
+ * leader. Throws `ConfigError` for a wrong option or field, or if `restored` contradicts itself.
  */
 export function createRaft(config: RaftConfig, restored: Restored, now: number): Raft {
   const checked = makeConfig(config);
@@ -62,14 +69,47 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
 
 /**
  * Processes one input at the time `now`, in ms. If `now` goes back, the latest time counts. Returns
- * a refusal if the input can't be carried out. Throws `ConfigError` for a value of the wrong type,
- * and then leaves `raft` as it was.
+ * a refusal if the input can't be carried out. Throws `ConfigError` for a value of the wrong type
+ * or an unknown field, and then leaves `raft` as it was.
  */
 export function step(raft: Raft, input: Input, now: number): core.StepResult {
   RAFT(raft, "raft");
   INPUT(input, "input");
   NUMBER(now, "now");
   return core.step(raft, input, now);
+}
+
+/**
+ * Returns what must be done now, each effect once. Step all waiting inputs first: their effects
+ * then share one write, and one message per peer. Throws `ConfigError` if `raft` is not a member.
+ */
+export function takeEffects(raft: Raft): Effects {
+  RAFT(raft, "raft");
+  return core.takeEffects(raft);
+}
+
+/**
+ * Returns when to step `tick` at the latest, in ms, or Infinity if no timer is running. Ask again
+ * after each `takeEffects`. Throws `ConfigError` if `raft` is not a member.
+ */
+export function deadlineOf(raft: Raft): number {
+  RAFT(raft, "raft");
+  return core.deadlineOf(raft);
+}
+
+/**
+ * Returns the leader that this member knows, which may be itself, or `NO_NODE`. Throws
+ * `ConfigError` if `raft` is not a member.
+ */
+export function leaderOf(raft: Raft): NodeId {
+  RAFT(raft, "raft");
+  return core.leaderOf(raft);
+}
+
+function checkFounders(value: unknown, field: string): void {
+  MEMBERS(value, field);
+  const flaw = core.flawOf(value as Members);
+  if (flaw !== "") throw new ConfigError(field, flaw);
 }
 
 function must(expected: string, isRight: (value: unknown) => boolean): Check {
@@ -113,13 +153,26 @@ function objectWith(fields: Readonly<Record<string, Check>>, expected = "an obje
   };
 }
 
+/** Like `objectWith`, but refuses all other fields. `noun` is what the message calls a field. */
+function objectWithOnly(fields: Readonly<Record<string, Check>>, noun = "a field"): Check {
+  const hasFields = objectWith(fields);
+  return (value, field) => {
+    hasFields(value, field);
+    const unknown = Object.keys(value as object).find((name) => !Object.hasOwn(fields, name));
+    if (unknown === undefined) return;
+    const known = Object.keys(fields).join(", ");
+    throw new ConfigError(`${field}.${unknown}`, `is not ${noun}, expected one of ${known}`);
+  };
+}
+
 /** Checks a union of objects with a `kind`. The compiler demands the fields of every kind. */
 function unionOf<T extends { readonly kind: string }>(
   kinds: Readonly<Record<T["kind"], Readonly<Record<string, Check>>>>,
+  objectOf: (fields: Readonly<Record<string, Check>>) => Check = objectWith,
 ): Check {
   const hasKind = objectWith({ kind: oneOf(Object.keys(kinds)) });
   const all = Object.entries<Readonly<Record<string, Check>>>(kinds);
-  const checks = new Map(all.map(([kind, fields]) => [kind, objectWith(fields)]));
+  const checks = new Map(all.map(([kind, fields]) => [kind, objectOf({ kind: TEXT, ...fields })]));
   return (value, field) => {
     hasKind(value, field);
     checks.get((value as T).kind)?.(value, field);
@@ -164,9 +217,9 @@ const OPTION_FIELDS: Readonly<Record<string, Check>> = Object.fromEntries([
     optional(typeof value === "boolean" ? FLAG : COUNT),
   ]),
 ]);
-const OPTIONS = objectWith(OPTION_FIELDS);
+const OPTIONS = objectWithOnly(OPTION_FIELDS, "an option");
 
-const RESTORED = objectWith({
+const RESTORED = objectWithOnly({
   hardState: objectWith({ term: COUNT, vote: COUNT }),
   snapshot: optional(objectWith({ index: COUNT, term: COUNT, time: COUNT, members: MEMBERS })),
   start: objectWith({ index: COUNT, term: COUNT }),
@@ -185,22 +238,21 @@ const MESSAGE = unionOf<Message>({
   "snapshot-response": { installed: FLAG },
 });
 
-const INPUT = unionOf<Input>({
-  received: { message: MESSAGE },
-  tick: { successors: optional(IDS) },
-  propose: {
-    commands: listOf(BYTES),
-    entryKind: optional(oneOf(["command", "service"])),
-    forwardedBy: optional(COUNT),
+const INPUT = unionOf<Input>(
+  {
+    received: { message: MESSAGE },
+    tick: {},
+    propose: { commands: listOf(BYTES) },
+    read: { id: NUMBER },
+    persisted: { seq: COUNT },
+    applied: { index: COUNT },
+    "snapshot-taken": { index: COUNT },
+    "snapshot-checked": { index: COUNT, term: COUNT, ok: FLAG },
+    "snapshot-unreadable": { to: ID, index: COUNT },
+    founded: { id: ID, members: checkFounders },
+    "change-members": { voters: IDS, learners: IDS, nodes: NODES },
+    transfer: { to: optional(ID) },
+    unreachable: { peer: ID, isDown: optional(FLAG) },
   },
-  read: { id: NUMBER },
-  persisted: { seq: COUNT },
-  applied: { index: COUNT },
-  "snapshot-taken": { index: COUNT, neededAfter: optional(COUNT) },
-  "snapshot-checked": { index: COUNT, term: COUNT, ok: FLAG },
-  "snapshot-unreadable": { to: ID, index: COUNT },
-  founded: { id: ID, members: MEMBERS },
-  "change-members": { voters: IDS, learners: IDS, nodes: NODES, ifVersion: optional(COUNT) },
-  transfer: { to: optional(ID) },
-  unreachable: { peer: ID, isDown: optional(FLAG) },
-});
+  objectWithOnly,
+);

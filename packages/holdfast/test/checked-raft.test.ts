@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   createRaft,
+  deadlineOf,
   type Input,
+  leaderOf,
   makeConfig,
   membersOf,
   NOTHING_RESTORED,
@@ -77,4 +79,52 @@ test("step refuses a value of the wrong type, and leaves the member as it was", 
 
   assert.ok(step(raft, { kind: "received", message: append }, 5).ok);
   assert.deepEqual(takeEffects(raft).write?.entries, [entry]);
+});
+
+test("a field that the guide doesn't show is refused, such as the one that skips a read's quorum", () => {
+  const raft = createRaft(config, NOTHING_RESTORED, 0);
+  const cases: readonly (readonly [object, string])[] = [
+    [{ kind: "read", id: 1 }, "from"],
+    [{ kind: "received", message: append }, "from"],
+    [{ kind: "tick" }, "successors"],
+    [{ kind: "propose", commands: [] }, "isUrgent"],
+    [{ kind: "propose", commands: [] }, "entryKind"],
+    [{ kind: "propose", commands: [] }, "forwardedBy"],
+    [{ kind: "snapshot-taken", index: 0 }, "time"],
+    [{ kind: "snapshot-taken", index: 0 }, "neededAfter"],
+    [{ kind: "change-members", voters: [1], learners: [], nodes: [] }, "ifVersion"],
+    [{ kind: "transfer" }, "constructor"],
+  ];
+  for (const [input, name] of cases) {
+    const message = RegExp(`^input\\.${name}: is not a field, expected one of kind`);
+    refuses(() => step(raft, { ...input, [name]: 3 } as never, 5), message);
+  }
+  assert.deepEqual(raft, createRaft(config, NOTHING_RESTORED, 0));
+
+  const restored = { ...NOTHING_RESTORED, unloaded: {} as never };
+  refuses(() => createRaft(config, restored, 0), /^restored\.unloaded: is not a field/);
+});
+
+test("founded refuses voters that are missing, unsorted or repeated", () => {
+  const raft = createRaft(makeConfig({ id: 1, members: membersOf([]) }), NOTHING_RESTORED, 0);
+  const found = (voters: readonly number[]) => () =>
+    step(raft, { kind: "founded", id: 1, members: { ...members, voters } }, 0);
+  refuses(found([2, 1, 1]), /^input\.members: ids must be sorted and different$/);
+  refuses(found([]), /^input\.members: no voters$/);
+  assert.ok(found([1, 2])().ok);
+});
+
+test("no driver can change NOTHING_RESTORED, which all members share", () => {
+  const { hardState, start, entries } = NOTHING_RESTORED;
+  for (const part of [NOTHING_RESTORED, hardState, start, entries]) {
+    assert.ok(Object.isFrozen(part));
+  }
+});
+
+test("each function that takes a member refuses anything else", () => {
+  for (const call of [takeEffects, deadlineOf, leaderOf]) {
+    for (const value of [undefined, 1, config]) {
+      refuses(() => call(value as never), /^raft: must be what createRaft has returned/);
+    }
+  }
 });

@@ -9,21 +9,25 @@ import type { Message } from "./message.ts";
 export type Input =
   /** A message arrived from a peer. */
   | { readonly kind: "received"; readonly message: Message }
-  /**
-   * The time of `deadlineOf` has come. Early ticks do no harm. With `successors`, a leader prefers
-   * these voters, the best first, whenever it chooses its successor in the rest of its term.
-   */
-  | { readonly kind: "tick"; readonly successors?: readonly NodeId[] }
-  /**
-   * Append these commands to the log. `forwardedBy` is the peer that forwarded them, if any; it
-   * learns at once when they are committed. Without commands, it learns of every commit at once for
-   * an election timeout. Commands of the replica itself have the `entryKind` `service`, and
-   * aren't limited by `commandBytesMax`.
-   */
+  /** The time of `deadlineOf` has come. Early ticks do no harm. */
+  | {
+      readonly kind: "tick";
+      /**
+       * @internal A leader prefers these voters, the best first, whenever it chooses its successor
+       * in the rest of its term.
+       */
+      readonly successors?: readonly NodeId[];
+    }
+  /** Append these commands to the log. */
   | {
       readonly kind: "propose";
       readonly commands: readonly Uint8Array[];
+      /** @internal The replica's commands are `service`, which `commandBytesMax` doesn't limit. */
       readonly entryKind?: "command" | "service";
+      /**
+       * @internal The peer that forwarded the commands learns at once when they are committed.
+       * Without commands, it learns of every commit at once for an election timeout.
+       */
       readonly forwardedBy?: NodeId;
       /** @internal The commands are small and can't wait, so `uncommittedBytesMax` is ignored. */
       readonly isUrgent?: boolean;
@@ -44,13 +48,15 @@ export type Input =
   | { readonly kind: "applied"; readonly index: Index }
   /**
    * The application has a durable snapshot as of `index`, so the log up to there can be
-   * compacted (§7). The entries after `neededAfter` are kept if it is given: with them an older
-   * snapshot can replace this one if it is damaged. Can be repeated for the newest snapshot with
-   * a higher `neededAfter`.
+   * compacted (§7).
    */
   | {
       readonly kind: "snapshot-taken";
       readonly index: Index;
+      /**
+       * @internal The entries after this index are kept: with them an older snapshot can replace
+       * this one if it is damaged. The newest snapshot can be stepped again with a higher value.
+       */
       readonly neededAfter?: Index;
       /** @internal The log time at `index`. It is needed if that entry is unloaded. */
       readonly time?: number;
@@ -70,15 +76,15 @@ export type Input =
    */
   | { readonly kind: "founded"; readonly id: NodeId; readonly members: Members }
   /**
-   * Make these nodes the voters and learners of the cluster. With `ifVersion`, only if nobody has
-   * requested other members since that version. The change takes several steps; any later leader
-   * continues it.
+   * Make these nodes the voters and learners of the cluster. The change takes several steps; any
+   * later leader continues it.
    */
   | {
       readonly kind: "change-members";
       readonly voters: readonly NodeId[];
       readonly learners: readonly NodeId[];
       readonly nodes: readonly NodeRecord[];
+      /** @internal The change is refused if other members were requested since this version. */
       readonly ifVersion?: Index;
     }
   /** Hand leadership over to this voter, or to the one with the most complete log. */
