@@ -245,3 +245,17 @@ test("a server's ETCD_* variables name the cluster, unless Holdfast's own do", a
   process.env["HOLDFAST_MEMBERS"] = "app:7101";
   assert.deepEqual(await found(), ["peer app:7101"]);
 });
+
+test("a variable of etcd that gives no address is refused, and ./data is not tried", async (t) => {
+  const before = { ...process.env };
+  t.after(() => {
+    process.env = before;
+  });
+  for (const name of ["ETCD_INITIAL_CLUSTER", "ETCD_LISTEN_PEER_URLS"]) {
+    for (const text of ["db1=127.0.0.1:2380", "127.0.0.1:2380", "", "$PEERS"]) {
+      process.env = { [name]: text };
+      const message = RegExp(`^${name} has no address: `);
+      await assert.rejects(addressesOf(new Map()), { name: "UsageError", message });
+    }
+  }
+});
