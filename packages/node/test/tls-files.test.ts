@@ -111,6 +111,10 @@ test("what isn't understood is refused with its place and the cause", () => {
     [OTHER_LIST.slice(0, 100) + LIST, `the X509 CRL at line ${next} is cut off`],
     ["-----BEG", `line ${next} has a BEGIN or END line that is damaged`],
     ["---", `line ${next} is cut off`],
+    [`# The next${OTHER_LIST.replaceAll("\n", " ")}`, `line ${next} has a block within a comment`],
+    [der(OTHER_LIST).subarray(0, 1), `line ${next} is cut off`],
+    // A short key in DER begins with bytes that are valid UTF-8.
+    [Buffer.of(0x30, 0x77, 2, 1, 1, 4), `line ${next} has a control character`],
     [OTHER_LIST.replaceAll("-----", "—–"), `line ${next + 1} has base64 outside of BEGIN and END`],
     [cat(OTHER_LIST).toString("base64"), `line ${next} has base64 outside of BEGIN and END`],
     [`b.crl:${cat(OTHER_LIST).toString("base64")}`, `line ${next} has base64 outside of BEGIN`],

@@ -36,6 +36,12 @@ const BEGIN = /-----BEGIN ([A-Z\d #.]{1,40})-----(?=[ \t]*\n)/g;
 const COMMENT_LINE = /^[ \t\ufeff]*(?:#|;|\/\/).*/gm;
 const STRAY_BASE64 =
   "has base64 outside of BEGIN and END lines: restore them, or put # before a comment";
+/** A block whose line ends were lost, so that all of it is in the line of its BEGIN. */
+const FOLDED = /-----BEGIN [A-Z\d #.]{1,40}-----.{0,60}[A-Za-z\d+/]{40}/;
+/** Text has no control characters except white space, and Ctrl-Z as `copy` appends it. DER has. */
+const CONTROL = /[^\t-\r\cZ -\uffff]/;
+/** Such a file ends in the dashes of a BEGIN line, or after the first byte of DER. */
+const CUT_OFF = /(?:^|\n) *(?:-{1,5}|0)$/;
 /** What is left of a block whose BEGIN line is damaged or missing. */
 const REMAINS: readonly (readonly [RegExp, string])[] = [
   [
@@ -120,15 +126,23 @@ class PemText {
       at = end + endLine.length;
     }
     this.#checkComment(at, text.length);
-    const cut = /(?:^|\n) *-{1,5}$/.test(text.slice(Math.max(at, text.length - 40)));
+    const cut = CUT_OFF.test(text.slice(Math.max(at, text.length - 40)));
     if (cut) throw new Unreadable(`${this.#placeOf(text.length)} is cut off`);
     return blocks;
   }
 
   #checkComment(from: number, to: number): void {
-    const text = this.#text
-      .slice(from, to)
-      .replace(COMMENT_LINE, (line) => " ".repeat(line.length));
+    const written = this.#text.slice(from, to);
+    const control = written.search(CONTROL);
+    if (control >= 0) {
+      const remedy = "remove it, or convert DER to PEM";
+      throw new Unreadable(`${this.#placeOf(from + control)} has a control character: ${remedy}`);
+    }
+    const text = written.replace(COMMENT_LINE, (line: string, at: number) => {
+      if (!FOLDED.test(line)) return " ".repeat(line.length);
+      const remedy = "delete the block, or restore its lines";
+      throw new Unreadable(`${this.#placeOf(from + at)} has a block within a comment: ${remedy}`);
+    });
     for (const [pattern, fault] of REMAINS) {
       const at = text.search(pattern);
       if (at >= 0) throw new Unreadable(`${this.#placeOf(from + at)} ${fault}`);
