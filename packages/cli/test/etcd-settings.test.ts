@@ -101,6 +101,22 @@ peer-transport-security:\n`;
   }
 });
 
+test("a refusal of a YAML file shows no value", async (t) => {
+  const file = join(tmpDir(t), "etcd.yml");
+  for (const [line, cause] of [
+    ["initial-cluster-token:\u00a0SECRET: x", /in the key initial-cluster-token\.\.\.$/],
+    ["peer-transport-security:\n  key-file:SECRET: x", /key-file\.\.\. in .* is not a setting/],
+    ["initial-cluster-token: *SECRET", /is not YAML: Unresolved alias/],
+    ["initial-cluster-token: |SECRET", /is not YAML: .* at line 2/],
+  ] as const) {
+    writeFileSync(file, `name: a\n${line}\n`);
+    await assert.rejects(read(`--config-file=${file}`), ({ message }: Error) => {
+      assert.match(message, cause);
+      return !/secret/i.test(message);
+    });
+  }
+});
+
 test("what can't be honored is refused with the remedy", async (t) => {
   const dir = tmpDir(t);
   mkdirSync(join(dir, "member"));

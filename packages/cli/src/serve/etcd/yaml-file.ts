@@ -18,9 +18,10 @@ const SECTIONS = new Map([
 export async function readYamlFile(file: string): Promise<readonly Row[]> {
   const rows = entriesOf(await parse(file), `Config file ${file}`).flatMap(([key, value]) => {
     const prefixes = SECTIONS.get(key);
-    if (prefixes === undefined) return [rowOf(plainName(key), value, `${shown(key)} in ${file}`)];
+    if (prefixes === undefined)
+      return [rowOf(plainName(key), value, `${shownKey(key)} in ${file}`)];
     return entriesOf(value ?? new Map(), `${key} in ${file}`).map(([inner, item]) => {
-      const source = `${key}.${shown(inner)} in ${file}`;
+      const source = `${key}.${shownKey(inner)} in ${file}`;
       const names = prefixes.map(
         (prefix) => prefix + inner.replace(/^skip-client-san.*/, "skip-client-san-verification"),
       );
@@ -50,8 +51,9 @@ async function parse(file: string): Promise<unknown> {
     const options = { schema: "failsafe", merge: true, mapAsMap: true, logLevel: "error" } as const;
     return yaml.parse(text, { customTags: ["null"], ...options });
   } catch (cause) {
-    // The lines after the first quote the file.
-    const [why = ""] = (cause as Error).message.split(/:?\n/);
+    // The message quotes the file after its first line, and in that line after a colon.
+    const [first = ""] = (cause as Error).message.split(/:?\n/);
+    const why = first.replace(/(?<=\S): .*?(?= at line \d+, column \d+$|$)/, "");
     throw new UsageError(`Config file ${file} is not YAML: ${escaped(why)}`, { cause });
   }
 }
@@ -64,11 +66,17 @@ function entriesOf(value: unknown, what: string): readonly (readonly [string, un
     // YAML takes a no-break space for a part of the key, so the setting would be ignored.
     if (/[\s\p{C}]/u.test(name)) {
       throw new UsageError(
-        `${what} has a space or an invisible character in the key ${shown(name)}`,
+        `${what} has a space or an invisible character in the key ${shownKey(name)}`,
       );
     }
     return [name.toLowerCase().replaceAll("_", "-"), item];
   });
+}
+
+/** Shows a key up to its first odd character. What follows may be a value, and so a secret. */
+function shownKey(key: string): string {
+  const start = /^[\s\p{C}]*[\w.-]*/u.exec(key)?.[0] ?? "";
+  return shown(start === key ? key : `${start}...`);
 }
 
 function rowOf(name: string, value: unknown, source: string): Row {
