@@ -1,11 +1,11 @@
 /** The engine that simulates clusters with the store. */
 
-import { drawPlan, runApplication } from "@holdfast/sim";
+import { drawPlan, runApplication } from "@holdfast/sim/internal";
 import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { RunUsage } from "./run-usage.ts";
 import { engine as base, traceOf } from "./sim-engine.ts";
-import { CACHE_MARKS } from "./store/observed-cache.ts";
+import { CACHE_MARKS, drawCache } from "./store/observed-cache.ts";
 import { PACK_MARKS } from "./store/observed-packs.ts";
 import { ROT_MARKS } from "./store/pack-rot.ts";
 import { storeApplication } from "./store/store-application.ts";
@@ -15,6 +15,7 @@ const SAFETY_MS = 5000;
 const VERSIONS = 50;
 /** In a pack, such a value follows the rows and has its own checksum. */
 const LARGE_VALUE_BYTES = 130;
+const AS_IMAGE = "snapshots: send a checkpoint as one image";
 
 export const engine: Engine = {
   ...base,
@@ -29,11 +30,14 @@ export const engine: Engine = {
     "store: a watch needs compacted history",
   ],
   plan(seed, profile) {
-    return drawPlan(seed, {
+    const plan = drawPlan(seed, {
       safetyMs: SAFETY_MS,
       ...profile,
       load: { keys: VERSIONS, ...drawValueBytes(seed), ...profile.load },
     });
+    // Few runs transfer packs at all, so at the usual odds a campaign may never send an image.
+    const sendsImages = AS_IMAGE in plan.maybe && drawCache(seed) !== undefined;
+    return sendsImages ? { ...plan, maybe: { ...plan.maybe, [AS_IMAGE]: 1000 } } : plan;
   },
   async run(plan, observer) {
     const marks = new Set<string>();

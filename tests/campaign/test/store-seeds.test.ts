@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Plan, Profile } from "@holdfast/sim";
+import type { Plan } from "@holdfast/sim";
+import type { Profile } from "@holdfast/sim/internal";
 import { replayCommand } from "../src/source.ts";
 import { engine } from "../src/store-engine.ts";
 import { runOnThread } from "./shared-thread.ts";
@@ -27,6 +28,7 @@ const STORM: Profile = {
   nodes: 3,
   load: { thinkMs: 100, clients: 2, reads: 0 },
 };
+const AS_IMAGE = { "snapshots: send a checkpoint as one image": 500 };
 
 /**
  * Plans for the marks that few seeds reach. They run only while a mark is missing. The later ones
@@ -41,7 +43,7 @@ const RARE_PLANS: readonly Plan[] = [
   { shrinking: 52, storm: 42 },
 ].flatMap(({ shrinking, storm }) => [
   engine.plan(shrinking, SHRINKING),
-  { ...engine.plan(storm, STORM), maybe: {} },
+  { ...engine.plan(storm, STORM), maybe: AS_IMAGE },
 ]);
 
 /** Returns the marks that the run has reached. */

@@ -2,7 +2,7 @@
 
 import type { KvChange, NotDone } from "@holdfast/cluster";
 import type { Selection } from "../checks/key-view.ts";
-import { type Change, cut } from "../checks/truth.ts";
+import { type Change, textOf } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 
@@ -32,15 +32,14 @@ export async function watchKeys(
       : view.changes[view.changes.indexOf(last) + 1];
   const onChange = (change: KvChange): void => {
     expectEnd(false);
-    const known = view.changes.find(
-      (one) => one.revision === change.revision && one.key === cut(change.key),
-    );
+    const key = textOf(change.keyBytes);
+    const known = view.changes.find((one) => one.revision === change.revision && one.key === key);
     const isEarly =
       last === undefined && revision === 0 && change.revision > before && change.revision < from;
     const isNext =
       known !== undefined && (isEarly || known === next()) && known.value === change.item?.value;
     const detail = (): string =>
-      `${cut(change.key)}@${change.revision}, not ${next()?.key}@${next()?.revision}`;
+      `${key}@${change.revision}, not ${next()?.key}@${next()?.revision}`;
     judge.expect("kv.watch: each change in order", isNext, program, detail);
     last = known;
   };
