@@ -1,6 +1,6 @@
 /** The engine that simulates clusters with the store. */
 
-import { drawPlan, runApplication } from "@holdfast/sim/internal";
+import { drawPlan, runApplication } from "@holdfast/sim";
 import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { RunUsage } from "./run-usage.ts";

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Plan } from "@holdfast/sim";
-import type { Profile } from "@holdfast/sim/internal";
+import type { Plan, Profile } from "@holdfast/sim";
 import { replayCommand } from "../src/source.ts";
 import { engine } from "../src/store-engine.ts";
 import { runOnThread } from "./shared-thread.ts";

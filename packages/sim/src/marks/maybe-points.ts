@@ -46,6 +46,7 @@ const POINTS: Readonly<Record<string, readonly [oftenMax: number, meaning: strin
     "The snapshot may be replaced at any time. The transfer then starts again.",
   ],
   "snapshots: pause after a piece": [500, "Reading the state may take more turns."],
+  "snapshots: send a checkpoint as one image": [250, "A restored backup is sent like that."],
   "snapshots: send a piece of one byte": [200, "Chunks may have any size except 0."],
   "snapshots: take long to check one": [
     200,
