@@ -45,7 +45,7 @@ const CODES: Readonly<Record<MoveKind, string>> = {
 const KINDS = Object.keys(CODES) as readonly MoveKind[];
 
 const SHAPE =
-  /^v=(\d{1,4}\.\d{1,4}\.\d{1,4})&seed=(\d{1,9})&off=(\d)&lesson=(\d)&moves=([\da-z.]*)&end=(\d{1,9})&at=(\d{1,9})&hash=([\da-f]{16})$/;
+  /^v=(\d{1,4}\.\d{1,4}\.\d{1,4}(?:-dev)?)&seed=(\d{1,9})&off=(\d)&lesson=(\d)&moves=([\da-z.]*)&end=(\d{1,9})&at=(\d{1,9})&hash=([\da-f]{16})$/;
 
 /** A move is the ms since the one before, a letter and its target: `20c3.20h2.20w1`. */
 export function formatLink(version: string, run: Run, at: number): string {
