@@ -9,7 +9,7 @@ import { encodeCommand, StoreMachine } from "@holdfast/kv";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { combineMachines, openNode } from "holdfast/replica";
 
-/** Entry 1 is the no-op of the leader. The others have the texts `value-2` and so on. */
+/** Entry 1 is the no-op of the leader, and 2 begins the format. The others have `value-3` and so on. */
 export const LAST = 60;
 /** A snapshot is taken after each of these entries. */
 const SNAPSHOT_EVERY = 25;
@@ -41,7 +41,8 @@ async function makeStoreDir(): Promise<string> {
     machine,
     snapshot,
   });
-  for (let index = 2; index <= LAST; index++) {
+  await eventually("the format begins", () => node.status().applied === 2);
+  for (let index = 3; index <= LAST; index++) {
     const [key, value] = [Buffer.from("key"), Buffer.from(`value-${index}`)];
     await node.propose(machine.command("store", encodeCommand({ kind: "put", key, value })));
     if (index % SNAPSHOT_EVERY > 0) continue;

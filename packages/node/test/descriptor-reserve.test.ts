@@ -13,7 +13,7 @@ after(() => rmSync(scratch, { recursive: true, force: true }));
 /** Starts with enough descriptors to load its modules, takes all of them, and writes a log. */
 const SCRIPT = `
   const { openSync } = await import("node:fs");
-  const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
+  const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("index"))});
   const { openWal } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica"))});
   const { IDENTITY, write } = await import(${JSON.stringify(import.meta.resolve("@holdfast/testkit"))});
   const say = (line) => process.stdout.write(line + "\\n");
@@ -60,7 +60,7 @@ test("DirectoryDisk: the log continues without free descriptors, and reports whe
 /** Reads values from many packs, each of which would otherwise stay open. */
 const READER = `
   const { openSync } = await import("node:fs");
-  const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
+  const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("index"))});
   const { openSnapshots, packName } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica"))});
   const disk = await openDirectoryDisk(${JSON.stringify(join(scratch, "packs"))});
   const { reader } = await openSnapshots(disk, { identity: { clusterId: 1 }, chunkBytes: 100 });

@@ -9,8 +9,8 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
-const ENTRIES = ["node/index", "node/replica", "server/index", "sim/index"].map((entry) =>
-  fileURLToPath(new URL(`../../../${entry.replace("/", "/dist/src/")}.d.ts`, import.meta.url)),
+const ENTRIES = ["index", "replica", "server", "sim", "raft"].map((entry) =>
+  fileURLToPath(new URL(`../../../holdfast/dist/src/${entry}.d.ts`, import.meta.url)),
 );
 /** The arguments that aren't options, by their paths. */
 const NOT_OPTIONS = [
