@@ -27,11 +27,12 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   [/store.wal.read-entries\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
   [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
-  [/store.packs.(keep-damaged|patches)\.js$/, []],
+  [/store.packs.(keep-damaged|pack-table|patches)\.js$/, []],
   [/store.wal.salvage\.js$/, ["isSegmentError"]],
   // A run has too few moves to reach a snapshot, so none is ever read or sent.
   [/store.packs.checkpoint\.js$/, []],
   [/upkeep.outgoing-snapshot\.js$/, []],
+  [/sessions.snapshot-part\.js$/, []],
   // Each replica constructs a backlog, but only a member with leases uses it.
   [/replica.dist.src.requests.backlog\.js$/, ["Backlog"]],
   // The playground names the links that it cuts, so it needs no shapes of partitions.
