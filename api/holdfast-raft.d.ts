@@ -14,7 +14,9 @@ export class ConfigError extends Error {
     constructor(field: string, message: string);
 }
 
-export type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
+export type ConfigOptions = {
+    readonly [Name in Exclude<keyof RaftConfig, "id" | "members">]?: RaftConfig[Name] | undefined;
+} & {
     readonly id: NodeId;
     readonly members: Members;
 };
@@ -42,7 +44,7 @@ export interface Entry {
     readonly time: number;
     readonly kind: EntryKind;
     readonly data: Uint8Array;
-    readonly members?: Members;
+    readonly members?: Members | undefined;
 }
 
 export interface HardState {
@@ -112,12 +114,12 @@ export type Input =
 }
  | {
     readonly kind: "transfer";
-    readonly to?: NodeId;
+    readonly to?: NodeId | undefined;
 }
  | {
     readonly kind: "unreachable";
     readonly peer: NodeId;
-    readonly isDown?: boolean;
+    readonly isDown?: boolean | undefined;
 };
 
 export class InvariantError extends Error {

@@ -954,6 +954,7 @@ class Identity {
     rewrite(parts?: Pick<IdentityContent, "mayHavePacks" | "format">): Promise<void>;
     allowPacks(): Promise<void>;
     allows(format: number): boolean;
+    reserveSpace(): Promise<void>;
     allowFormat(format: number): Promise<void>;
     newId(): number;
 }
@@ -2662,7 +2663,7 @@ interface Entry {
     readonly time: number;
     readonly kind: EntryKind;
     readonly data: Uint8Array;
-    readonly members?: Members;
+    readonly members?: Members | undefined;
 }
 
 interface Envelope {
@@ -4708,12 +4709,12 @@ type Input =
 }
  | {
     readonly kind: "transfer";
-    readonly to?: NodeId;
+    readonly to?: NodeId | undefined;
 }
  | {
     readonly kind: "unreachable";
     readonly peer: NodeId;
-    readonly isDown?: boolean;
+    readonly isDown?: boolean | undefined;
 };
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;

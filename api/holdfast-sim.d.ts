@@ -477,7 +477,7 @@ interface Entry {
     readonly time: number;
     readonly kind: EntryKind;
     readonly data: Uint8Array;
-    readonly members?: Members;
+    readonly members?: Members | undefined;
 }
 
 interface Envelope {
@@ -1363,12 +1363,12 @@ type Input =
 }
  | {
     readonly kind: "transfer";
-    readonly to?: NodeId;
+    readonly to?: NodeId | undefined;
 }
  | {
     readonly kind: "unreachable";
     readonly peer: NodeId;
-    readonly isDown?: boolean;
+    readonly isDown?: boolean | undefined;
 };
 
 type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;

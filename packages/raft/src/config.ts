@@ -130,7 +130,9 @@ export class ConfigError extends Error {
 
 shareClasses({ ConfigError });
 
-export type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
+export type ConfigOptions = {
+  readonly [Name in Exclude<keyof RaftConfig, "id" | "members">]?: RaftConfig[Name] | undefined;
+} & {
   readonly id: NodeId;
   readonly members: Members;
 };
@@ -139,7 +141,8 @@ export type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
 export function makeConfig(options: ConfigOptions): RaftConfig {
   // No spread first: on Node 20 each config would have a hidden class of its own, see STYLE.md.
   const { id, members, ...others } = options;
-  const config: RaftConfig = { id, members, ...DEFAULTS, ...others };
+  const given = Object.entries(others).filter(([, value]) => value !== undefined);
+  const config: RaftConfig = { id, members, ...DEFAULTS, ...Object.fromEntries(given) };
   checkMembers(config.members);
   need(isNodeId(config.id), "id", "must be a positive whole number", config.id);
   const counts = [

@@ -33,7 +33,7 @@ export interface Entry {
   readonly kind: EntryKind;
   readonly data: Uint8Array;
   /** Only in entries of the kind `members`, whose `data` is empty. */
-  readonly members?: Members;
+  readonly members?: Members | undefined;
 }
 
 /** What must survive a crash along with the log: the paper's currentTerm and votedFor (Fig. 2). */

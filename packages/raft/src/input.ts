@@ -88,12 +88,12 @@ export type Input =
       readonly ifVersion?: Index;
     }
   /** Hand leadership over to this voter, or to the one with the most complete log. */
-  | { readonly kind: "transfer"; readonly to?: NodeId }
+  | { readonly kind: "transfer"; readonly to?: NodeId | undefined }
   /**
    * The transport reports that unanswered messages to this peer are probably lost. With `isDown`,
    * its process has probably ended: if it is the leader, the pre-vote starts early.
    */
-  | { readonly kind: "unreachable"; readonly peer: NodeId; readonly isDown?: boolean };
+  | { readonly kind: "unreachable"; readonly peer: NodeId; readonly isDown?: boolean | undefined };
 
 /** The result of a step. A refusal is a normal outcome, not a failure of the node. */
 export type StepResult =

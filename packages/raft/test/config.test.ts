@@ -20,6 +20,11 @@ test("makeConfig adds the defaults, and given values override them", () => {
   assert.deepEqual(config, { ...DEFAULTS, ...NODE, heartbeatMs: 7 });
 });
 
+test("an option that is undefined has its default", () => {
+  const config = makeConfig({ ...NODE, heartbeatMs: undefined, preVote: undefined });
+  assert.deepEqual(config, { ...DEFAULTS, ...NODE });
+});
+
 test("by default heartbeats are well within the election timeout, and all safeguards are on (paper §5.6)", () => {
   assert.ok(DEFAULTS.heartbeatMs * 5 <= DEFAULTS.electionTimeoutMs);
   assert.ok(DEFAULTS.preVote && DEFAULTS.checkQuorum && DEFAULTS.noop);
