@@ -9,7 +9,7 @@ import { encodeCommand, StoreMachine } from "@holdfast/kv";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { combineMachines, openNode } from "holdfast/replica";
 
-/** Entry 1 is the no-op of the leader, and 2 begins the format. The others have `value-3` and so on. */
+/** Entry 1 is the no-op, and entry 2 begins the format. The others have `value-3` and so on. */
 export const LAST = 60;
 /** A snapshot is taken after each of these entries. */
 const SNAPSHOT_EVERY = 25;
