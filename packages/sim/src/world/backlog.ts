@@ -2,7 +2,7 @@
 
 import type { Index, Raft } from "@holdfast/raft";
 import { entryBytes } from "@holdfast/raft";
-import { snapshotIndexOf } from "@holdfast/replica";
+import { packIdOf, snapshotIndexOf } from "@holdfast/replica";
 import type { DurableLog } from "../checks/durable-log.ts";
 import type { Server } from "./server.ts";
 import type { World } from "./world.ts";
@@ -48,9 +48,18 @@ function sharedUpTo(log: Raft["log"], durable: DurableLog): Index {
 function chunksOf(from: Server, to: Server, index: Index | undefined): number {
   const name = from.disk.names().find((one) => snapshotIndexOf(one) === index);
   const fileBytes = name === undefined ? 0 : from.disk.bytesOf(name).length;
-  const bytes = Math.max(fileBytes, from.life?.replica?.status().snapshotBytes ?? 0);
+  const newestBytes = from.life?.replica?.status().snapshotBytes ?? 0;
+  const bytes = Math.max(fileBytes, newestBytes) || replacementBytes(from);
   const chunks = [from, to].map(({ knobs }) => knobs.snapshotChunkBytes ?? CHUNK_BYTES);
   return Math.ceil(bytes / Math.min(...chunks));
+}
+
+/** If all its snapshots are damaged, a server takes another of about their size, and sends that. */
+function replacementBytes({ disk }: Server): number {
+  const sizesOf = (numberOf: (name: string) => number | undefined): readonly number[] =>
+    disk.names().flatMap((name) => (numberOf(name) === undefined ? [] : disk.bytesOf(name).length));
+  const packBytes = sizesOf(packIdOf).reduce((sum, bytes) => sum + bytes, 0);
+  return packBytes + Math.max(0, ...sizesOf(snapshotIndexOf));
 }
 
 /** Number of full windows that this leader needs for all entries from `first` on. */
