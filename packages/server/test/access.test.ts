@@ -326,8 +326,8 @@ test("with TLS, the name in a certificate is the user, and only root's opens the
   t.after(() => page.close());
   for (const path of ["v3/kv/range", "v3/kv/put", "history"]) {
     const body = JSON.stringify({ key: base64("b") });
-    assert.equal((await ask(`http://${page.address}/${path}`, { body })).status, 403, path);
+    assert.equal((await ask(`${page.url}${path}`, { body })).status, 403, path);
   }
-  assert.equal((await ask(`http://${page.address}/store`)).status, 503);
+  assert.equal((await ask(`${page.url}store`)).status, 503);
   await assertMembersPass(cluster);
 });

@@ -48,9 +48,13 @@ export async function openPage(
   t: TestContext,
   options: Partial<PageServerOptions> & Pick<PageServerOptions, "servers">,
 ): Promise<{ readonly page: PageServer; readonly url: string }> {
-  const page = await PageServer.open({ address: { host: "127.0.0.1", port: 0 }, ...options });
+  const page = await PageServer.open({
+    address: { host: "127.0.0.1", port: 0 },
+    isOpen: true,
+    ...options,
+  });
   t.after(() => page.close());
-  return { page, url: `http://${page.address}` };
+  return { page, url: page.url };
 }
 
 /** A browser that receives `/live`. */

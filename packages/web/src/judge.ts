@@ -66,9 +66,12 @@ function judgeSilence(cluster: Cluster | undefined, silentMs: number): Verdict {
       ? "Nothing was heard so far."
       : `Last heard ${formatDuration(silentMs)} ago, at entry ${formatCount(cluster.log.last)}.`;
   const isLocal = cluster?.hasControls ?? true;
+  const remedy = isLocal
+    ? "If the cluster has ended, start it again:"
+    : "If holdfast page has started again, open the address that it has printed.";
   return {
     headline: "This page reaches no member.",
-    reason: `${heard} It tries again every second.${isLocal ? " If the cluster has ended, start it again:" : ""}`,
+    reason: `${heard} It tries again every second. ${remedy}`,
     isTrouble: true,
     ...(isLocal && { step: { kind: "command", text: "npm start" } }),
   };

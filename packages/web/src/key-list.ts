@@ -25,7 +25,8 @@ export class KeyList {
     this.#hasTestKeys = hasTestKeys;
     this.#open = open;
     const body = JSON.stringify({ key: btoa("foo"), value: btoa("bar") });
-    setText(byId("example", HTMLElement), `curl ${location.origin}/v3/kv/put \\\n  -d '${body}'`);
+    const url = new URL("v3/kv/put", location.href);
+    setText(byId("example", HTMLElement), `curl ${url} \\\n  -d '${body}'`);
     search.addEventListener("input", () => void this.refresh());
     search.addEventListener("keydown", ({ key }) => {
       if (key === "Enter") this.#choose(list.querySelector("button"));

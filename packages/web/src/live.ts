@@ -11,7 +11,7 @@ const RETRY_MS = 1000;
 
 /** The browser reconnects by itself, except after an answer other than 200. */
 export function connect(handlers: LiveHandlers): void {
-  const source = new EventSource("/live");
+  const source = new EventSource("live");
   source.addEventListener("view", ({ data }) => handlers.onView(JSON.parse(data) as ClusterView));
   source.addEventListener("log", ({ data, lastEventId }) => {
     const event = JSON.parse(data) as ClusterEvent;

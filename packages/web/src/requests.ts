@@ -1,4 +1,7 @@
-/** Requests that control the servers and the write test, and those for tables. */
+/**
+ * Requests that control the servers and the write test, and those for tables. All paths of the page
+ * are relative, because its address may begin with a token.
+ */
 
 import type { Step } from "./verdict.ts";
 import { reworded, sentence } from "./words.ts";
@@ -9,9 +12,9 @@ const WAIT_MS = 5000;
 export async function perform(step: Step): Promise<string | undefined> {
   switch (step.kind) {
     case "server":
-      return await post(`/servers/${step.id}/${step.action}`);
+      return await post(`servers/${step.id}/${step.action}`);
     case "test":
-      return await post(`/test/${step.action}`);
+      return await post(`test/${step.action}`);
     case "command":
       return await copy(step.text);
   }

@@ -75,7 +75,7 @@ function confirmsRetries(summary: BacklogSummary, search: string): Promise<boole
 async function follow(init: RequestInit): Promise<string> {
   let tally = "";
   try {
-    for await (const line of linesOf(await fetch("/jobs/retry-all", init))) {
+    for await (const line of linesOf(await fetch("jobs/retry-all", init))) {
       const report: RetryProgress | { readonly message: string } = JSON.parse(line);
       if ("message" in report) return `${tally} ${sentence(report.message)}`;
       tally = tallyOf(report);

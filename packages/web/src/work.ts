@@ -15,7 +15,7 @@ export function followWork(
   const pace = new Pace();
   const poll = async (): Promise<void> => {
     if (!isActive() || !pace.isDue) return;
-    const store = await pace.time(fetchJson<StorePage>("/live/store"));
+    const store = await pace.time(fetchJson<StorePage>("live/store"));
     onStore(typeof store === "string" ? undefined : store);
   };
   void poll();

@@ -68,7 +68,7 @@ test("the page finds any schedule, counts the failing ones, and retries them aft
 
   for (const path of ["/schedules", "/jobs/failures", "/jobs/retry-all"]) {
     for (const body of ["null", "{", '{"search":5}']) {
-      const response = await fetch(new URL(path, apart), { method: "POST", body });
+      const response = await fetch(new URL(`.${path}`, apart), { method: "POST", body });
       assert.equal(response.status, 400, `${path} ${body}: ${await response.text()}`);
     }
   }

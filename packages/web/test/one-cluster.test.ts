@@ -57,7 +57,7 @@ async function seesValue(page: Page, key: string, value: RegExp): Promise<void> 
 async function assertRefusals(url: string, name: string): Promise<void> {
   const post = async (call: string, request: unknown, headers = {}) => {
     const init = { method: "POST", body: JSON.stringify(request), headers };
-    return (await fetch(new URL(`/jobs/${call}`, url), init)).status;
+    return (await fetch(new URL(`jobs/${call}`, url), init)).status;
   };
   for (const call of ["run", "cancel", "history", "retry", "pause", "resume"]) {
     assert.equal(await post(call, { name }, { origin: "http://other.example" }), 403, call);

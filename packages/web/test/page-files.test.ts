@@ -15,8 +15,8 @@ function load(path: string): string {
 
 /** The paths of all files, found as a browser does. */
 function allPaths(): readonly string[] {
-  const links = load("/").matchAll(/(?:href|src)="(\/[^"]+)"/g);
-  const paths = ["/", ...Array.from(links, ([, path = ""]) => path)];
+  const links = load("/").matchAll(/(?:href|src)="([^":#]+)"/g);
+  const paths = ["/", ...Array.from(links, ([, path = ""]) => `/${path}`)];
   for (const path of paths) {
     if (!path.endsWith(".js")) continue;
     for (const [, name] of load(path).matchAll(/ from "\.\/([^"]+)"/g)) {

@@ -47,7 +47,7 @@ export const cluster: Command = {
     });
     const stop = watchForStop(() => supervisor.kill());
     page = await openPage(options, supervisor);
-    if (page !== undefined) print("cluster", "green", `open http://${page.address} in a browser`);
+    if (page !== undefined) print("cluster", "green", `open ${page.url} in a browser`);
     supervisor.start();
     if (settings.has("write-test")) page?.startTest();
     const failure = await Promise.race([stop.requested.then(() => undefined), supervisor.failed]);
@@ -66,7 +66,9 @@ async function openPage(
   if (address === undefined) return undefined;
   const names = clientNames(passedOn);
   const clients = servers.map(({ id, client }) => ({ id, address: formatAddress(client) }));
-  return await PageServer.open({ address, names, servers: clients, controls }).catch(failWith);
+  return await PageServer.open({ address, names, servers: clients, controls, isOpen: true }).catch(
+    failWith,
+  );
 }
 
 function makeTraceDir(dir: string | undefined): void {

@@ -23,7 +23,7 @@ export const page: Command = {
     {
       name: "listen",
       value: "HOST:PORT",
-      help: "Listen for browsers here (default 127.0.0.1:7000)",
+      help: "Listen here (default 127.0.0.1:7000); browsers need the printed address",
     },
     CLIENT_NAMES_FLAG,
     ...CLUSTER_FLAGS,
@@ -37,7 +37,7 @@ export const page: Command = {
     const stop = watchForStop();
     const options = { address: listen, names, servers, tls, onLine: printLine };
     const server = await PageServer.open(options).catch(failWith);
-    printLine(`open http://${server.address} in a browser; Ctrl-C ends it`);
+    printLine(`open ${server.url} in a browser; Ctrl-C ends it`);
     const moves = directoryMemberOf(settings)?.follow((moved) => server.moveTo(moved));
     await stop.requested;
     await moves?.close();

@@ -27,6 +27,7 @@ import { Http2Connections } from "./http2-connections.ts";
 import { Http2Stream } from "./http2-stream.ts";
 import { Listeners, type Port, urlOf } from "./listeners.ts";
 import { connectionsAllowed } from "./open-files.ts";
+import type { PathToken } from "./path-token.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
 import { isForClients, isForMonitors, type Route, type Routes, routeFor } from "./routes.ts";
@@ -36,6 +37,8 @@ export interface HttpOptions extends ClientNamesOptions {
   readonly otherPorts?: readonly Port[];
   /** Needed if a port has TLS. */
   readonly clientTls?: ClientTls | undefined;
+  /** If set, only the paths that begin with this token are served. */
+  readonly token?: PathToken | undefined;
   /** Larger bodies are rejected. Default 2 MiB and 64 KiB. */
   readonly bodyBytesMax?: number;
   /**
@@ -246,6 +249,9 @@ export class HttpApi {
     // Monitors find members by any name, and their port has no keys to protect.
     if (this.#metricsSockets.has(socket)) return routeFor(this.#metricsRoutes, method, url);
     this.#names.check(headers, "encrypted" in socket);
-    return routeFor(this.#routes, method, url);
+    return (
+      this.#options.token?.routeFor(this.#routes, method, url) ??
+      routeFor(this.#routes, method, url)
+    );
   }
 }

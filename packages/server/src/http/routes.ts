@@ -74,6 +74,7 @@ export function routeFor(routes: Routes, method: string, url: string): Route {
   return route;
 }
 
-function withoutBody(status: number, headers: StreamedResponse["headers"]): Route {
+/** A route that answers with only a status and headers. */
+export function withoutBody(status: number, headers: StreamedResponse["headers"]): Route {
   return { method: "GET", handle: () => ({ status, headers, chunks: [""] }) };
 }

@@ -65,6 +65,8 @@ function fileRoute(path: string): Route | undefined {
   const headers = {
     "content-type": file.type,
     "content-security-policy": PAGE_POLICY,
+    // The address may have a token. With `no-referrer`, some browsers would hide the origin too.
+    "referrer-policy": "same-origin",
     "x-content-type-options": "nosniff",
     "cache-control": "no-cache",
   };

@@ -1,7 +1,11 @@
-/** The live page on a port of its own. */
+/**
+ * The live page on a port of its own. The page passes requests on with its operator's access to the
+ * cluster, so it serves only those who know the random token in its address.
+ */
 
 import { type Address, formatAddress } from "@holdfast/node";
 import { HttpApi } from "../http/http-api.ts";
+import { PathToken } from "../http/path-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
 import { pageRoutes } from "./page-routes.ts";
 import type { ServerEvent } from "./view.ts";
@@ -17,6 +21,8 @@ export interface PageServerOptions extends LivePageOptions {
   readonly address: Address;
   /** Host names that browsers may use, besides `localhost` and IP addresses. */
   readonly names?: readonly string[];
+  /** Serves anyone who can connect, without a token. For demonstrations. Default false. */
+  readonly isOpen?: boolean;
   /** Called with warnings for the log. */
   readonly onLine?: (line: string) => void;
 }
@@ -24,10 +30,12 @@ export interface PageServerOptions extends LivePageOptions {
 export class PageServer {
   readonly #api: HttpApi;
   readonly #page: LivePage;
+  readonly #token: PathToken | undefined;
 
-  private constructor(api: HttpApi, page: LivePage) {
+  private constructor(api: HttpApi, page: LivePage, token: PathToken | undefined) {
     this.#api = api;
     this.#page = page;
+    this.#token = token;
   }
 
   /** Rejects with `AddressInUseError` or `AddressError`. */
@@ -35,17 +43,23 @@ export class PageServer {
     const page = new LivePage(options);
     try {
       const routes = pageRoutes(page, options.controls);
-      const api = await HttpApi.open(routes, { connectionsMax: CONNECTIONS_MAX, ...options });
-      return new PageServer(api, page);
+      const token = options.isOpen === true ? undefined : new PathToken();
+      const api = await HttpApi.open(routes, {
+        connectionsMax: CONNECTIONS_MAX,
+        ...options,
+        token,
+      });
+      return new PageServer(api, page, token);
     } catch (error) {
       await page.close();
       throw error;
     }
   }
 
-  /** Address for browsers as `host:port`, with the actual port. */
-  get address(): string {
-    return formatAddress(this.#api.address);
+  /** The address for browsers, with the actual port. A token is followed by a slash. */
+  get url(): string {
+    const origin = `http://${formatAddress(this.#api.address)}`;
+    return this.#token === undefined ? origin : `${origin}${this.#token.prefix}/`;
   }
 
   /** The member that this page was opened for now has this peer address. */
