@@ -7,11 +7,12 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ClusterView } from "@holdfast/server";
 import {
+  CLI,
   eventually,
   firstEvent,
   freeBasePort,
   isAlive,
-  type Program,
+  Program,
   runCli,
   startCli,
   tmpDir,
@@ -90,6 +91,23 @@ test("a paused server resumes, and all servers end if the supervisor is killed",
   await eventually("all servers have ended", () => !pids.some(isAlive));
 });
 
+test("a cluster stays open and says so, whatever secret and certificates the shell has", async (t) => {
+  const base = await freeBasePort(3);
+  const env = {
+    ...process.env,
+    HOLDFAST_SECRET: "too-short",
+    HOLDFAST_TLS_CERTIFICATE: "no.crt",
+    HOLDFAST_TLS_KEY: "no.key",
+  };
+  const command = [process.execPath, CLI, "cluster", `--port=${base}`, "--write-test"];
+  const program = new Program(command, { t, cwd: tmpDir(t), env });
+  await program.prints(/this is a demonstration: every user of this machine can read and change/);
+  await program.prints(/Ctrl-C stops all/);
+  const url = `http://127.0.0.1:${base - 1}`;
+  await sees(url, "writes are acknowledged", (view) => acknowledgedIn(view) > 0);
+  assert.deepEqual(await program.kill("SIGINT"), { code: 0, signal: null });
+});
+
 test("a page port in use gives one sentence before anything is started or written", async (t) => {
   const dir = tmpDir(t);
   const base = await freeBasePort(3);
@@ -123,6 +141,8 @@ test("holdfast page shows a cluster without controls and write test", async (t) 
   const endpoints = [2, 0, 1].map((i) => `127.0.0.1:${base + i}`).join(",");
   const page = startCli(t, ["page", `--endpoints=${endpoints}`, "--listen=127.0.0.1:0"]);
   const [, url = ""] = await page.prints(/^open (http:\S+) in a browser/);
+  assert.match(url, /^http:\/\/127\.0\.0\.1:\d+\/[\da-f]{32}\/$/);
+  assert.equal((await fetch(new URL("/live", url))).status, 403);
   const view = await sees(url, "all answer", ({ servers }) =>
     servers.every(({ status }) => status),
   );

@@ -22,6 +22,9 @@ import { watchForStop } from "../program/stop-signal.ts";
 import { PROGRAM_FILE } from "../program-file.ts";
 import { clientNames } from "../serve/serve-options.ts";
 
+const OPEN_NOTE =
+  "this is a demonstration: every user of this machine can read and change its data";
+
 export const cluster: Command = {
   call: "holdfast cluster",
   summary: "Run a whole cluster on this machine, for tests and to try Holdfast out",
@@ -48,6 +51,7 @@ export const cluster: Command = {
     const stop = watchForStop(() => supervisor.kill());
     page = await openPage(options, supervisor);
     if (page !== undefined) print("cluster", "green", `open ${page.url} in a browser`);
+    print("cluster", "yellow", OPEN_NOTE);
     supervisor.start();
     if (settings.has("write-test")) page?.startTest();
     const failure = await Promise.race([stop.requested.then(() => undefined), supervisor.failed]);

@@ -70,6 +70,7 @@ export class ServerProcess {
     this.#options.onStart?.();
     const [program, ...args] = this.#options.command;
     const child = spawn(program, args, {
+      env: openEnvironment(),
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       // Use a separate process group, so that Ctrl-C reaches only the supervisor, which then stops
       // the servers in order.
@@ -176,4 +177,13 @@ export class ServerProcess {
     this.#pauseGuard?.end();
     this.#pauseGuard = undefined;
   }
+}
+
+/**
+ * The variables of this process, without its secret and certificates. A local cluster is a
+ * demonstration that stays open on loopback, also in a shell that is set up for a real cluster.
+ */
+function openEnvironment(): NodeJS.ProcessEnv {
+  const others = Object.entries(process.env).filter(([name]) => !name.startsWith("HOLDFAST_TLS_"));
+  return { ...Object.fromEntries(others), HOLDFAST_SECRET: "none" };
 }
