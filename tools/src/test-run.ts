@@ -161,6 +161,8 @@ function childEnv(options: TestRunOptions): NodeJS.ProcessEnv {
   delete env["NODE_TEST_CONTEXT"];
   // No test needs the machine's certificates, and reading them triples the time of Node's start.
   delete env["NODE_EXTRA_CA_CERTS"];
+  // The test kit sets its own secret.
+  delete env["HOLDFAST_SECRET"];
   return env;
 }
 

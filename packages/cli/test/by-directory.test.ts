@@ -60,7 +60,7 @@ test("the directory of holdfast cluster leads to its members, also without the l
   );
   const closeAll = () => Promise.all(all.map((member) => member.close()));
   t.after(closeAll);
-  await outputOf("put", "color", "red", "--dir", dir);
+  assert.equal(await outputOf("put", "color", "red", "--dir", dir), "");
   const leader = all.find((member) => member.status().role === "leader") ?? assert.fail();
   const { address } = leader.status();
 

@@ -69,7 +69,7 @@ export { Meetings } from "./origin/meetings.ts";
 export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
-export type { Credentials, Guard } from "./peers/client-guard.ts";
+export type { Certificate, Credentials, Guard } from "./peers/client-guard.ts";
 export type { PeerAccess } from "./peers/peer-calls.ts";
 export {
   type Loss,

@@ -29,12 +29,13 @@ import { openStandIn } from "./clients/stand-in.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
 import { ClientDialer } from "./network/client-lane.ts";
 import { lookUpReplicas } from "./network/look-up.ts";
-import { openTls } from "./network/open-tls.ts";
+import { openTransport } from "./network/open-transport.ts";
 import { Reporter } from "./network/report.ts";
-import { PLAIN_TCP, type Transport, withAlias } from "./network/transport.ts";
+import { type Transport, withAlias } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
+import { type Access, type AccessOptions, accessIn, certifiedFor } from "./settings/access.ts";
 import { checkLog, checkObject, need } from "./settings/check-options.ts";
-import { discoverIn, tlsFor } from "./settings/discover.ts";
+import { discoverIn } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
 import { warnOfVariables } from "./settings/mistakes.ts";
 import type { Optional } from "./settings/node-options.ts";
@@ -46,10 +47,9 @@ import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { requireRealTimers } from "./system/timers.ts";
-import type { TlsOptions } from "./tls/credentials.ts";
 
 /** The options of {@link connect}. None is needed if a variable says where the cluster is. */
-export interface ConnectOptions<S, C, Q, Log = Logger> {
+export interface ConnectOptions<S, C, Q, Log = Logger> extends AccessOptions {
   /**
    * Addresses of members, `host:port`. One that runs is enough: the client learns the others.
    * Default: those in `HOLDFAST_MEMBERS`.
@@ -62,13 +62,12 @@ export interface ConnectOptions<S, C, Q, Log = Logger> {
   readonly discover?: string | undefined;
   /**
    * The data directory of a member on this host, in place of `members`. The client finds whichever
-   * process runs that member, and never runs it itself. `HOLDFAST_DIR` is not a default for it.
+   * process runs that member, and never runs it itself. It needs no secret, because the
+   * directory tells it. `HOLDFAST_DIR` is not a default for this option.
    */
   readonly dir?: string | undefined;
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
   readonly machine?: Machine<S, C, Q> | undefined;
-  /** Files for TLS, if the members have it. */
-  readonly tls?: TlsOptions | undefined;
   /** Default: warnings go to standard error. */
   readonly log?: Log | undefined;
 }
@@ -119,23 +118,24 @@ export async function connect<
 async function openClient<S extends object, C extends object, Q extends object>(
   options: Optional<ConnectOptions<S, C, Q, AnyLogger>>,
 ): Promise<Client<C, Q>> {
-  checkObject(options, ["members", "discover", "dir", "machine", "tls", "log"]);
+  checkObject(options, ["members", "discover", "dir", "machine", "secret", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;
   checkLog(log);
+  const given = accessIn(options);
   if (options.dir !== undefined) {
-    return await openInDirectory(dirIn(options), { machine, tls: options.tls, log });
+    return await openInDirectory(dirIn(options), { machine, access: given, log });
   }
   if (options.members === undefined && options.discover === undefined) {
     warnOfVariables((line) => writeLog(log, "warn", { event: "variable" }, line));
   }
   const name = nameIn(options);
-  const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
+  const access = name === undefined ? given : certifiedFor(name, given);
   const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
   const shareTasks = scheduleNotes(members.toSorted().join());
   const clientLog = new ClientLog(log);
   const parts: ClientParts<S, C, Q> = await openClientParts(
-    { machine, tls, log, clientLog, openStandIn: () => openStandIn(parts.port.members, tls) },
+    { machine, access, log, clientLog, openStandIn: () => openStandIn(parts.port.members, access) },
     {
       members,
       ...(name && { lookUp: () => lookUpReplicas(name) }),
@@ -147,7 +147,7 @@ async function openClient<S extends object, C extends object, Q extends object>(
 
 async function openInDirectory<S extends object, C extends object, Q extends object>(
   dir: string,
-  settings: Pick<ClientSettings<S, C, Q>, "machine" | "tls" | "log">,
+  settings: Pick<ClientSettings<S, C, Q>, "machine" | "access" | "log">,
 ): Promise<Client<C, Q>> {
   const shareTasks = scheduleNotes(dir);
   const clientLog = new ClientLog(settings.log);
@@ -156,7 +156,7 @@ async function openInDirectory<S extends object, C extends object, Q extends obj
     {
       ...settings,
       clientLog,
-      openStandIn: () => client.openStandIn(settings.tls),
+      openStandIn: () => client.openStandIn(settings.access),
       dialerOn: (transport) => dialer.on(withAlias(transport, () => client.certifiedHost)),
     },
     {
@@ -179,16 +179,16 @@ export async function openClientParts<S extends object, C extends object, Q exte
   settings: ClientSettings<S, C, Q>,
   link: Omit<CallsOptions, "clock" | "dialer" | "random">,
 ): Promise<ClientParts<S, C, Q>> {
-  const { machine, tls, log, clientLog, dialerOn = (way) => new ClientDialer(way) } = settings;
+  const { machine, access, log, clientLog, dialerOn = (way) => new ClientDialer(way) } = settings;
   requireRealTimers();
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
-  const transport = tls && (await openTls(tls, undefined));
+  const transport = await openTransport(access);
   const { events } = clientLog;
   const reporter = new Reporter(
     (report) => clientLog.network(report),
     () => performance.now(),
   );
-  transport?.watch(reporter);
+  transport.watch?.(reporter);
   const observe: Observe = (event) => clientLog.task(event);
   const platform = {
     ...systemPlatform(),
@@ -200,12 +200,12 @@ export async function openClientParts<S extends object, C extends object, Q exte
     ...link,
     machineVersion: machine && (machine.version ?? 1),
     clock: platform.clock,
-    dialer: dialerOn(transport ?? PLAIN_TCP),
+    dialer: dialerOn(transport),
     random: () => randomInt(2 ** 47) / 2 ** 47,
   });
   const close = async (waitMs?: number): Promise<void> => {
     await port.close(waitMs);
-    transport?.close();
+    transport.close?.();
     events.end();
   };
   return { port, platform, machine, close, events };
@@ -258,7 +258,8 @@ export class ConnectedClient<S, C extends object, Q extends object>
   }
 }
 
-interface ClientSettings<S, C, Q> extends Pick<ConnectOptions<S, C, Q>, "machine" | "tls"> {
+interface ClientSettings<S, C, Q> extends Pick<ConnectOptions<S, C, Q>, "machine"> {
+  readonly access: Access;
   readonly log: AnyLogger;
   readonly clientLog: ClientLog;
   readonly openStandIn: () => Promise<StandIn | undefined>;

@@ -12,6 +12,7 @@ import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { onAllInterfaces } from "./network/interfaces.ts";
+import { accessOrDrawn, requireAccess, withAccess } from "./settings/access.ts";
 import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-options.ts";
 import { hasData, identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
@@ -24,7 +25,7 @@ import { setTimeout } from "./system/timers.ts";
 export interface OpenOptions<S, C, Q, Log = Logger>
   extends Pick<
       NodeOptions<unknown>,
-      "dir" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace"
+      "dir" | "secret" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace"
     >,
     MemberSettings {
   /**
@@ -66,6 +67,9 @@ const ALONE = "127.0.0.1:0";
 
 /**
  * Opens a member of a cluster. With `dir` alone, it is a cluster of one, and ready at once.
+ *
+ * Members with addresses need a secret or `tls`. Without an address, only processes that can use
+ * the directory get in.
  *
  * Start all members with empty directories, in any order. `open` resolves when this one is running;
  * calls wait for the others. The first start of one or two members with addresses takes up to 5 s,
@@ -116,7 +120,7 @@ async function openListed<S extends object, C extends object, Q extends object>(
   const peers = { ...members, [id]: address };
   const isFounding = members === undefined && wasEmpty;
   const member = await openMember({
-    ...others,
+    ...(hasAddress(settings) ? others : withAccess(others, accessOrDrawn(others))),
     id,
     peers,
     listen: listen ?? (await listenAt(address)),
@@ -156,6 +160,14 @@ export function checkAhead(settings: OpenOptions<object, object, object>): void 
   } catch (error) {
     throw inOpenTerms(error, "listen");
   }
+  if (hasAddress(settings)) requireAccess(settings);
+}
+
+/** A member without an address is found through its directory, which also tells its secret. */
+export function hasAddress(
+  options: Pick<OpenOptions<never, never, never>, "members" | "discover" | "listen">,
+): boolean {
+  return [options.members, options.discover, options.listen].some((one) => one !== undefined);
 }
 
 /** Throws `NodeConfigError` unless the options say which member this is, and where. */

@@ -18,16 +18,15 @@ import { WorkerNote } from "./member/worker-notes.ts";
 import { NO_MEMBER_METRICS } from "./metrics/metrics-text.ts";
 import type { NodeStatus } from "./observing/node-status.ts";
 import { checkAhead, type OpenOptions } from "./open.ts";
+import { type Access, accessIn, certifiedFor, withAccess } from "./settings/access.ts";
 import { checkBackup } from "./settings/backup-settings.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
-import { tlsFor } from "./settings/discover.ts";
 import { baseOf } from "./settings/release-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { keepsNotes, Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
-import type { TlsOptions } from "./tls/credentials.ts";
 
 type Settings = OpenOptions<object, object, object>;
 
@@ -70,8 +69,8 @@ const SNAPSHOT_ENTRIES = 1000;
  *
  * Every process is a client. The one that gets the directory also runs the member, and another
  * takes over when it ends. Calls wait meanwhile. Rejects like `open` if no process can open the
- * directory, and with `HOLDFAST_CONFIG` if the running member has another ID, list or TLS setting.
- * If that happens later, or the member stops in this process, `onFailure` gets the error.
+ * directory, and with `HOLDFAST_CONFIG` if the running member has another ID, list, secret or TLS
+ * setting. If that happens later, or the member stops in this process, `onFailure` gets the error.
  *
  * @example
  * ```ts
@@ -93,17 +92,17 @@ async function openWorker<S extends object, C extends object, Q extends object>(
   // Only `writeLog` calls the logger, and only `open` runs the machine.
   const settings = checked(readOptions(options as unknown as Settings));
   const { machine, log = standardErrorLog() } = options;
-  const tls = clientTlsOf(settings);
+  const access = clientAccessOf(settings);
   const clientLog = new ClientLog(log);
   const shareTasks = scheduleNotes(settings.dir);
   const dialer = new DirectoryDialer(settings.dir);
   const parts = await openClientParts(
     {
       machine,
-      tls,
+      access,
       log,
       clientLog,
-      openStandIn: () => worker.route.openStandIn(tls),
+      openStandIn: () => worker.route.openStandIn(access),
       dialerOn: (transport) => dialer.on(transport),
     },
     {
@@ -132,7 +131,7 @@ function checked(settings: Settings): WorkerSettings {
   const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
   const base = baseOf(settings.dir);
   return {
-    ...withAbsolutePaths(settings),
+    ...withAbsolutePaths(withAccess(settings, accessIn(settings))),
     base,
     discover,
     snapshot: { everyEntries, ...snapshot },
@@ -149,16 +148,17 @@ function withAbsolutePaths(settings: Settings): Settings {
     ...settings,
     dir: resolve(dir),
     backup: backup && { ...backup, dir: resolve(backup.dir) },
-    tls: tls && { ...tls, ...Object.fromEntries(files) },
+    ...(tls && { tls: { ...tls, ...Object.fromEntries(files) } }),
     trace: trace && resolve(trace),
   };
 }
 
 /** A worker may dial its member on loopback, but the certificate is for the member's own name. */
-function clientTlsOf(settings: WorkerSettings): TlsOptions | undefined {
-  const { tls, discover, members, id = 1, listen } = settings;
+function clientAccessOf(settings: WorkerSettings): Access {
+  const access = accessIn(settings);
+  const { discover, members, id = 1, listen } = settings;
   const name = discover ?? members?.[id] ?? listen;
-  return tls && name !== undefined && !addressFlaw(name) ? tlsFor(name, tls) : tls;
+  return name !== undefined && !addressFlaw(name) ? certifiedFor(name, access) : access;
 }
 
 class WorkerClient<S, C extends object, Q extends object> extends ConnectedClient<S, C, Q> {

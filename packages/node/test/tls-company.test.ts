@@ -44,6 +44,7 @@ async function endpoint(t: TestContext, tls: TlsOptions) {
   const server = createServer((socket) => {
     sockets.push(socket.on("error", () => {}));
     transport.accept(socket, {
+      hasDirectory: false,
       ready: (ready, check) => verdicts.push(check?.([HOST]) ?? "member") && ready.resume(),
       refuse: (_, detail = "") => verdicts.push(detail) && socket.destroy(),
     });
@@ -79,7 +80,7 @@ async function dial(from: Endpoint, to: Endpoint): Promise<{ socket: Socket; ver
     isReady = true;
   });
   socket.resume().on("error", (error) => {
-    if (!isReady) failure = `dialer: ${reasonOf(error)}`;
+    if (!isReady) failure = `dialer: ${reasonOf(error, "certificate")}`;
   });
   await eventually("a verdict", () => (isReady ? to.verdicts.length > 0 : failure !== undefined));
   return { socket, verdict: failure ?? `${to.verdicts[0]}` };

@@ -46,7 +46,7 @@ async function dial(t: TestContext, files: CertificateFiles, host: string): Prom
     { host, port, lookup },
     () => {},
   );
-  return once(socket, "data").then(String, reasonOf);
+  return once(socket, "data").then(String, (error) => reasonOf(error, "certificate"));
 }
 
 test("certificates are verified despite NODE_TLS_REJECT_UNAUTHORIZED=0", async (t) => {

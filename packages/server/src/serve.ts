@@ -130,12 +130,12 @@ export async function startServer(
   if (parts === undefined) {
     wrong("member", "the result of await open() in this copy of holdfast, not a client", member);
   }
-  const { node, port, inspector, fronts, log, tls } = parts;
+  const { node, port, inspector, fronts, log, access } = parts;
   const service = new KvService({ node, store: port.store, inspector, limits, host: systemHost() });
   const onLine = (line: string): void => writeLog(log, "warn", { node: node.status().id }, line);
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
-  const cluster = new ClusterService(service, node, tls !== undefined);
+  const cluster = new ClusterService(service, node, access.tls !== undefined);
   const { http2, ignoresCertificateNames } = etcd ?? {};
   const options = { service, cluster, onLine, extend, http2, ignoresCertificateNames };
   const peerAddresses = (): readonly string[] => ownPeerAddresses(parts);

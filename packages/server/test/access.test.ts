@@ -92,16 +92,16 @@ async function assertRefused(t: TestContext, address: string, message: RegExp, t
   const at = address;
   for (const call of [...OPERATORS, "change-members"]) {
     assert.equal(whoMay("peer", call), "root");
-    await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, tls), { message }, call);
+    await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, { tls }), { message }, call);
   }
   for (const call of ["members", "roster"]) assert.equal(whoMay("peer", call), "anyone");
   // Of the numbers by which members know each other, it may show none.
-  const { members: listed } = Object(await callAt(at, { call: "roster" }, tls));
+  const { members: listed } = Object(await callAt(at, { call: "roster" }, { tls }));
   assert.match(JSON.stringify(listed), /^\[\{"id":1,"tag":\d{1,10},/);
-  assert.equal(Object(await callAt(at, { call: "members" }, tls)).length, 2);
+  assert.equal(Object(await callAt(at, { call: "members" }, { tls })).length, 2);
   assert.equal(whoMay("peer", "who"), "anyone");
   // It passes the guard, and is unknown only because these members have a list.
-  await assert.rejects(callAt(at, { call: "who" }, tls), { reason: "unknown-call" });
+  await assert.rejects(callAt(at, { call: "who" }, { tls }), { reason: "unknown-call" });
   assert.equal(whoMay("peer", "connect"), "root");
   const options = { members: [address], machine: counter, log: QUIET, ...(tls && { tls }) };
   const client = await connect(options);
@@ -280,11 +280,13 @@ test("a server that ignores the names in certificates has no port for root's", a
   assert.equal((await post("auth/user/list"))["error"], EMPTY);
   assert.equal((await ask(`${url}/store`, pemOf(root))).status, 401);
   const at = listen;
-  await assert.rejects(callAt(at, { call: "snapshot" }, root), { message: /--client-cert-auth/ });
+  await assert.rejects(callAt(at, { call: "snapshot" }, { tls: root }), {
+    message: /--client-cert-auth/,
+  });
 
   const { token } = await post("auth/authenticate", { name: "root", password: "r" });
   await grpc.call(PUT, put, { token: String(token) });
-  await callAt(at, { call: "status" }, own);
+  await callAt(at, { call: "status" }, { tls: own });
 });
 
 test("with TLS, the name in a certificate is the user, and only root's opens the port for peers", async (t) => {
@@ -314,14 +316,14 @@ test("with TLS, the name in a certificate is the user, and only root's opens the
   await client.kv.put("b", "by root");
   assert.equal((await client.kv.get("b"))?.value, "by root");
   assert.equal(await client.do.add(1), 2);
-  assert.ok((await callAt(first, { call: "snapshot" }, root)) instanceof Uint8Array);
+  assert.ok((await callAt(first, { call: "snapshot" }, { tls: root })) instanceof Uint8Array);
 
   assert.equal(whoMay("page", "/live"), "no one");
   const servers = [{ address: first, kind: "peer" } as const];
   const page = await PageServer.open({
     address: { host: "127.0.0.1", port: 0 },
     servers,
-    tls: root,
+    access: { tls: root },
   });
   t.after(() => page.close());
   for (const path of ["v3/kv/range", "v3/kv/put", "history"]) {

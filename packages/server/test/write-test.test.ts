@@ -25,7 +25,7 @@ interface Scene {
 
 async function scene(t: TestContext, kept = 20): Promise<Scene> {
   const { node, address } = await openFakeServer(t, 1);
-  const watching = { peers: new PeerPorts(undefined), onEvent() {} };
+  const watching = { peers: new PeerPorts({}), onEvent() {} };
   const client = new ClusterClient(new WatchedServers([{ address }], watching, false));
   const writes = new WriteTest(client, { checkEveryMs: 50, kept });
   t.after(() => writes.stop());

@@ -40,6 +40,7 @@ export {
 export { ProgramGroup } from "./program-group.ts";
 export { postText, RawClient } from "./raw-client.ts";
 export { receiver } from "./receiver.ts";
+export { TEST_SECRET } from "./secret.ts";
 export { Servers, type ServersOptions } from "./servers.ts";
 export { leaderAmong, statusAt } from "./status.ts";
 export { isIn } from "./store-model/naive-range.ts";

@@ -99,7 +99,7 @@ async function saveFromNode(settings: Settings, file: string): Promise<Stored> {
   try {
     return await askAnyNode(
       settings,
-      (address, tls) => saveFile(file, streamAt(address, { call: "snapshot" }, tls)),
+      (address, access) => saveFile(file, streamAt(address, { call: "snapshot" }, access)),
       () => true,
     );
   } catch (error) {

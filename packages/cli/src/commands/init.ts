@@ -5,7 +5,12 @@ import { CliError, failWith, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
-import { CLUSTER_FLAGS, clusterTls, discoverOf, namedEndpoints } from "../remote/cluster-flags.ts";
+import {
+  CLUSTER_FLAGS,
+  clusterAccess,
+  discoverOf,
+  namedEndpoints,
+} from "../remote/cluster-flags.ts";
 import type { Endpoint } from "../remote/endpoint-status.ts";
 import { namingTlsFlags } from "../remote/tls-flags.ts";
 
@@ -17,7 +22,7 @@ export const init: Command = {
   async run(settings) {
     const address = replicaOf(settings, await namedEndpoints(settings));
     // It never tries another replica: the first one may have founded a cluster all the same.
-    const answer = await callAt(address, { call: "init" }, clusterTls(settings)).catch(
+    const answer = await callAt(address, { call: "init" }, clusterAccess(settings)).catch(
       (error: unknown) => failWith(explained(error, address)),
     );
     const { restoredFrom } = Object(answer);

@@ -13,7 +13,7 @@ import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
 import { cell, printLine, table } from "../program/output.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
-import { clusterTls } from "../remote/cluster-flags.ts";
+import { clusterAccess } from "../remote/cluster-flags.ts";
 
 const AGES_MS = 2000;
 
@@ -27,7 +27,7 @@ export const locks: Command = {
     const names = await withClient(settings, async (client, limits) => {
       const held = await readHeldNames(storeOf(client), prefix, limits);
       const { member = "" } = client.status();
-      const asked = callAt(member, { call: "lock-ages", prefix }, clusterTls(settings), AGES_MS);
+      const asked = callAt(member, { call: "lock-ages", prefix }, clusterAccess(settings), AGES_MS);
       // The ages are an extra, so the list is shown even if the member doesn't give them.
       return asked.then(
         (ages) => withAges(held, ages as LockAges),

@@ -9,7 +9,7 @@ import { watchForStop } from "../program/stop-signal.ts";
 import {
   addressesOf,
   CLUSTER_FLAGS,
-  clusterTls,
+  clusterAccess,
   directoryMemberOf,
 } from "../remote/cluster-flags.ts";
 import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
@@ -31,11 +31,11 @@ export const page: Command = {
   examples: ["holdfast page --members db1:7101,db2:7101,db3:7101 --listen 127.0.0.1:7000"],
   async run(settings) {
     const servers = await addressesOf(settings);
-    const tls = clusterTls(settings);
+    const access = clusterAccess(settings);
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];
     const stop = watchForStop();
-    const options = { address: listen, names, servers, tls, onLine: printLine };
+    const options = { address: listen, names, servers, access, onLine: printLine };
     const server = await PageServer.open(options).catch(failWith);
     printLine(`open ${server.url} in a browser; Ctrl-C ends it`);
     const moves = directoryMemberOf(settings)?.follow((moved) => server.moveTo(moved));

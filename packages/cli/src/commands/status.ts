@@ -6,7 +6,7 @@ import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
 import { oneLine, printLine } from "../program/output.ts";
-import { addressesOf, CLUSTER_FLAGS, clusterTls } from "../remote/cluster-flags.ts";
+import { addressesOf, CLUSTER_FLAGS, clusterAccess } from "../remote/cluster-flags.ts";
 import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
 import { workProblemsOf } from "../remote/work-problems.ts";
 import { withPriorities } from "./priority-column.ts";
@@ -37,7 +37,7 @@ export const status: Command = {
       printLine(JSON.stringify(all, undefined, 2));
     } else {
       printLine(render(statuses));
-      const work = workLines(await workProblemsOf(statuses, clusterTls(settings)));
+      const work = workLines(await workProblemsOf(statuses, clusterAccess(settings)));
       for (const line of [...versionLines(statuses), ...problemsOf(statuses), ...work])
         printLine(oneLine(line));
       if (leader === undefined) printLine(leaderlessText(statuses));
@@ -49,8 +49,8 @@ export const status: Command = {
 
 async function askAll(settings: Settings): Promise<readonly EndpointStatus[]> {
   const addresses = await addressesOf(settings);
-  const tls = clusterTls(settings);
-  return await Promise.all(addresses.map((address) => statusAt(address, tls)));
+  const access = clusterAccess(settings);
+  return await Promise.all(addresses.map((address) => statusAt(address, access)));
 }
 
 /**

@@ -2,10 +2,10 @@
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { CallError, callAt, type TlsOptions } from "@holdfast/node";
+import { type Access, CallError, callAt } from "@holdfast/node";
 import { CliError, failWith } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
-import { addressesOf, clusterTls, isDiscovered, unreached } from "./cluster-flags.ts";
+import { addressesOf, clusterAccess, isDiscovered, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
 
 /** An address that is silent for this long is tried after the others. */
@@ -17,17 +17,17 @@ const PATIENCE_MS = 2000;
  */
 export async function askAnyNode<T>(
   settings: Settings,
-  ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
+  ask: (address: string, access: Access) => Promise<T>,
   mayAskNext: (refusal: CallError) => boolean = () => false,
 ): Promise<T> {
   const all = (await addressesOf(settings)).map(({ address }) => address);
-  const tls = clusterTls(settings);
-  const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, tls) : all);
+  const access = clusterAccess(settings);
+  const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, access) : all);
   const given = new Set(addresses);
   const failures: Error[] = [];
-  for await (const one of silentLast(addresses, tls)) {
+  for await (const one of silentLast(addresses, access)) {
     try {
-      return await ask(one, tls);
+      return await ask(one, access);
     } catch (error) {
       const failure = passedOver(error, mayAskNext);
       const mayBeHttp = given.has(one) && failure.reason === "other-protocol";
@@ -46,12 +46,12 @@ export async function askAnyNode<T>(
 /** DNS also has the replicas that have yet to join, and know nothing about the cluster. */
 async function memberFirst(
   addresses: readonly string[],
-  tls: TlsOptions | undefined,
+  access: Access,
 ): Promise<readonly string[]> {
   const found = new AbortController();
   setMaxListeners(addresses.length, found.signal);
   const asked = addresses.map(async (address) => {
-    const who = await callAt(address, { call: "who", signal: found.signal }, tls, PATIENCE_MS);
+    const who = await callAt(address, { call: "who", signal: found.signal }, access, PATIENCE_MS);
     if (Object(who).state !== "member") throw new Error("It has no cluster");
     return [address, ...addresses];
   });
@@ -64,21 +64,18 @@ async function memberFirst(
  * A request waits long, and a change can't go to two nodes. So a harmless one finds out first
  * whether a dead name or machine would hold up the others. Also yields addresses added meanwhile.
  */
-async function* silentLast(
-  addresses: ReadonlySet<string>,
-  tls: TlsOptions | undefined,
-): AsyncGenerator<string> {
+async function* silentLast(addresses: ReadonlySet<string>, access: Access): AsyncGenerator<string> {
   const silent = new Set<string>();
   for (const one of addresses) {
-    if ((silent.size === 0 && one === [...addresses].at(-1)) || (await reactsSoon(one, tls)))
+    if ((silent.size === 0 && one === [...addresses].at(-1)) || (await reactsSoon(one, access)))
       yield one;
     else silent.add(one);
   }
   yield* silent;
 }
 
-function reactsSoon(address: string, tls: TlsOptions | undefined): Promise<boolean> {
-  const call = callAt(address, { call: "status" }, tls, 2 * PATIENCE_MS);
+function reactsSoon(address: string, access: Access): Promise<boolean> {
+  const call = callAt(address, { call: "status" }, access, 2 * PATIENCE_MS);
   const reacted = Promise.allSettled([call]).then(() => true);
   return Promise.race([reacted, sleep(PATIENCE_MS, false, { ref: false })]);
 }

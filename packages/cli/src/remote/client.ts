@@ -16,7 +16,7 @@ import { printError } from "../program/output.ts";
 import {
   addressesOf,
   CLUSTER_FLAGS,
-  clusterTls,
+  clusterAccess,
   directoryMemberOf,
   unreached,
 } from "./cluster-flags.ts";
@@ -81,10 +81,10 @@ function isUnanswered(error: unknown): boolean {
 
 async function reach(settings: Settings, names: Names, timeoutMs: number): Promise<AnyClient> {
   const members = (await addressesOf(settings)).map(({ address }) => address);
-  const tls = clusterTls(settings);
+  const access = clusterAccess(settings);
   // Operators write their input for whichever version runs, so this client is never an older one.
   const machine = { version: Number.MAX_SAFE_INTEGER, state: () => ({}), commands: {}, ...names };
-  const options = { machine, ...(tls && { tls }) };
+  const options = { machine, ...access };
   let reached = await attempt({ ...options, members }, timeoutMs);
   if ("trouble" in reached && reached.reasons.includes("other-protocol")) {
     const found = await Promise.allSettled(

@@ -1,8 +1,9 @@
 /** Where the cluster is: the same flags and variable for every command that talks to one. */
 
-import type { TlsOptions } from "@holdfast/node";
+import type { Access } from "@holdfast/node";
 import {
   addressesFromEnv,
+  certifiedFor,
   DEFAULT_DIR,
   dirFromEnv,
   discoverFromEnv,
@@ -10,7 +11,6 @@ import {
   lookUpReplicas,
   parseAddress,
   shown,
-  tlsFor,
   variableIn,
 } from "@holdfast/node";
 import { addressesIn, refusing } from "../program/addresses.ts";
@@ -19,7 +19,7 @@ import type { Flag, Settings } from "../program/flags.ts";
 import { type DirectoryMember, memberIn } from "./directory-member.ts";
 import type { Endpoint, PortKind } from "./endpoint-status.ts";
 import { etcdPeers } from "./etcd-variables.ts";
-import { namingTlsFlags, parseTls, TLS_FLAGS } from "./tls-flags.ts";
+import { namingTlsFlags, parseAccess, TLS_FLAGS } from "./tls-flags.ts";
 
 const LIST = "HOST:PORT,...";
 const ADDRESS_FLAGS: readonly Flag[] = [
@@ -114,12 +114,14 @@ export function isDiscovered(settings: Settings): boolean {
 
 /**
  * With a name for discovery, certificates are for that name, also at a given address. A directory
- * says which name its member has, so call this after {@link addressesOf}.
+ * tells its member's name or secret, so call this after {@link addressesOf}.
  */
-export function clusterTls(settings: Settings): TlsOptions | undefined {
-  const tls = parseTls(settings);
-  const name = tls && (byDirectory.get(settings)?.namedAddress ?? discoverOf(settings));
-  return tls && name ? tlsFor(name, tls) : tls;
+export function clusterAccess(settings: Settings): Access {
+  const told = byDirectory.get(settings)?.access;
+  if (told !== undefined) return told;
+  const access = parseAccess(settings);
+  const name = access.tls && discoverOf(settings);
+  return name ? certifiedFor(name, access) : access;
 }
 
 /** The error if none of the addresses leads to a member. */
@@ -132,7 +134,7 @@ async function endpointsIn(
   settings: Settings,
   ifUnused = `No member runs in ${shown(dir)}: start it, or correct the path`,
 ): Promise<readonly Endpoint[]> {
-  const member = await memberIn(dir, parseTls(settings));
+  const member = await memberIn(dir, parseAccess(settings));
   if (member === undefined) throw new CliError(ifUnused);
   byDirectory.set(settings, member);
   return member.addresses.map(peerPort);

@@ -21,12 +21,12 @@ export function readMachine<T>(
   take: (answer: T) => boolean | Promise<boolean>,
 ): Promise<void> {
   const timeoutMs = timeoutOf(settings);
-  const ask: Parameters<typeof askAnyNode<void>>[1] = async (address, tls) => {
+  const ask: Parameters<typeof askAnyNode<void>>[1] = async (address, access) => {
     const silence = new AbortController();
     const startTimer = (): NodeJS.Timeout =>
       setTimeout(() => silence.abort(), timeoutMs + REFUSAL_MS);
     let timer = startTimer();
-    const answers = streamAt<T>(address, { ...request, timeoutMs, signal: silence.signal }, tls);
+    const answers = streamAt<T>(address, { ...request, timeoutMs, signal: silence.signal }, access);
     let hasBegun = false;
     try {
       for await (const answer of answers) {

@@ -29,6 +29,8 @@ const PLACE: Readonly<Record<string, string>> = {
   HOLDFAST_ID: "name",
 };
 
+const NO_TLS = "has no effect beside etcd's settings: use https peer URLs and peer-cert-file";
+
 /** For a start with Holdfast's flags or config file. Throws `UsageError`. */
 export function checkOwnStart(settings: Settings, env: Env, note: Note): void {
   const foreign = etcdVariablesIn(env).join(", ");
@@ -47,8 +49,11 @@ export function checkOwnStart(settings: Settings, env: Env, note: Note): void {
 /** For a start with etcd's settings. Throws `UsageError`. */
 export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, note: Note): void {
   const isAlone = etcd.list("initial-cluster").length <= 1;
+  const isPlain = !etcd.list("listen-peer-urls").some((url) => /^https:/i.test(url));
   const example = etcd.sourceOf(etcd.names[0] ?? "name");
   const unused = [...givenIn(env)].flatMap(([source, text]) => {
+    if (source.startsWith("HOLDFAST_TLS_"))
+      return [{ source, problem: NO_TLS, isSerious: isPlain }];
     if (!(source in PLACE)) return [];
     const remedy = `use etcd's ${PLACE[source]} instead, or only Holdfast's settings`;
     // Beside a complete configuration of etcd, the variable may be there for the other commands.

@@ -25,12 +25,12 @@ export interface PeerPortParts {
 /** What the host knows about the other end of a connection. */
 export interface Remote {
   readonly isOnThisMachine: boolean;
-  /** Undefined without TLS. */
+  /** Undefined if the caller has shown neither the secret nor a certificate. */
   readonly certificate?: Certificate | undefined;
 }
 
 const UNTRUSTED =
-  "Without TLS a member gives its data only to programs on its machine: run the command there";
+  "Without a secret or TLS, a member gives its data only to programs on its machine: run the command there";
 
 export class PeerPort implements ClientHost {
   readonly cluster: Member | undefined;
@@ -113,7 +113,7 @@ export class PeerPort implements ClientHost {
       throw new CallError("CALL_REFUSED", "Another member answers at that address");
     }
     if (call.access === "data") {
-      // Without TLS, everybody who reaches the port could read all data.
+      // Over plain TCP, everybody who reaches the port could read all data.
       const why = isTrusted ? this.cluster?.store.quarantine.state.why : UNTRUSTED;
       if (why !== undefined) throw new CallError("CALL_REFUSED", why);
     }

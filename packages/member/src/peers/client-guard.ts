@@ -19,7 +19,7 @@ export type Credentials =
   /** It is made for callers that weren't checked, so the sender's certificate doesn't count. */
   | { readonly isRelayed: true };
 
-/** What TLS has proven about the other end of a connection. */
+/** What TLS has proven about a caller. The holder of the secret has a member's certificate. */
 export interface Certificate {
   readonly commonName: string | undefined;
   /** Whether it is a member's certificate for one of these hosts. */
@@ -34,7 +34,7 @@ interface GuardParts extends PeerAccess {
 
 const AS_ROOT = "a certificate whose common name is a user with the role root";
 const NO_TLS =
-  `Auth is enabled, so this port serves only members: use TLS between them and ${AS_ROOT}, ` +
+  `Auth is enabled, so this port serves only members: use their secret, or TLS and ${AS_ROOT}, ` +
   "or use etcdctl --user on the port for clients";
 const NOT_ROOT = `Auth is enabled, so this port needs a member's certificate, or ${AS_ROOT}`;
 const NO_NAMES =
@@ -64,7 +64,7 @@ export class ClientGuard {
   readonly call: PeerAccess["call"] = (address, request) =>
     this.#parts.call(address, { ...request, ...this.credentials });
 
-  /** `certificate` is undefined without TLS. */
+  /** `certificate` is undefined for a caller that has proven nothing. */
   guardOf(certificate: Certificate | undefined): Guard {
     let isMember: boolean | undefined;
     return (request) => {

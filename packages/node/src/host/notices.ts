@@ -9,6 +9,7 @@ import { StringDecoder } from "node:string_decoder";
 import type { RunOffer, WorkerReply } from "@holdfast/cluster";
 import type { Condition } from "@holdfast/member";
 import type { NodeStatus } from "../observing/node-status.ts";
+import { NO_SECRET } from "../settings/access.ts";
 import type { FailureReport } from "./failures.ts";
 
 /** A worker sends this when it connects, and again when a field changes. */
@@ -67,7 +68,9 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   /** The list of members in its options; absent with discovery. */
   readonly list?: Readonly<Record<number, string>> | undefined;
   readonly hasTls: boolean;
-  /** Auth is enabled, so clients need a certificate. */
+  /** The member's list of secrets. Absent with TLS, and in 0.10, which has plain TCP. */
+  readonly secret?: readonly string[] | undefined;
+  /** Auth is enabled, so clients need the secret or a certificate. */
   readonly hasAuth: boolean;
   /** The version of the machine that the cluster runs; 0 if there is none. */
   readonly version: number;
@@ -77,6 +80,11 @@ export interface MemberNotice extends Pick<NodeStatus, "id" | "role" | "clusterI
   readonly blockedMs?: number;
   readonly trouble?: string | undefined;
   readonly conditions: readonly Condition[];
+}
+
+/** The list of secrets with which a process that has the directory dials the cluster. */
+export function secretsOf({ secret = [NO_SECRET] }: MemberNotice): readonly string[] {
+  return secret;
 }
 
 export function writeMessage(socket: Socket, message: Hello | Notice): void {

@@ -51,7 +51,7 @@ export async function rejectNamingWorkers(error: unknown): Promise<never> {
   throw Object.assign(error, { message, stack });
 }
 
-function noticeOf({ node, port, peers, tls }: MemberParts): MemberNotice {
+function noticeOf({ node, port, peers, access }: MemberParts): MemberNotice {
   const status = node.status();
   const { id, role, clusterId, address, versions, trouble, conditions = [] } = status;
   return {
@@ -63,7 +63,8 @@ function noticeOf({ node, port, peers, tls }: MemberParts): MemberNotice {
     namedAddress: peers[id] ?? address,
     network: networkId(),
     list: node.hasDiscovery ? undefined : peers,
-    hasTls: tls !== undefined,
+    hasTls: access.tls !== undefined,
+    secret: access.secret,
     hasAuth: port.store.local.auth.isEnabled,
     version: versions?.running ?? 0,
     hasBackup: status.backup !== undefined,

@@ -8,8 +8,9 @@ import { standardErrorLog, writeLog } from "../basics/logger.ts";
 import { NodeConfigError } from "../errors.ts";
 import { isOwnIp, onAllInterfaces } from "../network/interfaces.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
+import { certifiedFor, requireAccess, withAccess } from "../settings/access.ts";
 import { need } from "../settings/check-options.ts";
-import { discoverIn, numberFor, tlsFor } from "../settings/discover.ts";
+import { discoverIn, numberFor } from "../settings/discover.ts";
 import { systemClock } from "../system/clock.ts";
 import { sleep } from "../system/timers.ts";
 import { type MemberOptions, openMember } from "./open-member.ts";
@@ -29,9 +30,10 @@ const FIRST_ROUND_MS = 4000;
 export async function openDiscovering<S extends object, C extends object, Q extends object>(
   options: DiscoveringOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
-  const { dir, tls, log = standardErrorLog() } = options;
+  const { dir, log = standardErrorLog() } = options;
   const name = checkDiscover(options);
   need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
+  const access = certifiedFor(name, requireAccess(options));
   const listen = await listenFor(name, options.listen);
   const address = isHidden(listen) || isIP(parseAddress(listen).host) === 0 ? undefined : listen;
   const id = options.id ?? numberFor(dir);
@@ -45,8 +47,8 @@ export async function openDiscovering<S extends object, C extends object, Q exte
     initCommand: (at) => initCommand(name, address && at),
     report: (text) => writeLog(log, "info", { node: id, event: "discovery" }, text),
   });
-  const place = { id, listen, peers: { [id]: name }, ...(tls && { tls: tlsFor(name, tls) }) };
-  const member = await openMember({ ...options, ...place }, discovery);
+  const place = { id, listen, peers: { [id]: name } };
+  const member = await openMember({ ...withAccess(options, access), ...place }, discovery);
   if (!(await isNumberTaken(discovery))) return member;
   await member.close();
   return await openDiscovering({ ...options, id: numberFor(dir, id) });

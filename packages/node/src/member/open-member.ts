@@ -27,6 +27,7 @@ import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import { Announcer } from "../host/announcer.ts";
 import type { TcpNetwork } from "../network/network.ts";
+import { type Access, requireAccess, withAccess } from "../settings/access.ts";
 import { checkBackup } from "../settings/backup-settings.ts";
 import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
@@ -65,12 +66,15 @@ export async function openMember<S extends object, C extends object, Q extends o
   options: MemberOptions<S, C, Q>,
   discovery?: MemberHost["discovery"],
 ): Promise<RunningMember<S, C, Q>> {
+  const access = requireAccess(options);
   const start = (): Promise<RunningMember<S, C, Q>> => {
     const announcer = new Announcer();
-    return openOnce(options, discovery, announcer).catch((error: unknown) => {
-      announcer.close();
-      throw error;
-    });
+    return openOnce(withAccess(options, access), access, discovery, announcer).catch(
+      (error: unknown) => {
+        announcer.close();
+        throw error;
+      },
+    );
   };
   try {
     return await contexts.detach(start);
@@ -84,6 +88,7 @@ export async function openMember<S extends object, C extends object, Q extends o
 
 async function openOnce<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
+  access: Access,
   discovery: MemberHost["discovery"],
   announcer: Announcer,
 ): Promise<RunningMember<S, C, Q>> {
@@ -150,13 +155,13 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const node = new HoldfastNode(parts, { member, application });
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
-  const { log = standardErrorLog(), tls, peers } = options;
+  const { log = standardErrorLog(), peers } = options;
   const waysIn = { fronts: new Fronts(), announcer, network: parts.network };
   const { disk } = parts;
-  const keepNames = (): ReturnType<typeof openStandIn> => standInFor(node, disk, tls);
+  const keepNames = (): ReturnType<typeof openStandIn> => standInFor(node, disk, access);
   const routine = routineLog(log, { node: options.id });
   running = new RunningMember(
-    { node, port: member, inspector, ...waysIn, peers, log, tls },
+    { node, port: member, inspector, ...waysIn, peers, log, access },
     { platform: { ...platform, observe, ...routine, openStandIn: keepNames }, machine: declared },
   );
   if (earlyFailure !== undefined) {
@@ -191,11 +196,11 @@ async function listenIn(
 async function standInFor(
   node: HoldfastNode<unknown>,
   disk: Parameters<typeof forgetOwners>[0],
-  tls: NodeOptions<unknown>["tls"],
+  access: Access,
 ): ReturnType<typeof openStandIn> {
   const others = otherAddressesOf(node);
   if (others.length > 0) forgetOwners(disk);
-  return await openStandIn(others, tls);
+  return await openStandIn(others, access);
 }
 
 function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {

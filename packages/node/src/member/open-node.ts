@@ -22,6 +22,7 @@ import { openTcpNetwork, type TcpNetwork } from "../network/network.ts";
 import { NodeLog } from "../observing/node-log.ts";
 import { NodeMetrics } from "../observing/node-metrics.ts";
 import type { TracedNode } from "../observing/trace-node.ts";
+import { type Access, requireAccess } from "../settings/access.ts";
 import { buildOutputWarning } from "../settings/build-output.ts";
 import { checkOptions, numbersFor } from "../settings/check-options.ts";
 import type { NodeOptions } from "../settings/node-options.ts";
@@ -47,7 +48,7 @@ const FIRST_ANSWERS_MS = 1000;
  * and at most one other node in `peers`, it first waits up to 5 s for members that may know it.
  *
  * If it rejects, nothing stays open. The error's `code` is one of these:
- * - `HOLDFAST_CONFIG`: an option is invalid.
+ * - `HOLDFAST_CONFIG`: an option is invalid, or the node has neither a secret nor `tls`.
  * - `DIR_IN_USE`, `ADDRESS_IN_USE`, `ADDRESS_UNUSABLE`: the directory or address can't be used.
  * - `TLS_UNUSABLE`: the certificate, key or CA can't be used.
  * - `STORE_IDENTITY`, `STORE_VERSION`, `STORE_INCOMPLETE`, `STORE_GAP`, `WAL_DAMAGED`,
@@ -73,6 +74,7 @@ export async function openParts<R, M extends Machine<R>>(
 ): Promise<NodeParts<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);
+  const access = requireAccess(settings);
   requireRealTimers();
   settings.signal?.throwIfAborted();
   const { machine } = settings;
@@ -104,7 +106,7 @@ export async function openParts<R, M extends Machine<R>>(
       const { openTrace } = await import("../observing/trace-node.ts");
       trace = await openTrace(settings.trace, config);
     }
-    network = await listen(settings, config, log);
+    network = await listen(settings, access, config, log);
     const leaderlessMs = (): number | undefined => replica?.status().leaderHeardMsAgo;
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
     const { observe, release } = heldBack(settings.observe);
@@ -178,16 +180,17 @@ function heldBack(observer: ((event: RaftEvent) => void) | undefined): {
 
 function listen(
   options: NodeOptions<unknown>,
+  access: Access,
   config: RaftConfig,
   log: NodeLog,
 ): Promise<TcpNetwork> {
-  const { id, peers, report, tls } = options;
+  const { id, peers, report } = options;
   const frame = config.commandBytesMax + config.messageBytesMax + FRAME_OVERHEAD_BYTES;
   return openTcpNetwork({
     id,
     listen: options.listen,
     peers,
-    ...(tls === undefined ? {} : { tls }),
+    ...access,
     packetBytesMax: Math.max(FRAME_BYTES_MIN, frame),
     report: (one) => {
       log.network(one);

@@ -15,8 +15,8 @@ import type { Inspector } from "../inspect/inspector.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
+import type { Access } from "../settings/access.ts";
 import { checkObject } from "../settings/check-options.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
 import type { Fronts } from "./fronts.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
 import type { ClusterMembers } from "./members.ts";
@@ -66,7 +66,7 @@ export interface MemberParts {
   /** The addresses of the members in the options. */
   readonly peers: Readonly<Record<number, string>>;
   readonly log: Logger;
-  readonly tls: TlsOptions | undefined;
+  readonly access: Access;
 }
 
 export class RunningMember<S, C extends object, Q extends object>

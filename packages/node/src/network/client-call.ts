@@ -1,29 +1,30 @@
 /** Requests of operators to one node: the same on the command line and between nodes. */
 
 import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster";
+import { type AccessOptions, accessIn } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
 import { ClientDialer } from "./client-lane.ts";
-import { openTls } from "./open-tls.ts";
-import { PLAIN_TCP, type Transport } from "./transport.ts";
+import { openTransport } from "./open-transport.ts";
+import type { Transport } from "./transport.ts";
 
 /** Sends one request to the node at `host:port`. Rejects with `CallError` or `TlsError`. */
 export async function callAt(
   address: string,
   request: OperatorRequest,
-  tls?: TlsOptions,
+  access: AccessOptions = {},
   timeoutMs?: number,
 ): Promise<unknown> {
-  return await callNode(await transportFor(tls), address, request, timeoutMs);
+  return await callNode(await openTransport(accessIn(access)), address, request, timeoutMs);
 }
 
 /** Like `callAt`, for a request whose answer is a stream. Yields its chunks. */
 export async function* streamAt<T = Uint8Array>(
   address: string,
   request: OperatorRequest,
-  tls?: TlsOptions,
+  access: AccessOptions = {},
 ): AsyncGenerator<T, void, undefined> {
-  const parts = { dialer: new ClientDialer(await transportFor(tls)), clock: systemClock() };
+  const transport = await openTransport(accessIn(access));
+  const parts = { dialer: new ClientDialer(transport), clock: systemClock() };
   for await (const chunk of askMember(address, request, parts)) {
     yield chunk as T;
   }
@@ -38,8 +39,4 @@ export async function callNode(
 ): Promise<unknown> {
   const parts = { dialer: new ClientDialer(transport), clock: systemClock(), timeoutMs };
   return await callMember(address, request, parts);
-}
-
-async function transportFor(tls: TlsOptions | undefined): Promise<Transport> {
-  return tls === undefined ? PLAIN_TCP : await openTls(tls, undefined);
 }

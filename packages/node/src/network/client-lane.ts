@@ -6,7 +6,7 @@
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster";
-import type { PeerPort } from "@holdfast/member";
+import type { Certificate, PeerPort } from "@holdfast/member";
 import { EMPTY } from "@holdfast/raft";
 import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32, writeFrame } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
@@ -38,6 +38,11 @@ const REFUSED = `${CLOSED}: it is still starting, or its log says why it refuses
 const MISFITS: Readonly<Record<string, string>> = {
   tls: "it uses TLS, so the option tls is needed here, too",
   "no-tls": "it doesn't use TLS, so the option tls must be left out here, too",
+  "no-secret":
+    "it needs a secret: set HOLDFAST_SECRET as on the members, or connect through the member's directory",
+  "other-secret": "it has another secret: set HOLDFAST_SECRET as on the members",
+  "uses-secret": "it uses a secret, so the option tls must be left out here, too",
+  "is-open": "it takes no secret: give it the same HOLDFAST_SECRET, or set that to none here",
   "not-a-peer": "another program listens there",
   "other-version": "it speaks another version of the protocol: update the older side",
 };
@@ -49,10 +54,7 @@ export function serveClient(
   port: Pick<PeerPort, "serve">,
   check?: MemberCheck,
 ): void {
-  const certificate = check && {
-    commonName: commonNameOf(socket),
-    isOfMember: (hosts: readonly string[]) => check(hosts) === undefined,
-  };
+  const certificate = certificateOf(check, commonNameOf(socket));
   const isOnThisMachine = isFromThisMachine(socket);
   const line = lineOn(socket);
   const client = port.serve(line, { isOnThisMachine, certificate });
@@ -75,6 +77,11 @@ export function serveClient(
   socket.write(HANDSHAKE);
   socket.on("data", receive);
   if (rest.length > 0) receive(rest);
+}
+
+/** What a client has proven, in the member's terms. Undefined if it has proven nothing. */
+export function certificateOf(check?: MemberCheck, commonName?: string): Certificate | undefined {
+  return check && { commonName, isOfMember: (hosts) => check(hosts) === undefined };
 }
 
 interface DialerOptions {
@@ -140,9 +147,10 @@ export class ClientDialer implements Dialer {
       if (mayBeRefused() && (error.code === "ECONNRESET" || error.code === "EPIPE")) return;
       const reason = error instanceof HandshakeError ? error.why : dial.explain(error);
       why = MISFITS[reason] ?? reason;
-      isOtherProtocol = reason === "not-a-peer" || reason === "no-tls";
+      isOtherProtocol = ["not-a-peer", "no-tls", "is-open"].includes(reason);
     });
-    socket.once("close", () => events.closed(why ?? (mayBeRefused() ? REFUSED : CLOSED)));
+    const refused = transport.dialsWith === "certificate" ? REFUSED : CLOSED;
+    socket.once("close", () => events.closed(why ?? (mayBeRefused() ? refused : CLOSED)));
     const fault: Line["fault"] = () => {
       if (isOtherProtocol) return "other-protocol";
       return dial.isResolving ? "resolving" : undefined;

@@ -10,6 +10,7 @@ const RESOLVER = new Resolver();
 
 export class Dial {
   readonly socket: Socket;
+  readonly #dialsWith: Transport["dialsWith"];
   /** Why DNS hasn't given a fresh address. Undefined once the other side is reached. */
   #problem: string | undefined;
   /** The name whose lookup hasn't ended. */
@@ -19,6 +20,7 @@ export class Dial {
 
   /** Calls `onReady` once data can be sent. A failure is an event of the socket. */
   constructor(transport: Transport, { host, port }: Address, onReady: () => void) {
+    this.#dialsWith = transport.dialsWith;
     // Node doesn't call it for an IP address.
     const lookup: LookupFunction = (_, { all }, done) => {
       this.#awaitedHost = host;
@@ -46,7 +48,7 @@ export class Dial {
   /** Why it failed, given an error of the socket or the words for a timeout. */
   explain(cause: Error | string): string {
     if (this.#awaitedHost !== undefined) return unanswered(this.#awaitedHost);
-    const why = typeof cause === "string" ? cause : reasonOf(cause);
+    const why = typeof cause === "string" ? cause : reasonOf(cause, this.#dialsWith);
     if (this.#problem === undefined) return why;
     return this.#hasAddress ? `${this.#problem}, and at its last address: ${why}` : this.#problem;
   }

@@ -15,15 +15,25 @@ const HEAD_BYTES = 16;
 const CRC_BYTES = 4;
 /** More than the hello of a large cluster needs, with what it says about its program. */
 const BODY_BYTES_MAX = 64 << 10;
-/** The first byte of a TLS connection, and of the answer of a node with TLS to one without. */
+/** The first byte of a TLS connection, and of an alert. */
 const TLS_RECORDS: readonly (number | undefined)[] = [0x16, 0x15];
 const LANES: readonly ConnectionLane[] = ["vote", "append", "snapshot", "client"];
 
 /** What a connection is for: a lane between nodes, or requests of an operator or a client. */
 export type ConnectionLane = Lane | "client";
 
-/** Why the bytes are not a valid handshake: another protocol, TLS, another version, or damaged. */
-export type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+/** Why the bytes are not a valid handshake. With `tls` and `no-secret`, this side has neither. */
+export type HandshakeFault = "not-a-peer" | "tls" | "no-secret" | "other-version" | "damaged";
+
+/** Fatal alerts of TLS (RFC 8446, section 6), which tell a caller why it is refused. */
+export const ALERTS: Readonly<
+  Record<"needsTls" | "needsCertificate" | "needsSecret" | "unknownSecret", Buffer>
+> = {
+  needsTls: fatalAlert(70),
+  needsCertificate: fatalAlert(116),
+  needsSecret: fatalAlert(49),
+  unknownSecret: fatalAlert(112),
+};
 
 /** The first bytes of a connection are not a handshake of this version. */
 export class HandshakeError extends Error {
@@ -57,6 +67,12 @@ export function encodeHandshake({ lane, body }: Handshake): Buffer {
   return bytes;
 }
 
+/** Whether a handshake can begin with these bytes. */
+export function mayBeHandshake(bytes: Buffer): boolean {
+  const length = Math.min(bytes.length, MAGIC.length);
+  return MAGIC.compare(bytes, 0, length, 0, length) === 0;
+}
+
 /**
  * Collects the first bytes of a connection. Rejects them at the first byte that can't be part of a
  * handshake.
@@ -72,10 +88,12 @@ export class HandshakeReader {
     this.received = this.received.length === 0 ? chunk : Buffer.concat([this.received, chunk]);
     const bytes = this.received;
     if (TLS_RECORDS.includes(bytes[0])) {
+      if (bytes.equals(ALERTS.needsSecret)) {
+        throw new HandshakeError("no-secret", "Peer needs a secret, and this member has none");
+      }
       throw new HandshakeError("tls", "Peer uses TLS, and this member doesn't");
     }
-    const magicBytes = Math.min(bytes.length, MAGIC.length);
-    if (MAGIC.compare(bytes, 0, magicBytes, 0, magicBytes) !== 0) {
+    if (!mayBeHandshake(bytes)) {
       throw new HandshakeError("not-a-peer", "Connection doesn't start with a replica's handshake");
     }
     // Magic and version stay at the same offset in all future versions. The rest may change.
@@ -88,6 +106,10 @@ export class HandshakeReader {
     if (bytes.length < end + CRC_BYTES) return undefined;
     return { handshake: decode(bytes, end), rest: bytes.subarray(end + CRC_BYTES) };
   }
+}
+
+function fatalAlert(description: number): Buffer {
+  return Buffer.of(0x15, 3, 3, 0, 2, 2, description);
 }
 
 function checkVersion(version: number): void {

@@ -28,6 +28,8 @@ export interface IncomingOptions {
   readonly ackMs: number;
   readonly reporter: Reporter;
   readonly transport: Transport;
+  /** See `Acceptance`. */
+  readonly hasDirectory: boolean;
   /** What is wrong with the certificate of a node that sends this hello (tls-2). */
   readonly certificateFault: (hello: Uint8Array, certificate: MemberCheck) => string | undefined;
   readonly greet: (hello: Uint8Array, ip: string | undefined) => Greeting;
@@ -48,7 +50,7 @@ export class Incoming {
   receivedPackets = 0;
   receivedBytes = 0;
   private socket: Socket;
-  /** Undefined without TLS. */
+  /** Undefined if the caller has shown neither the secret nor a certificate. */
   private certificate: MemberCheck | undefined;
   private readonly options: IncomingOptions;
   private readonly handshake = new HandshakeReader();
@@ -73,6 +75,7 @@ export class Incoming {
     socket.on("error", () => {});
     socket.on("close", () => this.close());
     options.transport.accept(socket, {
+      hasDirectory: options.hasDirectory,
       ready: (ready, certificate) => this.begin(ready, certificate),
       refuse: (why, detail) => this.reject(why, detail),
     });

@@ -8,7 +8,7 @@
  */
 
 import { type Line, type LineEvents, latch } from "@holdfast/cluster";
-import type { PeerPort } from "@holdfast/member";
+import type { Certificate, PeerPort } from "@holdfast/member";
 import { systemClock } from "../system/clock.ts";
 import { contexts } from "../system/contexts.ts";
 
@@ -34,7 +34,7 @@ export class MemoryLine implements Line {
   #state: "open" | "closing" | "closed" = "open";
 
   /** Calls `events` later, never at once. */
-  constructor(port: Pick<PeerPort, "serve">, events: LineEvents) {
+  constructor(port: Pick<PeerPort, "serve">, events: LineEvents, certificate?: Certificate) {
     this.#events = events;
     soon(() => this.#state === "open" && events.opened());
     const memberEnd: Line = {
@@ -42,7 +42,7 @@ export class MemoryLine implements Line {
       drained: () => this.#answersDrained(),
       close: () => this.close(),
     };
-    this.#member = port.serve(memberEnd, { isOnThisMachine: true });
+    this.#member = port.serve(memberEnd, { isOnThisMachine: true, certificate });
   }
 
   send(packet: Uint8Array): void {

@@ -11,25 +11,25 @@ import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed, useNativeCrc32 } from "@holdfast/replica";
 import { type Address, formatAddress, isLoopback, parseAddress } from "../basics/address.ts";
+import type { Access } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
 import { callNode } from "./client-call.ts";
-import { serveClient } from "./client-lane.ts";
+import { certificateOf, serveClient } from "./client-lane.ts";
 import { endSocket } from "./end.ts";
 import { Incoming } from "./incoming.ts";
 import { callGapMs, DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
 import { addressOf, listen } from "./listen.ts";
 import { MemoryLine } from "./memory-line.ts";
-import { openTls } from "./open-tls.ts";
+import { openTransport } from "./open-transport.ts";
 import { OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
 import { type NetworkReport, Reporter } from "./report.ts";
-import type { TlsTransport } from "./tls-transport.ts";
-import { type MemberCheck, PLAIN_TCP, viaIp } from "./transport.ts";
+import { HAS_SECRET, SecretTransport } from "./secret-transport.ts";
+import { type MemberCheck, type Transport, viaIp } from "./transport.ts";
 
-export interface TcpNetworkOptions extends Partial<LaneLimits> {
+export interface TcpNetworkOptions extends Partial<LaneLimits>, Access {
   readonly id: NodeId;
   /** `host:port` to listen on; port 0 lets the system choose. */
   readonly listen: string;
@@ -43,8 +43,6 @@ export interface TcpNetworkOptions extends Partial<LaneLimits> {
    * oldest from the address that has the most.
    */
   readonly handshakesMax?: number;
-  /** Files for mutual TLS. Default: connections are not encrypted, and accepted from anyone. */
-  readonly tls?: TlsOptions;
   /** Called for each network event. Must not throw. */
   readonly report?: (report: NetworkReport) => void;
 }
@@ -91,10 +89,10 @@ export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNet
     if (Number(id) !== options.id) peers.set(Number(id), parseAddress(peerAddress));
   }
   const { host } = parseAddress(options.peers[options.id] ?? options.listen);
-  const tls = options.tls && (await openTls(options.tls, host));
+  const transport = await openTransport(options, host);
   const server = createServer();
   await listen(server, options.listen, address);
-  return new RealNetwork(options, server, peers, tls);
+  return new RealNetwork(options, server, peers, transport);
 }
 
 class RealNetwork implements TcpNetwork {
@@ -105,7 +103,7 @@ class RealNetwork implements TcpNetwork {
   private readonly options: TcpNetworkOptions;
   private readonly limits: LaneLimits;
   private readonly server: Server;
-  private readonly tls: TlsTransport | undefined;
+  private readonly transport: Transport;
   private readonly reporter: Reporter;
   private readonly peers = new Map<NodeId, Peer>();
   private readonly sockets = new Set<Socket>();
@@ -125,12 +123,14 @@ class RealNetwork implements TcpNetwork {
     options: TcpNetworkOptions,
     server: Server,
     peers: Map<NodeId, Address>,
-    tls: TlsTransport | undefined,
+    transport: Transport,
   ) {
-    this.options = options;
-    this.limits = { ...DEFAULT_LIMITS, ...options };
+    // Whoever logs this object must not see the secret.
+    const { secret: _, ...kept } = options;
+    this.options = kept;
+    this.limits = { ...DEFAULT_LIMITS, ...kept };
     this.server = server;
-    this.tls = tls;
+    this.transport = transport;
     this.address = addressOf(server);
     this.calledWithinMs = calledWithinMs(options);
     this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
@@ -147,7 +147,7 @@ class RealNetwork implements TcpNetwork {
     const { keepAliveMs, peerTimeoutMs } = this.limits;
     const tickMs = Math.max(10, Math.min(peerTimeoutMs, keepAliveMs) / 4);
     this.ticker = setInterval(() => this.tick(tickMs), tickMs);
-    this.tls?.watch(this.reporter);
+    this.transport.watch?.(this.reporter);
   }
 
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
@@ -225,13 +225,14 @@ class RealNetwork implements TcpNetwork {
       this.memoryLines.delete(line);
       events.closed(why);
     };
-    const line = new MemoryLine(this.port, { ...events, closed });
+    const check = this.transport instanceof SecretTransport ? HAS_SECRET : undefined;
+    const line = new MemoryLine(this.port, { ...events, closed }, certificateOf(check));
     this.memoryLines.add(line);
     return line;
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    const transport = this.tls ?? PLAIN_TCP;
+    const { transport } = this;
     const isThere = (peer: Peer): boolean =>
       peer.ip !== undefined && peer.addresses.slice(0, 1).map(formatAddress).includes(address);
     // If the name didn't lead the lanes to that peer, it won't lead this call there either.
@@ -246,7 +247,7 @@ class RealNetwork implements TcpNetwork {
 
   private async closeAll(): Promise<void> {
     clearInterval(this.ticker);
-    this.tls?.close();
+    this.transport.close?.();
     for (const peer of this.peers.values()) peer.closeLanes();
     for (const connection of this.connections) connection.close(this.isLeaving);
     for (const socket of this.clients) endSocket(socket);
@@ -265,7 +266,7 @@ class RealNetwork implements TcpNetwork {
           peer: peer.id,
           lane,
           addresses: () => peer.addresses,
-          transport: this.tls ?? PLAIN_TCP,
+          transport: this.transport,
           limits: this.limits,
           reporter: this.reporter,
           receiver,
@@ -328,7 +329,8 @@ class RealNetwork implements TcpNetwork {
       silenceMsMax: 3 * (keepAliveMs + peerTimeoutMs),
       ackMs: peerTimeoutMs / 20,
       reporter: this.reporter,
-      transport: this.tls ?? PLAIN_TCP,
+      transport: this.transport,
+      hasDirectory: !mayBeStranger,
       certificateFault: (hello, certificate) =>
         this.certificateFault(receiver.senderOf(hello), certificate),
       greet: (hello, ip) => receiver.greeted(hello, (from) => this.isHeard(from), ip),
@@ -362,6 +364,7 @@ class RealNetwork implements TcpNetwork {
    * must be where it says (tls-1).
    */
   private certificateFault(sender: Sender, check: MemberCheck): string | undefined {
+    if (check === HAS_SECRET) return undefined;
     const { id, address } = sender;
     const hosts = (this.peers.get(id)?.addresses ?? addressIn(address)).map(({ host }) => host);
     const who = `it says that it is ${listed([id])}`;

@@ -11,6 +11,7 @@ export type RejectReason =
   | "too-slow"
   | "too-many"
   | "no-tls"
+  | "other-secret"
   | "certificate";
 
 export type NetworkEvent =
@@ -29,7 +30,7 @@ export type NetworkEvent =
     }
   /** This node no longer connects to `peer`, which is not a member any more. */
   | { readonly kind: "forgotten"; readonly peer: NodeId }
-  /** An incoming connection was rejected. `detail` says what is wrong with the certificate. */
+  /** An incoming connection was rejected. `detail` explains a wrong secret or certificate. */
   | {
       readonly kind: "rejected";
       readonly remote: string;

@@ -1,24 +1,21 @@
 /** Mutual TLS between nodes. New certificates are used without a restart. */
 
 import type { Socket } from "node:net";
-import { connect, type Server, type TLSSocket } from "node:tls";
-import { formatRemote } from "../basics/address.ts";
+import { connect, type TLSSocket } from "node:tls";
 import { clientFault, nameFault, namesHost, serverNameOf } from "../tls/certificate.ts";
 import { allowsServer, chainOf, fromDer, presentedBy } from "../tls/chain.ts";
 import { type Credentials, makeCredentials, type TlsOptions } from "../tls/credentials.ts";
+import { SECRET_DOMAIN } from "../tls/secret-certificate.ts";
 import { WatchedTls } from "../tls/watched-tls.ts";
+import { ALERTS } from "./handshake.ts";
 import type { Reporter } from "./report.ts";
+import { isTls, peek, TlsHandshakes } from "./tls-accept.ts";
 import type { Acceptance, MemberCheck, Target, Transport } from "./transport.ts";
 
-/** The first byte of each TLS connection: a record with a handshake message. */
-const TLS_HANDSHAKE = 0x16;
-/** A fatal alert, as TLS defines it. It tells a node without TLS why it is refused. */
-const TLS_ALERT = Uint8Array.of(0x15, 3, 3, 0, 2, 2, 70);
-
 export class TlsTransport implements Transport {
+  readonly dialsWith = "certificate";
   readonly #tls: WatchedTls<Credentials>;
-  /** Incoming connections during the TLS handshake, by remote address and port. */
-  readonly #callers = new Map<string, Acceptance>();
+  readonly #handshakes = new TlsHandshakes();
   /** See `TlsOptions.sharedName`. Empty without one. */
   readonly #sharedNames: readonly string[];
 
@@ -54,16 +51,14 @@ export class TlsTransport implements Transport {
   }
 
   accept(socket: Socket, caller: Acceptance): void {
-    socket.once("readable", () => {
-      const first: Buffer | null = socket.read();
-      if (first === null) return;
-      if (first[0] !== TLS_HANDSHAKE) {
-        socket.write(TLS_ALERT);
+    peek(socket, (first) => {
+      if (!isTls(first)) {
+        socket.write(ALERTS.needsTls);
         caller.refuse("no-tls");
-        return;
-      }
-      socket.unshift(first);
-      this.#serverFor(socket, caller).emit("connection", socket);
+      } else if (first.includes(SECRET_DOMAIN)) {
+        socket.write(ALERTS.needsCertificate);
+        caller.refuse("certificate", "it has a secret, but this member needs a certificate");
+      } else this.#secure(socket, caller);
     });
   }
 
@@ -81,32 +76,18 @@ export class TlsTransport implements Transport {
     this.#tls.close();
   }
 
-  /**
-   * A TLS server doesn't say which connection it has secured, so callers are matched by their
-   * remote address. A caller from the data directory has none, and gets a server of its own.
-   */
-  #serverFor(socket: Socket, caller: Acceptance): Server {
+  /** A caller from the data directory has no address to be known by, so it gets its own server. */
+  #secure(socket: Socket, caller: Acceptance): void {
     const credentials = this.#tls.current;
-    if (socket.remoteAddress === undefined) {
-      const own = credentials.createServer();
-      return own.on("secureConnection", (secured) => this.#onSecured(secured, credentials, caller));
-    }
-    const remote = formatRemote(socket);
-    this.#callers.set(remote, caller);
-    socket.once("close", () => this.#callers.delete(remote));
-    const { server } = credentials;
-    if (server.listenerCount("secureConnection") > 0) return server;
-    return server.on("secureConnection", (secured) =>
-      this.#onSecured(secured, credentials, this.#callers.get(formatRemote(secured))),
-    );
+    const [handshakes, server] = caller.hasDirectory
+      ? [new TlsHandshakes(), credentials.createServer()]
+      : [this.#handshakes, credentials.server];
+    handshakes.begin(server, socket, (secured) => this.#onSecured(secured, credentials, caller));
   }
 
-  #onSecured(socket: TLSSocket, credentials: Credentials, caller: Acceptance | undefined): void {
-    // Until Node 20.20, an error without a listener ends the process. "close" always follows.
-    socket.on("error", () => {});
+  #onSecured(socket: TLSSocket, credentials: Credentials, caller: Acceptance): void {
     const presented = socket.authorized ? presentedBy(socket) : [];
-    if (caller === undefined) socket.destroy();
-    else if (presented.length > 0) {
+    if (presented.length > 0) {
       const fault = this.#tls.admit(socket);
       const check: MemberCheck = (hosts) =>
         memberFault(presented, credentials, [...this.#sharedNames, ...hosts]);

@@ -6,7 +6,6 @@ import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member";
 import { isNumber, NUMBER_RULE } from "@holdfast/replica";
 import { standardErrorLog } from "../basics/logger.ts";
 import { itemsIn, shown, trimmed } from "../basics/written.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
 import { addressIn, type Refuse } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
 
@@ -62,10 +61,4 @@ export function numberFor(dir: string, taken?: number): number {
   const { number = 0, founding } = identityIn(dir) ?? {};
   const isKept = founding !== undefined || (number >= DRAWN_MIN && number !== taken);
   return isKept ? number : drawNumber(() => randomInt(2 ** 32));
-}
-
-/** Replicas are called at their IP addresses, and have certificates for the name (discovery-8). */
-export function tlsFor(name: string, tls: TlsOptions): TlsOptions {
-  // Anything else gets its own error later.
-  return typeof tls === "object" ? { ...tls, sharedName: parseAddress(name).host } : tls;
 }

@@ -2,14 +2,16 @@
 
 import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member";
 import { standardErrorLog } from "../basics/logger.ts";
-import { lineEndFlaw, pathIn, shown, trimmed } from "../basics/written.ts";
+import { pathIn, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
+import type { TlsOptions } from "../tls/credentials.ts";
+import { tlsFromEnv } from "./access.ts";
 import { membersIn } from "./addresses.ts";
 import { type BackupSetting, backupIn } from "./backup-settings.ts";
 import { identityIn } from "./directory-identity.ts";
 import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";
 import { mistakesInNames, mistakesInValues, reportMistakes } from "./mistakes.ts";
-import type { Env } from "./variable-names.ts";
+import { type Env, variableIn } from "./variable-names.ts";
 
 /** What {@link fromEnv} returns. */
 export interface EnvOptions {
@@ -19,6 +21,7 @@ export interface EnvOptions {
   readonly discover?: string;
   readonly backup?: BackupOptions;
   readonly priority?: number;
+  readonly tls?: TlsOptions;
 }
 
 /** The data directory if `HOLDFAST_DIR` is not set. */
@@ -43,6 +46,10 @@ const OF_ETCD_SERVER = /^ETCD_(DATA_DIR|INITIAL_|LISTEN_|ADVERTISE_|QUOTA_|PEER_
  * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS`, `HOLDFAST_BACKUP_KEEP` and
  * `HOLDFAST_BACKUP_RESTORE` give the option `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
+ * `HOLDFAST_TLS_CERTIFICATE`, `HOLDFAST_TLS_KEY`, `HOLDFAST_TLS_CA` and `HOLDFAST_TLS_CRL` give the
+ * option `tls`. The result never has `HOLDFAST_SECRET`, so that you can log it. `open` and `share`
+ * read that variable themselves.
+ *
  * It warns on stderr of other `HOLDFAST_` variables. It throws for a comment or `$NAME` in a
  * value, and for a misspelling that would leave this member alone.
  *
@@ -57,7 +64,7 @@ export function fromEnv(
   checkVariables(env);
   const discover = discoverFromEnv(env);
   const place = discover === undefined ? placeIn(env) : replicaIn(env, discover);
-  return { ...place, ...priorityFromEnv(env) };
+  return { ...place, ...priorityFromEnv(env), ...tlsFromEnv(env) };
 }
 
 /** The name in `HOLDFAST_DISCOVER`; undefined if there is none. Throws `NodeConfigError`. */
@@ -173,23 +180,6 @@ export function backupFromEnv(
     restore: setting("backup-restore"),
   });
   return backup === undefined ? {} : { backup };
-}
-
-/**
- * In a file of variables, a name may follow a byte order mark, or have a space before its `=`. If
- * its lines end with a carriage return alone, the first variable swallows all the others.
- */
-export function variableIn(env: Env, name: string): string | undefined {
-  const names = Object.keys(env);
-  const source = [name, ...names.filter((other) => trimmed(other) === name)].find(
-    (one) => env[one] !== undefined,
-  );
-  const line = new RegExp(`\\r(?:export )?${name}=`);
-  const holder = source ?? names.find((other) => line.test(env[other] ?? ""));
-  if (holder === undefined) return undefined;
-  const flaw = lineEndFlaw(env[holder] ?? "");
-  if (flaw !== undefined) throw new NodeConfigError(trimmed(holder), flaw);
-  return source && env[source];
 }
 
 function listIn(text: string): ReadonlyMap<number, string> {

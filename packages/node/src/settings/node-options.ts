@@ -6,7 +6,7 @@ import type { ReplicaOptions } from "@holdfast/replica";
 import { REPLICA_DEFAULTS } from "@holdfast/replica";
 import type { Logger } from "../basics/logger.ts";
 import type { NetworkReport } from "../network/report.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
+import type { AccessOptions } from "./access.ts";
 
 /** Like `Partial`, but a field may also be undefined under `exactOptionalPropertyTypes`. */
 export type Optional<T> = { [Name in keyof T]?: T[Name] | undefined };
@@ -81,7 +81,7 @@ export interface SnapshotPolicyOptions {
   readonly bytesPerSecond?: number | undefined;
 }
 
-export interface NodeOptions<M> {
+export interface NodeOptions<M> extends AccessOptions {
   /**
    * Number of this node, from 1 to 4095. It belongs to the directory. If that is lost, start the
    * node with an empty one and all of `peers`: it takes the place of the old one.
@@ -105,11 +105,6 @@ export interface NodeOptions<M> {
   readonly release?: Uint8Array | undefined;
   /** @internal See `ReplicaOptions.foundingMark`. */
   readonly foundingMark?: number | undefined;
-  /**
-   * Encrypts the connections between the nodes, and accepts only nodes with a certificate. Set it
-   * on all nodes or on none. Default: connections are not encrypted, and accepted from anyone.
-   */
-  readonly tls?: TlsOptions | undefined;
   readonly timing?: TimingOptions | undefined;
   readonly limits?: LimitOptions | undefined;
   readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -234,6 +229,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   machine: NODE_AND_MEMBER,
   release: NODE,
   foundingMark: NODE,
+  secret: NODE_AND_MEMBER,
   tls: NODE_AND_MEMBER,
   timing: { ...NODE_AND_MEMBER, fields: TIMING },
   limits: { ...NODE_AND_MEMBER, fields: LIMITS },

@@ -1,6 +1,7 @@
-/** Tells Holdfast's variables from misspelled ones, and from those that a platform sets. */
+/** Finds Holdfast's variables, and tells them from misspelled ones and from those of a platform. */
 
-import { trimmed } from "../basics/written.ts";
+import { lineEndFlaw, trimmed } from "../basics/written.ts";
+import { NodeConfigError } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
 
@@ -18,6 +19,11 @@ const VARIABLES: ReadonlyMap<string, RegExp> = new Map([
   ["HOLDFAST_BACKUP_KEEP", /BACKUP.*(KEEP|RET|COUNT)/],
   ["HOLDFAST_BACKUP_EVERY_MS", /BACKUP.*(EVERY|INTERVAL|PERIOD)/],
   ["HOLDFAST_BACKUP_DIR", /BACKUP/],
+  ["HOLDFAST_TLS_CRL", /_CRL/],
+  ["HOLDFAST_TLS_CA", /_CA(_|$)/],
+  ["HOLDFAST_TLS_KEY", /(TLS|SSL).*KEY/],
+  ["HOLDFAST_TLS_CERTIFICATE", /_(CE?RT|TLS|SSL)/],
+  ["HOLDFAST_SECRET", /SECRET|PASSWORD|TOKEN/],
   ["HOLDFAST_DISCOVER", /DISCOVER|_DNS/],
   ["HOLDFAST_ID", /FAST_((NODE|MEMBER|REPLICA)_?)?(ID|NAME)$/],
   ["HOLDFAST_MEMBERS", /MEMBER|_(PEERS|NODES|HOSTS|ENDPOINTS|CLUSTER)$/],
@@ -31,6 +37,23 @@ export const VARIABLE_NAMES: readonly string[] = [...VARIABLES.keys()];
 /** Names that begin with `HOLDFAST_TEST_` are reserved for test suites. */
 const PREFIX = /^HOLDFAST[-_.](?!TEST_)/i;
 const SERVICE = /_SERVICE_(HOST$|PORT(_|$))|_PORT_\d+_(TCP|UDP|SCTP)(_|$)/;
+
+/**
+ * In a file of variables, a name may follow a byte order mark, or have a space before its `=`. If
+ * its lines end with a carriage return alone, the first variable swallows all the others.
+ */
+export function variableIn(env: Env, name: string): string | undefined {
+  const names = Object.keys(env);
+  const source = [name, ...names.filter((other) => trimmed(other) === name)].find(
+    (one) => env[one] !== undefined,
+  );
+  const line = new RegExp(`\\r(?:export )?${name}=`);
+  const holder = source ?? names.find((other) => line.test(env[other] ?? ""));
+  if (holder === undefined) return undefined;
+  const flaw = lineEndFlaw(env[holder] ?? "");
+  if (flaw !== undefined) throw new NodeConfigError(trimmed(holder), flaw);
+  return source && env[source];
+}
 
 /** Includes names with a mistake in the prefix, or with the `export` of a shell script. */
 export function unknownVariables(env: Env): readonly UnknownVariable[] {

@@ -3,14 +3,14 @@
 import { DRAWN_MIN } from "@holdfast/member";
 import { shown } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import type { MemberNotice } from "../host/notices.ts";
+import { type MemberNotice, secretsOf } from "../host/notices.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
-import type { OpenOptions } from "../open.ts";
+import { hasAddress, type OpenOptions } from "../open.ts";
 import { identityIn } from "../settings/directory-identity.ts";
 
 type Settings = Pick<
   OpenOptions<never, never, never>,
-  "dir" | "id" | "members" | "discover" | "listen" | "tls"
+  "dir" | "id" | "members" | "discover" | "listen" | "secret" | "tls"
 >;
 type Difference = readonly [field: string, here: string, there: string];
 
@@ -24,7 +24,7 @@ export interface OtherMembers {
 /** The error if these options describe another member than the one in the process `pid`. */
 export function disagreement(own: Settings, member: MemberNotice, pid: number): Error | undefined {
   const difference = inId(own, member) ?? inList(own, member) ?? inTls(own, member);
-  if (difference === undefined) return undefined;
+  if (difference === undefined) return otherSecret(own, member, pid);
   const [field, here, there] = difference;
   return new NodeConfigError(
     field,
@@ -81,6 +81,19 @@ function inList(own: Settings, { id, list, namedAddress }: MemberNotice): Differ
 function inTls({ tls }: Settings, { hasTls }: MemberNotice): Difference | undefined {
   if ((tls !== undefined) === hasTls) return undefined;
   return hasTls ? ["tls", "not set", "set"] : ["tls", "set", "not set"];
+}
+
+/** Lists may differ, as they do during a rotation, if each accepts the entry that the other dials. */
+function otherSecret(own: Settings, member: MemberNotice, pid: number): Error | undefined {
+  const [here, there] = [[own.secret ?? []].flat(), secretsOf(member)];
+  const fits = here.includes(there[0] ?? "") && there.includes(here[0] ?? "");
+  if (fits || member.hasTls || !hasAddress(own)) return undefined;
+  const steps = "none,SECRET, then SECRET,none, then SECRET; or OLD,NEW, then NEW,OLD, then NEW";
+  return new NodeConfigError(
+    "HOLDFAST_SECRET",
+    `doesn't fit the secret of process ${pid}, which runs the member in ${shown(own.dir)}: ` +
+      `give all workers the same one, or change it in rounds (${steps})`,
+  );
 }
 
 function textOf(list: object): string {

@@ -13,9 +13,9 @@ import type { ClientLog } from "../clients/client-log.ts";
 import { MARK_PREFIX } from "../disk/directory-claims.ts";
 import { namingOwner } from "../disk/permissions.ts";
 import type { Notice } from "../host/notices.ts";
+import type { Access } from "../settings/access.ts";
 import { backgroundClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
 import type { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
 import { Route } from "./route.ts";
@@ -88,8 +88,9 @@ export class DirectoryClient {
   }
 
   /** See `Route.openStandIn`. */
-  openStandIn(tls: TlsOptions | undefined): Promise<StandIn> {
-    return this.#route.openStandIn(tls && { ...tls, sharedName: this.certifiedHost });
+  openStandIn(access: Access): Promise<StandIn> {
+    const tls = access.tls && { ...access.tls, sharedName: this.certifiedHost };
+    return this.#route.openStandIn(tls ? { tls } : access);
   }
 
   /** Call it after the port has closed. */

@@ -2,17 +2,24 @@
  * Reaches the member of a directory, also if a worker has no network in common with its host. The
  * socket in the directory works between containers, but passes only about 200 kB in a turn of the
  * event loop, where TCP passes megabytes. So a worker on the host's network first tries the port.
- * Other members are dialed at their ports.
+ * Other members are dialed at their ports. All ports get the secret that the directory has told.
  */
 
 import type { Dialer } from "@holdfast/cluster";
 import { dialHost } from "../host/host-socket.ts";
 import { networkId } from "../host/network-id.ts";
-import { type MemberNotice, type Notice, readMessages, writeMessage } from "../host/notices.ts";
+import {
+  type MemberNotice,
+  type Notice,
+  readMessages,
+  secretsOf,
+  writeMessage,
+} from "../host/notices.ts";
 import { ClientDialer } from "../network/client-lane.ts";
 import type { Detour } from "../network/detour.ts";
 import { dialWithFallback, type Ways } from "../network/fallback-line.ts";
 import type { TcpNetwork } from "../network/network.ts";
+import { transportOfSecrets } from "../network/secret-transport.ts";
 import type { Transport } from "../network/transport.ts";
 
 export class DirectoryDialer {
@@ -22,25 +29,35 @@ export class DirectoryDialer {
   #member: MemberNotice | undefined;
   /** The port of this host has failed, or was slower than the directory. */
   #avoidsPort = false;
+  /** What the last host has told. The other members still take it while there is no host. */
+  #told: { readonly secrets: readonly string[]; readonly transport: Transport } | undefined;
 
-  constructor(dir: string) {
+  /** `secrets` are those that the directory has told so far. */
+  constructor(dir: string, secrets?: readonly string[]) {
     this.dir = dir;
+    if (secrets !== undefined) this.#hear(secrets);
+  }
+
+  get secrets(): readonly string[] | undefined {
+    return this.#told?.secrets;
   }
 
   /** Undefined while the directory has no member, as between any two hosts. */
   set member(member: MemberNotice | undefined) {
     this.#member = member;
     if (member === undefined) this.#avoidsPort = false;
+    else if (!member.hasTls) this.#hear(secretsOf(member));
   }
 
-  /** With `isBackground`, the connections don't keep the process alive. */
-  on(transport: Transport, isBackground = false): Dialer {
+  /**
+   * `given` is the transport of the client's own options. With `isBackground`, the connections
+   * don't keep the process alive.
+   */
+  on(given: Transport, isBackground = false): Dialer {
     const detourTo = (address: string): Detour | undefined => {
       const member = this.#memberAt(address);
       return member && throughDirectory(this.dir, member.address);
     };
-    const sockets = new ClientDialer(transport, { isBackground, detourTo });
-    const ports = new ClientDialer(transport, { isBackground, detourTo: () => undefined });
     return {
       dial: (address, events) => {
         const member = this.#memberAt(address);
@@ -48,6 +65,9 @@ export class DirectoryDialer {
         const own = member?.hasTls === false ? this.own : undefined;
         const inMemory = own?.dialInMemory?.(events);
         if (inMemory !== undefined) return inMemory;
+        const told = given.dialsWith === "certificate" ? undefined : this.#told?.transport;
+        const sockets = new ClientDialer(told ?? given, { isBackground, detourTo });
+        const ports = new ClientDialer(told ?? given, { isBackground, detourTo: () => undefined });
         if (member === undefined || !this.#triesPort(member)) return sockets.dial(address, events);
         const ways: Ways = {
           preferred: (listener) => ports.dial(member.address, listener),
@@ -59,6 +79,11 @@ export class DirectoryDialer {
         return dialWithFallback(ways, events);
       },
     };
+  }
+
+  #hear(secrets: readonly string[]): void {
+    if (secrets.join() === this.#told?.secrets.join()) return;
+    this.#told = { secrets, transport: transportOfSecrets(secrets) };
   }
 
   #triesPort({ network }: MemberNotice): boolean {

@@ -3,7 +3,7 @@
 import type { ClientPort, StandIn } from "@holdfast/cluster";
 import { openBackgroundPort } from "../clients/stand-in.ts";
 import type { MemberNotice } from "../host/notices.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
+import type { Access } from "../settings/access.ts";
 import type { OtherMembers } from "./agreement.ts";
 import { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
@@ -47,9 +47,9 @@ export class Route {
   }
 
   /** The client for tasks that outlast `close`. It has to find the next host, too. */
-  async openStandIn(tls: TlsOptions | undefined): Promise<StandIn> {
-    const dialer = new DirectoryDialer(this.#dialer.dir);
-    const { port, close, ...standIn } = await openBackgroundPort([], tls, (transport) =>
+  async openStandIn(access: Access): Promise<StandIn> {
+    const dialer = new DirectoryDialer(this.#dialer.dir, this.#dialer.secrets);
+    const { port, close, ...standIn } = await openBackgroundPort([], access, (transport) =>
       dialer.on(transport, true),
     );
     port.redirect(this.#port.members, this.clusterId);

@@ -12,11 +12,12 @@ import { otherOwnerOf } from "../disk/data-owner.ts";
 import { NodeConfigError } from "../errors.ts";
 import { BLOCKED_REMEDY } from "../host/blocked-host.ts";
 import { WorkerFailures } from "../host/failures.ts";
-import type { Hello, MemberNotice, Notice } from "../host/notices.ts";
+import { type Hello, type MemberNotice, type Notice, secretsOf } from "../host/notices.ts";
 import { COMMAND, isService } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
 import { CoworkerFiles } from "../member/worker-notes.ts";
 import { type Opener, type OpenOptions, openAs } from "../open.ts";
+import { NO_SECRET } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
 import { nextTick } from "../system/timers.ts";
@@ -33,9 +34,9 @@ export type WorkerSettings = OpenOptions<object, object, object> & Pick<Opener, 
 const START_CHECK_MS = 500;
 /** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
 const WARN_AFTER_MS = 5000;
-const NEEDS_TLS =
-  "is missing, but the cluster has auth enabled, and so serves workers only by their " +
-  "certificate: turn on TLS for all members, or call open in a single process";
+const NEEDS_PROOF =
+  "is or begins with none, but the cluster has auth enabled, and so serves only workers with a " +
+  "secret or a certificate: turn on one of the two, or call open in a single process";
 const REPLACED =
   "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
 
@@ -256,8 +257,9 @@ export class Worker {
       return new NodeConfigError("dir", `${shown(this.#settings.dir)} ${REPLACED}`);
     }
     // Only a starting worker fails. If running ones exited too, nobody could disable auth again.
-    if (this.#start !== undefined && member.hasAuth && !member.hasTls) {
-      return new NodeConfigError("tls", NEEDS_TLS);
+    const isPlain = !member.hasTls && secretsOf(member)[0] === NO_SECRET;
+    if (this.#start !== undefined && member.hasAuth && isPlain) {
+      return new NodeConfigError("HOLDFAST_SECRET", NEEDS_PROOF);
     }
     return disagreement(this.#settings, member, pid);
   }

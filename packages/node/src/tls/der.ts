@@ -1,4 +1,4 @@
-/** Splits DER (ITU-T X.690), the encoding of certificates, keys and revocation lists. */
+/** Splits and writes DER (ITU-T X.690), the encoding of certificates, keys and revocation lists. */
 
 import type { X509Certificate } from "node:crypto";
 
@@ -17,6 +17,15 @@ export const LONG_TIME = 0x18;
 export const SEQUENCE = 0x30;
 const VERSION = 0xa0;
 const CERTIFICATE_EXTENSIONS = 0xa3;
+
+/** Encodes a value whose body has these parts, and less than 64 KiB. */
+export function der(tag: number, ...parts: readonly Buffer[]): Buffer {
+  const body = Buffer.concat(parts);
+  const { length } = body;
+  need(length <= 0xffff);
+  const long = length <= 0xff ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  return Buffer.concat([Buffer.of(tag, ...(length < 0x80 ? [length] : long)), body]);
+}
 
 /** The value that begins at `at`. Throws `RangeError` unless it is complete. */
 export function fieldAt(bytes: Buffer, at: number): Field {

@@ -8,7 +8,7 @@ const FIELDS = ["id", "role", "term", "leader", "log"];
 
 /** Programs that use `fetchStatus` have no password. */
 export const NEEDS_AUTH: string =
-  "Auth is enabled: open this address in a browser, or give commands a peer address and --tls flags";
+  "Auth is enabled: open this address in a browser, or give commands a peer address and a secret or certificate";
 
 /** Resolves with the status, or with the reason why there is none. Never rejects. */
 export async function fetchStatus(

@@ -3,7 +3,7 @@
  * only the server that it came from. It works whichever members are down.
  */
 
-import type { TlsOptions } from "@holdfast/node";
+import type { Access } from "@holdfast/node";
 import { type Credentials, EventLog } from "@holdfast/node";
 import { ClusterClient } from "./cluster-client.ts";
 import type { ClusterControls } from "./cluster-controls.ts";
@@ -24,7 +24,7 @@ export interface LivePageOptions {
   /** Without `controls`, the page finds the other members by itself. */
   readonly servers: readonly ServerAddress[];
   /** For peer ports. */
-  readonly tls?: TlsOptions | undefined;
+  readonly access?: Access | undefined;
   /** For the page of a member, which checks who asks. */
   readonly credentials?: () => Credentials;
   /** The supervisor of a local cluster. Without it, the page has no controls and no write test. */
@@ -42,11 +42,11 @@ export class LivePage {
   readonly #closing = new AbortController();
 
   /** Follows the events of the servers until it is closed. */
-  constructor({ servers, tls, credentials, controls }: LivePageOptions) {
+  constructor({ servers, access, credentials, controls }: LivePageOptions) {
     const onEvent = (event: ServerEvent): void => {
       if (controls === undefined || !CONNECTION_EVENTS.includes(event.kind)) this.events.add(event);
     };
-    this.#peers = new PeerPorts(tls, credentials);
+    this.#peers = new PeerPorts(access ?? {}, credentials);
     this.servers = new WatchedServers(servers, { peers: this.#peers, onEvent }, !controls);
     this.client = new ClusterClient(this.servers);
     this.test = controls && new WriteTest(this.client);

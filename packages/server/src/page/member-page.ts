@@ -31,10 +31,10 @@ export class MemberPage {
     if (this.address === undefined) throw stopped();
     const { host, port } = this.address;
     const address = formatAddress({ host: LOOPBACK[host] ?? host, port });
-    const { node, inspector, tls } = this.#parts;
+    const { node, inspector, access } = this.#parts;
     this.#page ??= new LivePage({
       servers: [{ address, id: node.status().id, kind: "peer", inspector }],
-      tls,
+      access,
       credentials: () => node.administration.guard.credentials,
     });
     return this.#page;

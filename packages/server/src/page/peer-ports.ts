@@ -4,6 +4,7 @@ import type { OperatorRequest, StorePort } from "@holdfast/cluster";
 import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv";
 import {
+  type Access,
   CallError,
   type Client,
   type Credentials,
@@ -13,7 +14,6 @@ import {
   NotDone,
   Refused,
   storeOf,
-  type TlsOptions,
 } from "@holdfast/node";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { actOnJob, isJobPath } from "../http/job-actions.ts";
@@ -30,16 +30,16 @@ const NO_STORE = "it has no store";
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 export class PeerPorts {
-  readonly #tls: TlsOptions | undefined;
+  readonly #access: Access;
   readonly #credentials: () => Credentials;
   /** For keys. It is opened when the first one is needed, and goes on to any member. */
   #client: Promise<Client<object, object>> | undefined;
   #isClosed = false;
 
-  /** By default the page doesn't know who asks, and doesn't lend them its certificate. */
-  constructor(tls: TlsOptions | undefined, credentials = (): Credentials => ({ isRelayed: true })) {
+  /** By default the page doesn't know who asks, and lends them no secret or certificate. */
+  constructor(access: Access, credentials = (): Credentials => ({ isRelayed: true })) {
     this.#credentials = credentials;
-    this.#tls = tls;
+    this.#access = access;
   }
 
   /** The status, and the events after one. Rejects with an error that says why there is none. */
@@ -82,7 +82,7 @@ export class PeerPorts {
 
   #call(address: string, request: OperatorRequest, timeoutMs = ANSWER_MS): Promise<object> {
     const signed = { ...request, ...this.#credentials() };
-    return callAt(address, signed, this.#tls, timeoutMs) as Promise<object>;
+    return callAt(address, signed, this.#access, timeoutMs) as Promise<object>;
   }
 
   async #answer(address: string, path: string, body: string, signal: AbortSignal): Promise<object> {
@@ -115,9 +115,9 @@ export class PeerPorts {
   }
 
   async #store(address: string): Promise<StorePort> {
-    const tls = this.#tls;
-    // With auth, this is refused. The calls of the client would pass by its certificate.
-    if (tls !== undefined) await this.#call(address, { call: "status" });
+    const access = this.#access;
+    // With auth, this is refused. The client's calls would pass by its secret or certificate.
+    await this.#call(address, { call: "status" });
     const before = this.#client;
     const client = await before;
     if (this.#isClosed) throw new RpcError("unavailable", "the page is closed");
@@ -126,7 +126,7 @@ export class PeerPorts {
     const isStuck = status?.member === undefined && status?.members.includes(address) !== true;
     if (this.#client === undefined || (isStuck && this.#client === before)) {
       void client?.close();
-      this.#client = connect({ members: [address], log: QUIET, ...(tls && { tls }) });
+      this.#client = connect({ members: [address], log: QUIET, ...access });
     }
     return storeOf(await this.#client);
   }

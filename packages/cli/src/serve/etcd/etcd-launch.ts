@@ -1,5 +1,7 @@
 /** `holdfast serve` in etcd's place. */
 
+import { type Access, NO_SECRET, secretsFromEnv } from "@holdfast/node";
+import { asUsage } from "../../program/cli-error.ts";
 import { backupOption } from "../backup-flags.ts";
 import { withNumbersBesideEtcd } from "../number-flags.ts";
 import { priorityVariable } from "../priority-variable.ts";
@@ -23,6 +25,10 @@ export async function etcdLaunch(
   const listener = peerListener(settings, note);
   const options = etcdOptions(settings, listener.isSecure, note);
   const { dir, tls, clientTls } = options;
+  // etcd needs no secret, so neither does a server that takes its place.
+  const access: Access = tls
+    ? { tls }
+    : { secret: asUsage(() => secretsFromEnv(env)) ?? [NO_SECRET] };
   noteUnusedTls(settings, options, note);
   if (clientTls?.caFile !== undefined && options.etcd?.ignoresCertificateNames === true) {
     note("takes no user from the name in a certificate, because client-cert-auth is off");
@@ -31,13 +37,14 @@ export async function etcdLaunch(
   const trace = own.get("trace");
   const server = {
     ...withNumbersBesideEtcd(options, own),
+    ...access,
     listen: listener.address,
     clientNames: [...(options.clientNames ?? []), ...clientNames(own)],
     etcd: { ...options.etcd, ...http2In(own) },
     ...(trace && { trace }),
     ...backupOption(own, env),
     ...priorityVariable(own, env),
-    ...(await findPlace({ settings, dir, listener, tls, note })),
+    ...(await findPlace({ settings, dir, listener, access, note })),
   };
   noteUnusedPeerUrls(settings, server.peers?.[server.id], note);
   const logLevel = settings.isOn("debug") ? "debug" : LOG_LEVELS.find((one) => one === level);

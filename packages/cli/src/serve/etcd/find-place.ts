@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type Access,
   CallError,
   callAt,
   identityIn,
@@ -16,7 +17,6 @@ import {
   type RosterData,
   readRoster,
   rosterIn,
-  type TlsOptions,
 } from "@holdfast/node";
 import { Backoff, type IdentityContent, openIdentity } from "@holdfast/replica";
 import type { ServerOptions } from "@holdfast/server";
@@ -31,7 +31,7 @@ export interface Start {
   readonly settings: EtcdSettings;
   readonly dir: string;
   readonly listener: Url;
-  readonly tls: TlsOptions | undefined;
+  readonly access: Access;
   readonly note: (line: string) => void;
 }
 
@@ -58,7 +58,7 @@ export async function findPlace(start: Start): Promise<Place> {
   const { [initial.id]: address = "", ...others } = initial.peers;
   if (!isJoining(settings)) {
     // If it has lost its disk, its number may no longer be the one that the names give.
-    const roster = await askAny(Object.values(others), start.tls).catch(() => undefined);
+    const roster = await askAny(Object.values(others), start.access).catch(() => undefined);
     const id = roster?.members.find((one) => one.address === address)?.id ?? initial.id;
     checkNumber(dir, identity, id);
     return id === initial.id ? initial : { ...initial, id, peers: peersOf(roster, id, address) };
@@ -82,7 +82,7 @@ async function placeAgain(start: Start, { number: id, founding }: IdentityConten
     one?.clusterId === founding?.clusterId ? one : undefined;
   const saved = ofCluster(readRoster(dir));
   const others = saved?.members.filter((one) => one.id !== id).map(({ address }) => address) ?? [];
-  const rosters = await askAll([...others, ...listedToJoin(start)], start.tls);
+  const rosters = await askAll([...others, ...listedToJoin(start)], start.access);
   // Its address may have been updated while it was down.
   const roster = rosters.find(ofCluster) ?? saved;
   const recorded = roster?.members.find((one) => one.id === id)?.address;
@@ -180,14 +180,14 @@ function validInitial({
 }
 
 async function awaitListing(
-  { tls, note }: Start,
+  { access, note }: Start,
   address: string,
   others: readonly string[],
 ): Promise<{ readonly roster: RosterData; readonly id: number }> {
   let reported = "";
   const backoff = new Backoff(performance, RETRY_MS, RETRY_MS_MAX);
   for (let unlisted = 0; ; await sleep(backoff.next())) {
-    const roster = await askAny(others, tls).catch((error: AggregateError) => {
+    const roster = await askAny(others, access).catch((error: AggregateError) => {
       const fatal = error.errors.find((one) => !(one instanceof CallError));
       if (fatal !== undefined) throw fatal;
       const line = `waits for a member of the cluster to join: ${error.errors.map(lineOf).join("; ")}`;
@@ -209,19 +209,16 @@ async function awaitListing(
 }
 
 /** The rosters of those that answer. */
-async function askAll(
-  addresses: readonly string[],
-  tls: TlsOptions | undefined,
-): Promise<RosterData[]> {
-  const asked = Array.from(new Set(addresses), (one) => askAny([one], tls).catch(() => []));
+async function askAll(addresses: readonly string[], access: Access): Promise<RosterData[]> {
+  const asked = Array.from(new Set(addresses), (one) => askAny([one], access).catch(() => []));
   return (await Promise.all(asked)).flat();
 }
 
 /** Rejects with `AggregateError`. */
-function askAny(addresses: readonly string[], tls: TlsOptions | undefined): Promise<RosterData> {
+function askAny(addresses: readonly string[], access: Access): Promise<RosterData> {
   return Promise.any(
     addresses.map(async (address) => {
-      const roster = rosterIn(await callAt(address, { call: "roster" }, tls, ASK_MS));
+      const roster = rosterIn(await callAt(address, { call: "roster" }, access, ASK_MS));
       if (roster !== undefined && roster.members.length > 0) return roster;
       throw new CallError("CALL_REFUSED", `${address}: it has no cluster yet`);
     }),
