@@ -26,11 +26,13 @@ const AN_ADDRESS =
   'an address like "127.0.0.1:7001" or "https://127.0.0.1:7001", or a list of them';
 const URLS = 'a list of URLs like "http://db1.example:7001"';
 
-/** Throws `NodeConfigError` or `AddressError`. `field` is what the caller names `listen`. */
-export function checkListening(options: Given, field: string): Listening {
+/**
+ * `field` is what the caller names `listen`. Only `client` may be left out, and the result is
+ * undefined if no port remains. Throws `NodeConfigError` or `AddressError`.
+ */
+export function checkListening(options: Given, field: string): Listening | undefined {
   const { listen, clientNames = [], advertise = [], clientTls, etcd } = options;
-  const texts = textsIn(field, AN_ADDRESS, typeof listen === "string" ? [listen] : listen);
-  if (texts.length === 0) wrong(field, AN_ADDRESS, "an empty list");
+  const texts = listen === undefined && field === "client" ? [] : addressesIn(field, listen);
   const given = [
     ...texts.map((text) => portIn(field, text, false)),
     ...textsIn("listenMetrics", URLS, etcd?.listenMetrics ?? []).map((text) =>
@@ -43,12 +45,17 @@ export function checkListening(options: Given, field: string): Listening {
     ...textsIn("clientNames", "a list of host names", clientNames),
     ...textsIn("advertise", URLS, advertise).map(advertisedHost),
   ];
-  const [address = wrong(field, AN_ADDRESS, listen), ...otherPorts] = distinct(field, given);
-  return { address, otherPorts, clientTls, names };
+  const [address, ...otherPorts] = distinct(field, given);
+  return address && { address, otherPorts, clientTls, names };
 }
 
 export function wrong(field: string, rule: string, given: unknown): never {
   throw new NodeConfigError(field, `must be ${rule}, got ${String(given)}`);
+}
+
+function addressesIn(field: string, listen: unknown): readonly string[] {
+  const texts = textsIn(field, AN_ADDRESS, typeof listen === "string" ? [listen] : listen);
+  return texts.length > 0 ? texts : wrong(field, AN_ADDRESS, "an empty list");
 }
 
 function textsIn(field: string, rule: string, given: unknown): readonly string[] {

@@ -18,8 +18,8 @@ export interface ServerOptions
   extends Omit<NodeOptions<unknown>, "machine" | "signal">,
     Omit<ServeOptions, "listen">,
     MemberSettings {
-  /** As `listen` in `serve`. */
-  readonly client: ServeOptions["listen"];
+  /** As `listen` in `serve`. Default: no port for clients, so only the peer port is open. */
+  readonly client?: ServeOptions["listen"] | undefined;
   /** As in `open`. Its commands and queries are for `connect`. Default: none. */
   readonly machine?: Machine<object, object, object> | undefined;
   /** As in `open`. */

@@ -33,7 +33,7 @@ export interface ServeOptions {
   readonly advertise?: readonly string[] | undefined;
   /** For the addresses in `listen` that begin with `https://`. */
   readonly clientTls?: ClientTls | undefined;
-  /** @internal What `holdfast serve` takes from the settings of etcd. */
+  /** @internal What only `holdfast serve` sets, mostly from the settings of etcd. */
   readonly etcd?: EtcdSettings | undefined;
 }
 
@@ -51,7 +51,8 @@ export interface EtcdSettings {
 }
 
 interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
-  readonly listening: Listening;
+  /** Undefined for a server that has only its peer port. */
+  readonly listening: Listening | undefined;
   readonly limits: ServiceLimits;
 }
 
@@ -71,7 +72,7 @@ export class HoldfastServer {
     this.#close = close;
   }
 
-  /** The first address for clients as `host:port`, with the actual port. */
+  /** The first address for clients as `host:port`, with the actual port. Empty if it has none. */
   get address(): string {
     return this.#address;
   }
@@ -112,7 +113,10 @@ export async function serve(member: Member, options: ServeOptions): Promise<Hold
 }
 
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
-export function checkServeOptions(options: ServeOptions, field = "listen"): Settings {
+export function checkServeOptions(
+  options: Omit<ServeOptions, "listen"> & { readonly listen: unknown },
+  field = "listen",
+): Settings {
   checkOptionsOf("serve", options);
   const listening = checkListening(options, field);
   const { requestTimeoutMs = DEFAULT_LIMITS.requestTimeoutMs } = options;
@@ -139,16 +143,17 @@ export async function startServer(
   const { http2, ignoresCertificateNames } = etcd ?? {};
   const options = { service, cluster, onLine, extend, http2, ignoresCertificateNames };
   const peerAddresses = (): readonly string[] => ownPeerAddresses(parts);
-  const api = await openApi({ ...options, ...listening, peerAddresses });
-  cluster.publish(etcd?.name, advertise ?? api.urls);
+  const api = listening && (await openApi({ ...options, ...listening, peerAddresses }));
+  const urls = api?.urls ?? [];
+  cluster.publish(etcd?.name, advertise ?? urls);
   const stopCompaction =
     etcd?.autoCompaction &&
     startAutoCompaction(port.store, service.clock, etcd.autoCompaction, onLine);
-  page.address = api.address;
-  const bound = formatAddress(api.address);
+  page.address = urls.length > 0 ? api?.address : undefined;
+  const bound = page.address === undefined ? "" : formatAddress(page.address);
   const stop = await fronts.add(async () => {
     stopCompaction?.();
-    await Promise.all([page.close(), api.close(CLOSE_GRACE_MS)]);
+    await Promise.all([page.close(), api?.close(CLOSE_GRACE_MS)]);
   });
   return new HoldfastServer(node, bound, close ?? stop);
 }
