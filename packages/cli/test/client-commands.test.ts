@@ -189,7 +189,7 @@ test("serve says where a machine file fails, also if it never finishes loading",
   const serving = (name: string, code: string): string[] => {
     const file = join(dir, `${name}.mjs`);
     writeFileSync(file, code);
-    const addresses = [`--peers=1=127.0.0.1:${port + 1}`, `--client=127.0.0.1:${port + 2}`];
+    const addresses = [`--peers=1=127.0.0.1:${port + 1}`, `--client=http://127.0.0.1:${port + 2}`];
     return ["--id=1", `--dir=${join(dir, name)}`, `--machine=${file}`, ...addresses];
   };
   const thrower = 'export default { commands: {},\n state() { throw new Error("no rates"); } };';

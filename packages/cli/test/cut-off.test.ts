@@ -18,7 +18,7 @@ test("a server that is cut off and the others see each other as gone, until it j
   const servers = IDS.map((id) => {
     const flags = [`--id=${id}`, `--dir=${join(dir, `${id}`)}`, `--peers=${peers}`];
     return new ServerProcess({
-      command: [process.execPath, CLI, "serve", `--client=${url(id).slice(7)}`, ...flags],
+      command: [process.execPath, CLI, "serve", `--client=${url(id)}`, ...flags],
       onLine: () => {},
       onMessage: () => {},
       onUnexpectedEnd: () => {},

@@ -38,7 +38,7 @@ export class GuideReplicas {
   /** Starts a replica with the variables of the guide. Without an ordinal, it has no name. */
   start(ordinal?: number): Program {
     const { text } = members.section("One DNS name")("HOLDFAST_ID=");
-    const args = ["serve", "--client=127.0.0.1:0"];
+    const args = ["serve", "--client=http://127.0.0.1:0"];
     if (ordinal === undefined) return this.#program(args, this.#variables(0));
     const HOLDFAST_ID = valueIn(text).replace("0", String(ordinal));
     const listen = `--listen=${this.addresses[ordinal]}`;
@@ -48,7 +48,7 @@ export class GuideReplicas {
   startWithList(ordinal: number): Program {
     const { HOLDFAST_DIR: dir } = this.#variables(ordinal);
     const place = [`--id=${ordinal + 1}`, `--dir=${dir}`, `--peers=${this.addresses}`];
-    return this.#program(["serve", "--client=127.0.0.1:0", ...place], {});
+    return this.#program(["serve", "--client=http://127.0.0.1:0", ...place], {});
   }
 
   /** Runs a command as in the container of a replica. */

@@ -13,7 +13,7 @@ test("hundreds of idle clients don't stop writes and snapshots of a server with 
   const flags = [
     "--id=1",
     `--dir=${join(tmpDir(t), "node")}`,
-    `--client=127.0.0.1:${base}`,
+    `--client=http://127.0.0.1:${base}`,
     `--peers=1=127.0.0.1:${base + 100}`,
     "--snapshot-entries=10",
   ];

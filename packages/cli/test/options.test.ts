@@ -16,7 +16,7 @@ import { describeFlags, parseFlags } from "../src/program/flags.ts";
 import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
 
 const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";
-const GOOD = ["--id=2", "--dir=d", "--client=127.0.0.1:7002", `--peers=${PEERS}`];
+const GOOD = ["--id=2", "--dir=d", "--client=http://127.0.0.1:7002", `--peers=${PEERS}`];
 
 function serve(...argv: string[]): ServerOptions {
   return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv)).server as ServerOptions;
@@ -79,7 +79,7 @@ test("client names come from the flag or the config file, and are passed to ever
 });
 
 test("--discover takes the place of --peers, and --id may then be a name or missing", () => {
-  const flags = ["--discover=visits:7101", "--dir=/no/such/dir", "--client=127.0.0.1:7001"];
+  const flags = ["--discover=visits:7101", "--dir=/no/such/dir", "--client=http://127.0.0.1:7001"];
   assert.equal(serve(...flags, "--id=visits-2").id, 3);
   assert(serve(...flags).id >= 1000);
   assert.throws(() => serve(...flags, "--id=visits"), usage(/^--id must be a number, or a name/));
@@ -87,10 +87,10 @@ test("--discover takes the place of --peers, and --id may then be a name or miss
   assert.throws(() => serve("--discover=a:1,b:1"), usage(/^--discover must be one DNS name/));
 });
 
-test("with --discover, the port for clients is on loopback unless --client opens it", () => {
+test("with --discover too, there is no port for clients unless --client opens it", () => {
   const flags = ["--discover=visits:7101", "--dir=/no/such/dir"];
-  assert.equal(serve(...flags).client, "127.0.0.1:7001");
-  assert.equal(serve(...flags, "--client=0.0.0.0:2379").client, "0.0.0.0:2379");
+  assert.equal(serve(...flags).client, undefined);
+  assert.equal(serve(...flags, "--client=http://0.0.0.0:2379").client, "0.0.0.0:2379");
 });
 
 test("--trace names a file for a server and a directory for a cluster", () => {
@@ -129,7 +129,6 @@ test("errors of serve name the unknown, repeated, missing or invalid flag", () =
     [["--help=yes"], "Flag --help takes no value; see holdfast serve --help"],
     [without("id"), "--id is missing"],
     [without("dir"), "--dir is missing"],
-    [without("client"), "--client is missing"],
     [without("peers"), "--peers is missing"],
     [[...without("id"), "--id=4"], "--peers must include this member: --id is 4"],
     [[...without("id"), "--id=0"], /^--id must be a whole number from 1 to \d+, got 0$/],
@@ -166,7 +165,7 @@ test("a config file uses the names of the flags, flags override it, and peers ma
     JSON.stringify({
       id: 2,
       dir: "from-file",
-      client: "127.0.0.1:7002",
+      client: "http://127.0.0.1:7002",
       peers: { 1: "127.0.0.1:7101", 2: "127.0.0.1:7102" },
       "snapshot-entries": 5,
     }),
@@ -179,13 +178,13 @@ test("a config file uses the names of the flags, flags override it, and peers ma
 });
 
 test("flags and config files are read as people and their tools write them", (t) => {
-  const clean = serve("--id=2", "--dir=a b", "--client=c:1", "--peers=1=a:7101,2=b:7101");
+  const clean = serve("--id=2", "--dir=a b", "--client=http://c:1", "--peers=1=a:7101,2=b:7101");
   const peers = '--peers="a:7101, http://b:7101/,"';
-  assert.deepEqual(serve("--id", "2\r", "--dir", "'a b' ", "--client=c:1/", peers), clean);
+  assert.deepEqual(serve("--id", "2\r", "--dir", "'a b' ", "--client=http://c:1/", peers), clean);
 
   const file = join(tmpDir(t), "node.json");
   const text =
-    '{\r\n"id": 2, "dir": "a b", "client": " c:1",\r\n"peers": {"1": "a:7101", "2": "b:7101"}\r\n}';
+    '{\r\n"id": 2, "dir": "a b", "client": " http://c:1",\r\n"peers": {"1": "a:7101", "2": "b:7101"}\r\n}';
   for (const bytes of [text, `\ufeff${text}`]) {
     writeFileSync(file, bytes);
     assert.deepEqual(serve("--config", `${file}\r`), clean);

@@ -58,7 +58,7 @@ async function serverWith(t: TestContext, code: string) {
     file,
     `const commands = ${commands};\nexport default { state: () => ({}), commands };\n${code}`,
   );
-  const flags = [`--dir=${join(dir, "data")}`, `--peers=1=${peer}`, `--client=${client}`];
+  const flags = [`--dir=${join(dir, "data")}`, `--peers=1=${peer}`, `--client=http://${client}`];
   return { peer, words: ["serve", "--id=1", ...flags, `--machine=${file}`] };
 }
 

@@ -28,7 +28,7 @@ function single(dir: string, base: number, ...more: string[]): string[] {
     "serve",
     "--id=1",
     `--dir=${dir}`,
-    `--client=127.0.0.1:${base}`,
+    `--client=http://127.0.0.1:${base}`,
     `--peers=1=127.0.0.1:${base + 100}`,
     ...more,
   ];
@@ -67,7 +67,7 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
 
   await t.test("the directory of another member is rejected with a one-line error", async (t) => {
     const other = ["--id=2", `--peers=2=127.0.0.1:${base + 100}`];
-    const args = ["serve", `--dir=${dir}`, `--client=127.0.0.1:${base}`, ...other];
+    const args = ["serve", `--dir=${dir}`, `--client=http://127.0.0.1:${base}`, ...other];
     const line =
       /^holdfast serve: .*belongs to member 1, not to member 2: check the path, or .* as number 1/m;
     await failsWith(t, args, line);
@@ -178,7 +178,7 @@ test("nodes of different clusters reject each other and log the reason", async (
       "serve",
       `--id=${id}`,
       `--dir=${dir}`,
-      `--client=127.0.0.1:${base + id - 1}`,
+      `--client=http://127.0.0.1:${base + id - 1}`,
       peers,
     ]);
   const orders = [tmpDir(t), tmpDir(t)] as const;

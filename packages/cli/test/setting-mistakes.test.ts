@@ -201,7 +201,7 @@ test("a start without data is refused if the data is in the untrimmed name besid
     const closed = start({ dir: "volume" }).then((cluster) => cluster.close());
     await assert.rejects(closed, { code: "HOLDFAST_CONFIG", message });
   }
-  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=127.0.0.1:0"];
+  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=http://127.0.0.1:0"];
   assert.match((await runHere(["serve", ...place])).stderr, message);
   assert.ok(!existsSync("volume"));
   mkdirSync("volume");
@@ -245,7 +245,7 @@ test("each refusal of a directory's name advises to move the directory, if it ex
 test("serve doesn't start empty in a directory where etcdctl has failed to restore a backup", async () => {
   mkdirSync("volume/member/snap", { recursive: true });
   writeFileSync("volume/member/snap/db", "HFSN\x02");
-  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=127.0.0.1:0"];
+  const place = ["--id=1", "--dir=volume", "--peers=127.0.0.1:0", "--client=http://127.0.0.1:0"];
   const { code, stderr } = await runHere(["serve", ...place]);
   assert.equal(code, 1);
   assert.match(stderr, /has a backup of Holdfast .* run holdfast snapshot restore/);

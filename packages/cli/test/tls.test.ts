@@ -58,7 +58,7 @@ test("a server with a bad certificate ends with one line that says why", async (
   const dir = tmpDir(t);
   const base = await freeBasePort(1);
   const expired = new CertificateAuthority(dir).sign("expired", { days: -1 });
-  const addresses = [`--client=127.0.0.1:${base}`, `--peers=1=127.0.0.1:${base + 100}`];
+  const addresses = [`--client=http://127.0.0.1:${base}`, `--peers=1=127.0.0.1:${base + 100}`];
   const flags = ["serve", "--id=1", `--dir=${dir}`, ...addresses, ...flagsFor(expired)];
   const { code, stderr } = await runCli(t, flags);
   assert.match(

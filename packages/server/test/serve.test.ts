@@ -86,7 +86,7 @@ test("a server closes alone or with its member, and a mistake leaves the member 
   }
 
   await assert.rejects(openServer({ clinet: "" } as never), /^.*clinet: unknown.* client, /);
-  await assert.rejects(openServer({ listen: "" } as never), { field: "client" });
+  await assert.rejects(openServer({ client: [] } as never), { field: "client" });
 
   await first.close();
   await assert.rejects(fetch(`http://${first.address}/health`));

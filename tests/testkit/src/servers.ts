@@ -58,7 +58,7 @@ export class Servers {
   }
 
   commandLine(id: number, dir: string, list: string): readonly string[] {
-    const client = new URL(this.url(id)).host;
+    const client = this.url(id);
     return ["serve", `--id=${id}`, `--dir=${dir}`, `--client=${client}`, `--peers=${list}`];
   }
 

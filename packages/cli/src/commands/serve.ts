@@ -11,8 +11,10 @@ import {
 } from "../local-cluster/supervision.ts";
 import { CliError, EXIT_FAILED, failWith, lineOf } from "../program/cli-error.ts";
 import { type Command, helpFor } from "../program/command.ts";
+import { secretRefusal } from "../program/flags.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
+import { withoutMetricsPort } from "../serve/client-ports.ts";
 import { withConfigFile } from "../serve/config-file.ts";
 import { asksFor, isNamedEtcd, versionLines } from "../serve/etcd/etcd-command.ts";
 import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
@@ -30,9 +32,9 @@ export const serve: Command = {
   summary: "Run one member of a cluster",
   flags: SERVE_FLAGS,
   examples: [
-    "holdfast serve --id 1 --dir data/1 --client 127.0.0.1:7001 \\",
+    "holdfast serve --id 1 --dir data/1 --metrics 127.0.0.1:7001 \\",
     "    --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103",
-    "holdfast serve --discover visits:7101 --id visits-0 --dir /data --client 0.0.0.0:7001",
+    "holdfast serve --discover visits:7101 --id visits-0 --dir /data --metrics 0.0.0.0:7001",
     "holdfast serve --config node-1.json --machine ./app.js",
     "holdfast serve --name db1 --data-dir db1.etcd     # or any flags and ETCD_* variables of etcd",
     "holdfast serve --config-file etcd.conf.yml",
@@ -48,7 +50,8 @@ export const serve: Command = {
   runForeign(argv) {
     if (asksFor("help", argv)) return show(helpFor(serve));
     if (asksFor("version", argv)) return show(versionLines());
-    if (!isNamedEtcd() && !isEtcdStart(argv, process.env)) return undefined;
+    if (argv.some((word) => /^--?secret(=|$)/.test(word))) throw secretRefusal("flag --secret");
+    if (!isNamedEtcd() && !isEtcdStart(withoutMetricsPort(argv), process.env)) return undefined;
     return etcdLaunch(argv, process.env, printLine).then(start, failWith);
   },
 };
@@ -71,7 +74,7 @@ async function start(launch: AnyLaunch): Promise<number> {
 
 async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   const { server: options, machineFile, logLevel } = launch;
-  const { id, dir, listen, client } = options;
+  const { id, dir, listen } = options;
   const machine = machineFile === undefined ? undefined : await loadMachine(machineFile);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};
@@ -90,10 +93,8 @@ async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
     onFailure: fail,
   });
   if (machine === undefined) allowHeapGrowth();
-  const scheme = String(client).startsWith("https:") ? "https" : "http";
-  const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
-  const peerAddress = listen ?? server.status().address;
-  printLine(`listens for clients on ${urls}, for peers on ${peerAddress}; data in ${dir}`);
+  const peers = `for peers on ${listen ?? server.status().address}`;
+  printLine(`listens ${[...portsOf(launch, server.address), peers].join(", ")}; data in ${dir}`);
   notifySystemd(printLine);
   const stopListening = onSupervisorMessage(({ kind }) => server.setCutOff(kind === "cut-off"));
   notifySupervisor({ kind: "listening" });
@@ -107,6 +108,17 @@ async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   if (typeof end === "string") return 0;
   reportFailure(`member ${server.status().id} has stopped: ${explained(end, launch)}`);
   return EXIT_FAILED;
+}
+
+/** Names the ports besides the peer port. `address` is the first for clients, as it is bound. */
+function portsOf({ server: { client, etcd } }: AnyLaunch, address: string): readonly string[] {
+  const [first, ...others] = [client ?? []].flat();
+  const urls = [`${first?.startsWith("https:") ? "https" : "http"}://${address}`, ...others];
+  const metrics = etcd?.listenMetrics ?? [];
+  return [
+    ...(first === undefined ? [] : [`for clients on ${urls.join(" and ")}`]),
+    ...(metrics.length === 0 ? [] : [`for health checks on ${metrics.join(" and ")}`]),
+  ];
 }
 
 function explained(error: unknown, { machineFile }: AnyLaunch): string {

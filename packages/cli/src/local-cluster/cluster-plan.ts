@@ -103,7 +103,7 @@ export function serveArguments(options: ClusterOptions, id: number): string[] {
     "serve",
     `--id=${id}`,
     `--dir=${server.dir}`,
-    `--client=${formatAddress(server.client)}`,
+    `--client=http://${formatAddress(server.client)}`,
     `--peers=${peers.join(",")}`,
     ...[...options.passedOn].map(([name, value]) => `--${name}=${value}`),
     ...(options.traceDir === undefined

@@ -54,7 +54,7 @@ export function parseArguments(
     if (isOperand) operands.set(token.index, word);
     if (isOperand || token.kind !== "option") continue;
     const flag = known.get(token.name);
-    if (flag === undefined) throw usageError(`Unknown flag ${shown(token.rawName)}`);
+    if (flag === undefined) throw unknownFlag(token.rawName, usageError);
     if (settings.has(flag.name)) throw usageError(`Flag --${flag.name} appears twice`);
     settings.set(
       flag.name,
@@ -62,6 +62,18 @@ export function parseArguments(
     );
   }
   return { settings, operands: [...operands.values()] };
+}
+
+/** The error for a secret in a place that others can read. `place` is like "flag --secret". */
+export function secretRefusal(place: string): UsageError {
+  return new UsageError(
+    `There is no ${place}, where other users could read it: set the variable HOLDFAST_SECRET`,
+  );
+}
+
+function unknownFlag(written: string, usageError: (what: string) => UsageError): UsageError {
+  if (written === "--secret") return secretRefusal("flag --secret");
+  return usageError(`Unknown flag ${shown(written)}`);
 }
 
 function checkedValue(

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { escaped, shown, textIn } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
-import { type Flag, type Settings, valueIn } from "../program/flags.ts";
+import { type Flag, type Settings, secretRefusal, valueIn } from "../program/flags.ts";
 
 /** Replaces `config` with the settings in that file. `note` names those that flags override. */
 export function withConfigFile(
@@ -53,6 +53,8 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
 
 function parse(file: string): object {
   const text = readConfigText(file);
+  // This comes before parsing, because an error about the syntax would quote the secret.
+  if (/[{,]\s*["']?secret["']?\s*:/i.test(text)) throw secretRefusal(`setting secret in ${file}`);
   let value: unknown;
   try {
     value = JSON.parse(text);

@@ -20,8 +20,9 @@ import { address, refusing } from "../program/addresses.ts";
 import { asUsage, UsageError } from "../program/cli-error.ts";
 import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";
 import { DISCOVER_FLAG, discoverOf } from "../remote/cluster-flags.ts";
-import { parseTls, TLS_FLAGS } from "../remote/tls-flags.ts";
+import { parseAccess, parseTls, TLS_FLAGS } from "../remote/tls-flags.ts";
 import { BACKUP_FLAGS, backupOption } from "./backup-flags.ts";
+import { clientPortsIn, PORT_FLAGS } from "./client-ports.ts";
 import { withConfigFile } from "./config-file.ts";
 import { NUMBER_FLAGS, withNumbers } from "./number-flags.ts";
 import { priorityVariable } from "./priority-variable.ts";
@@ -58,11 +59,7 @@ export const SERVE_FLAGS: readonly Flag[] = [
   { name: "peers", value: "1=HOST:PORT,...", help: "All members with their peer addresses" },
   DISCOVER_FLAG,
   { name: "listen", value: "HOST:PORT", help: "Listen for peers here (default: as in --peers)" },
-  {
-    name: "client",
-    value: "HOST:PORT",
-    help: "Listen for gRPC and HTTP here (default with --discover: 127.0.0.1:7001)",
-  },
+  ...PORT_FLAGS,
   {
     name: "machine",
     value: "FILE",
@@ -82,11 +79,6 @@ export const SERVE_FLAGS: readonly Flag[] = [
 ];
 
 const ID_MAX = NUMBER_LIMIT - 1;
-/**
- * With discovery each replica has a host of its own, so one port suits all. Whether other hosts may
- * use etcd's API and the live page is for the operator to say.
- */
-const REPLICA_CLIENT = { host: "127.0.0.1", port: 7001 };
 
 /** Throws `UsageError` with the name and value of the invalid setting. */
 export function serveOptions(flags: Settings): AnyLaunch {
@@ -98,13 +90,12 @@ export function serveOptions(flags: Settings): AnyLaunch {
   const place = name === undefined ? listedPlace(settings) : discoveredPlace(settings, name);
   const trace = settings.get("trace");
   const tls = parseTls(settings);
+  const { listenMetrics, ...ports } = clientPortsIn(settings, parseAccess(settings));
   const server = {
     ...place,
-    client: formatAddress(
-      address(settings, "client", name === undefined ? undefined : REPLICA_CLIENT),
-    ),
+    ...ports,
     clientNames: clientNames(settings),
-    etcd: http2In(settings),
+    etcd: { ...http2In(settings), ...(listenMetrics && { listenMetrics }) },
     ...backupOption(settings),
     ...(trace === undefined ? {} : { trace }),
     ...(tls === undefined ? {} : { tls }),

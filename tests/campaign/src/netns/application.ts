@@ -115,7 +115,7 @@ async function join(flags: Readonly<{ [name: string]: string | undefined }>): Pr
   if (id === undefined) return await connect({ members: Object.values(members), machine: LISTS });
   const snapshot = { everyEntries: Number(flags["snapshot-entries"]) };
   const member = await open({ id: Number(id), dir, members, listen, machine: LISTS, snapshot });
-  const [host, port] = client.split(":");
+  const { hostname: host, port } = new URL(client);
   const status = createServer((_, response) => {
     const { role, term, trouble } = member.status();
     response.end(JSON.stringify({ id: Number(id), role, term, trouble }));

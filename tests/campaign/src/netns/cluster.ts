@@ -160,7 +160,7 @@ export class Cluster {
       `--peers=${this.#peers([[id, { machine }], ...others])}`,
       // Relays use another address than the other nodes.
       `--listen=0.0.0.0:${PEER_PORT}`,
-      `--client=0.0.0.0:${CLIENT_PORT}`,
+      `--client=http://0.0.0.0:${CLIENT_PORT}`,
       "--snapshot-entries=1000",
     ]);
     this.#members.set(id, { machine, server });

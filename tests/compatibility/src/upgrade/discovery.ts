@@ -57,7 +57,7 @@ class MovingServers extends Servers {
   constructor(site: Site, addresses: { readonly [nth: number]: string }, port: number) {
     super(site, addresses, false);
     this.#port = port;
-    const flags = [`--dir=${join(site.dir, "newcomer")}`, "--client=127.0.0.1:0"];
+    const flags = [`--dir=${join(site.dir, "newcomer")}`, "--client=http://127.0.0.1:0"];
     site.processes.start("newcomer", [...this.commandOf(NEWCOMER, "new"), ...flags]);
   }
 

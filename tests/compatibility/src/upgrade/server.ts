@@ -85,7 +85,7 @@ export class Servers implements Subject {
     this.#saved.delete(id);
     const flags = [
       `--dir=${join(dir, `member-${id}`)}`,
-      `--client=${this.#addresses[id + 3]}`,
+      `--client=http://${this.#addresses[id + 3]}`,
       "--snapshot-entries=500",
       ...(this.#isLarge ? [SMALL_CACHE] : []),
     ];
