@@ -7,6 +7,7 @@ import { GrpcClient, RANGE } from "@holdfast/server";
 import { CertificateAuthority, freeAddresses, missing } from "@holdfast/testkit";
 import { WORKING_TREE } from "../checkout.ts";
 import { installConda, packedProduct } from "./install.ts";
+import { runSecretCluster } from "./runtime-secret.ts";
 import type { Scene } from "./scene.ts";
 
 /** With versions, so that a release of theirs can't fail a change of ours. */
@@ -50,6 +51,9 @@ export async function runRuntimes(scene: Scene): Promise<void> {
       () => runCluster(scene, name, runtimes[name]),
     );
   }
+  await scene.check("members on all three share a secret, and refuse strangers", () =>
+    runSecretCluster(scene, runtimes, ENV),
+  );
 }
 
 async function install(scene: Scene): Promise<void> {

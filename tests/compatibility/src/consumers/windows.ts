@@ -41,6 +41,7 @@ function wineEnv({ dir }: Scene): NodeJS.ProcessEnv {
   return {
     PATH: process.env["PATH"],
     HOME: dir,
+    HOLDFAST_SECRET: process.env["HOLDFAST_SECRET"],
     WINEPREFIX: join(dir, "wine"),
     WINEDEBUG: "-all",
     // Wine would otherwise offer to download .NET and a browser, and wait in a debugger at a crash.

@@ -11,13 +11,14 @@ import {
   UsageError,
   watchForStop,
 } from "@holdfast/cli";
-import { ProgramGroup } from "@holdfast/testkit";
+import { ProgramGroup, TEST_SECRET } from "@holdfast/testkit";
 import { buildRelease, PREVIOUS_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeWithActivation } from "./activation.ts";
 import { upgradeApplication } from "./application.ts";
 import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { checkNoWayBack } from "./format-switch.ts";
 import { upgradeRestored } from "./restored.ts";
+import { closeOneHost, closeThreeHosts } from "./secret.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
 import { upgradeWorkers } from "./workers.ts";
@@ -38,6 +39,8 @@ export const RUNS: ReadonlyMap<string, Run> = new Map<string, Run>([
   ["replicas", upgradeReplicas],
   ["restored", upgradeRestored],
   ["workers", upgradeWorkers],
+  ["secret", closeThreeHosts],
+  ["pm2", closeOneHost],
 ]);
 
 export const upgrade: Command = {
@@ -59,6 +62,9 @@ export const upgrade: Command = {
     const checkouts = { old: await buildRelease(from), new: WORKING_TREE };
     for (const [name, run] of runs) {
       printLine(`${name}:`);
+      // The changelog has this step for members with addresses. One host needs no setting.
+      if (name === "workers") delete process.env["HOLDFAST_SECRET"];
+      else process.env["HOLDFAST_SECRET"] = `none,${TEST_SECRET}`;
       await runInScratch(run, checkouts);
     }
     printLine(`The upgrade from ${from} has kept all promises`);

@@ -77,11 +77,12 @@ export class Journal {
     process.kill(pid, "SIGKILL");
   }
 
-  /** `ids` is the final state. */
-  checkWrites(ids: readonly string[]): void {
+  /** `ids` is the final state, or one that was read after the first `count` notes. */
+  checkWrites(ids: readonly string[], count?: number): void {
     const applied = new Set(ids);
     assert.equal(applied.size, ids.length, "A write was applied twice");
-    for (const { values } of this.of("acknowledged")) {
+    for (const { kind, values } of this.notes.slice(0, count)) {
+      if (kind !== "acknowledged") continue;
       assert.equal(ids[Number(values[1]) - 1], values[0], "An acknowledged write is lost");
     }
     for (const { values } of this.of("rejected")) {
@@ -89,9 +90,14 @@ export class Journal {
     }
   }
 
+  /** For the workers of one directory. */
   check(): void {
-    assert.deepEqual(this.of("failed"), []);
+    this.checkCalls();
     this.#checkMembers();
+  }
+
+  checkCalls(): void {
+    assert.deepEqual(this.of("failed"), []);
     this.#checkHolders();
     this.#checkRuns();
   }

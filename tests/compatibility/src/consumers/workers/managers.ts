@@ -70,7 +70,7 @@ export function pm2In(scene: Scene): Pm2 {
 }
 
 /** With these variables, pm2 uses the daemon of the scene, and contacts no other host. */
-export function pm2EnvIn(scene: Scene): NodeJS.ProcessEnv {
+export function pm2EnvIn(scene: Pick<Scene, "dir">): NodeJS.ProcessEnv {
   const offline = { PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
   return { ...ENV, ...offline, PM2_HOME: join(scene.dir, "pm2") };
 }

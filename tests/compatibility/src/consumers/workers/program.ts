@@ -1,11 +1,12 @@
 /**
  * A worker that writes all the time, keeps one lock, competes for another, and has a schedule. It
  * appends what it sees to a file that all workers share. It is copied into the project of a scene.
+ * With a list of members but no directory, it is a client.
  */
 
 import { appendFileSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machine, nextVersion, share } from "holdfast";
+import { connect, fromEnv, machine, nextVersion, share } from "holdfast";
 import type { Note, Release } from "./journal.ts";
 
 const { version, patienceMs }: Release = JSON.parse(readFileSync("release.json", "utf8"));
@@ -35,12 +36,14 @@ const first = machine({
   queries: { all: (ids) => ids },
 });
 const second = nextVersion(first, { commands: { append2: append } });
-const cluster = await share({
-  dir: "data",
+const options = {
   machine: (version === 1 ? first : second) as typeof second,
   log: { debug() {}, info() {}, warn: onProblem, error: onProblem },
-  onFailure: (error) => note("failed", String(error)),
-});
+};
+const isClient = "HOLDFAST_MEMBERS" in process.env && !("HOLDFAST_DIR" in process.env);
+const cluster = isClient
+  ? await connect(options)
+  : await share({ ...fromEnv(), ...options, onFailure: (error) => note("failed", String(error)) });
 
 async function write(id: string): Promise<void> {
   const began = performance.now();
