@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { callAt, parseAddress } from "@holdfast/node";
 import { joinedId } from "@holdfast/replica";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freePorts, TEST_SECRET } from "@holdfast/testkit";
 import type { Logger } from "holdfast/replica";
 import { numberedStatus } from "../src/member/numbers.ts";
 import { callNode } from "../src/network/client-call.ts";
@@ -25,7 +25,7 @@ const TIMING = { electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs:
 const NO_LOG: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
 /** Opens nodes in a temporary directory. All are closed after the test. */
-async function scene(t: TestContext, count: number, timing: object = {}) {
+async function scene(t: TestContext, count: number, timing: object = {}, secret?: string) {
   const home = await mkdtemp(join(tmpdir(), "holdfast-members-"));
   const ports = await freePorts(count);
   const addressOf = (id: number): string => `127.0.0.1:${ports[id - 1]}`;
@@ -48,6 +48,7 @@ async function scene(t: TestContext, count: number, timing: object = {}) {
       machine: counter,
       timing: { ...TIMING, ...timing },
       log: NO_LOG,
+      secret,
     });
     nodes.set(id, node);
     return node;
@@ -253,8 +254,8 @@ test("a node answers operators, and tells what is wrong with a request", async (
 });
 
 const isLinux = process.platform === "linux";
-test("without TLS a stranger from another machine gets no data", { skip: !isLinux }, async (t) => {
-  const { addressOf, start } = await scene(t, 1);
+test("a plain caller from another machine gets no data", { skip: !isLinux }, async (t) => {
+  const { addressOf, start } = await scene(t, 1, {}, `none,${TEST_SECRET}`);
   const node = await start(1, []);
   await node.propose(7);
   const snapshot = { call: "snapshot" };
@@ -275,7 +276,7 @@ test("without TLS a stranger from another machine gets no data", { skip: !isLinu
 });
 
 test("CALL_REFUSED: bytes that are no request end the connection, and harm nobody", async (t) => {
-  const { addressOf, start } = await scene(t, 1);
+  const { addressOf, start } = await scene(t, 1, {}, "none");
   const node = await start(1, []);
   const { host, port } = parseAddress(addressOf(1));
   const socket = connect({ host, port });

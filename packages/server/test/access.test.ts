@@ -8,8 +8,8 @@ import { type TestContext, test } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { callAt, parseAddress } from "@holdfast/node";
 import { GrpcClient, PageServer, PUT, serve } from "@holdfast/server";
-import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
-import { connect, machine, open, type TlsOptions } from "holdfast";
+import { CertificateAuthority, eventually, freePorts, TEST_SECRET } from "@holdfast/testkit";
+import { connect, machine, open, share, type TlsOptions } from "holdfast";
 import { Gate } from "../src/auth/gate.ts";
 import { etcdMethods } from "../src/etcd/methods.ts";
 import { memberRoutes } from "../src/http/member-routes.ts";
@@ -52,6 +52,8 @@ const OPERATORS = [
   "adopt",
   "adopt-file",
 ];
+/** It accepts the secret, but dials plain TCP. Plain callers have the same rights as under `none`. */
+const PLAIN = { secret: `none,${TEST_SECRET}` };
 const NO_MESSAGE = { encode: () => new Uint8Array(0), decode: () => ({}) };
 const counter = machine({
   state: () => ({ sum: 0 }),
@@ -70,7 +72,7 @@ async function openTwo(t: TestContext, tls?: TlsOptions) {
   const members = { 1: first, 2: second };
   const timing = { heartbeatMs: 50, electionTimeoutMs: 400 };
   const openOne = async (id: number, dir: string) => {
-    const options = { id, dir, members, timing, machine: counter, log: QUIET };
+    const options = { id, dir, members, timing, machine: counter, log: QUIET, ...PLAIN };
     const member = await open({ ...options, ...(tls && { tls }) });
     t.after(() => member.close());
     return member;
@@ -89,21 +91,21 @@ async function assertMembersPass({ one, two }: Awaited<ReturnType<typeof openTwo
 }
 
 async function assertRefused(t: TestContext, address: string, message: RegExp, tls?: TlsOptions) {
-  const at = address;
+  const [at, access] = [address, { ...PLAIN, tls }];
   for (const call of [...OPERATORS, "change-members"]) {
     assert.equal(whoMay("peer", call), "root");
-    await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, { tls }), { message }, call);
+    await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, access), { message }, call);
   }
   for (const call of ["members", "roster"]) assert.equal(whoMay("peer", call), "anyone");
   // Of the numbers by which members know each other, it may show none.
-  const { members: listed } = Object(await callAt(at, { call: "roster" }, { tls }));
+  const { members: listed } = Object(await callAt(at, { call: "roster" }, access));
   assert.match(JSON.stringify(listed), /^\[\{"id":1,"tag":\d{1,10},/);
-  assert.equal(Object(await callAt(at, { call: "members" }, { tls })).length, 2);
+  assert.equal(Object(await callAt(at, { call: "members" }, access)).length, 2);
   assert.equal(whoMay("peer", "who"), "anyone");
   // It passes the guard, and is unknown only because these members have a list.
-  await assert.rejects(callAt(at, { call: "who" }, { tls }), { reason: "unknown-call" });
+  await assert.rejects(callAt(at, { call: "who" }, access), { reason: "unknown-call" });
   assert.equal(whoMay("peer", "connect"), "root");
-  const options = { members: [address], machine: counter, log: QUIET, ...(tls && { tls }) };
+  const options = { members: [address], machine: counter, log: QUIET, ...access };
   const client = await connect(options);
   t.after(() => client.close());
   await eventually("the reason", () => message.test(client.status().trouble ?? ""));
@@ -180,7 +182,7 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   const server = await serve(one, { listen: "127.0.0.1:0", etcd: { listenMetrics: [metrics] } });
   const url = `http://${server.address}`;
   const other = `http://${(await serve(two, { listen: "127.0.0.1:0" })).address}`;
-  const early = await connect({ members: [first], machine: counter, log: QUIET });
+  const early = await connect({ members: [first], machine: counter, log: QUIET, ...PLAIN });
   t.after(() => early.close());
   await early.do.add(1);
   const lease = await two.lock("before");
@@ -199,7 +201,7 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   const alice = await signIn(other, "alice");
   await assertMethods(t, url, alice);
   await assertRoutes(url, metrics, alice);
-  await assertRefused(t, first, /serves only members: use TLS/);
+  await assertRefused(t, first, /serves only members: use their secret/);
 
   assert.equal(whoMay("none", "open"), "the program, as root");
   assert.equal((await two.kv.get("own"))?.value, "value");
@@ -224,10 +226,30 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   assert.deepEqual([disk.includes("scrypt1$"), disk.includes(":secret")], [true, false]);
 });
 
+test("with auth, the secret and the directory count as root, but a page doesn't lend them", async (t) => {
+  const dir = newDir(t);
+  const member = await open({ dir, machine: counter, log: QUIET });
+  t.after(() => member.close());
+  const post = gateway(`http://${(await serve(member, { listen: "127.0.0.1:0" })).address}`);
+  await addUsers(post);
+  await succeed(post, "auth/enable");
+  const { address } = member.status();
+
+  await using worker = await share({ dir, machine: counter, log: QUIET });
+  await using client = await connect({ members: [address], machine: counter, log: QUIET });
+
+  assert.deepEqual([await worker.do.add(1), await client.do.add(1)], [1, 2]);
+  const servers = [{ address, kind: "peer" } as const];
+  const page = await PageServer.open({ address: { host: "127.0.0.1", port: 0 }, servers });
+  t.after(() => page.close());
+  const body = JSON.stringify({ key: base64("b") });
+  assert.equal((await ask(`${page.url}v3/kv/range`, { body })).status, 403);
+});
+
 test("a member that catches up with auth drops the changes that strangers have asked for", async (t) => {
   const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const timing = { heartbeatMs: 20, electionTimeoutMs: 200 };
-  const options = { timing, machine: counter, log: QUIET };
+  const options = { timing, machine: counter, log: QUIET, ...PLAIN };
   const one = await open({ id: 1, dir: newDir(t), members: { 1: first }, ...options });
   t.after(() => one.close());
   const server = await serve(one, { listen: "127.0.0.1:0" });
@@ -247,10 +269,10 @@ test("a member that catches up with auth drops the changes that strangers have a
   const at = second;
   const change = { do: "add", id: 3, address: "127.0.0.1:1", votes: false } as const;
   const calls = Promise.allSettled([
-    callAt(at, { call: "change-members", change }),
-    callAt(at, { call: "adopt", id: 1 }),
+    callAt(at, { call: "change-members", change }, PLAIN),
+    callAt(at, { call: "adopt", id: 1 }, PLAIN),
   ]);
-  await callAt(at, { call: "members" });
+  await callAt(at, { call: "members" }, PLAIN);
   server.setCutOff(false);
 
   assert.deepEqual(
