@@ -51,6 +51,8 @@ interface Link {
 
 export class PodNetwork implements Network {
   readonly calledWithinMs: number = TIMEOUT_MS + PAUSE_MS;
+  /** All pods have the secret. The library's recipe `strangers` has members without one. */
+  readonly provesPeers = true;
   /** `out`: it answers calls, but its own don't get through. */
   cut: "none" | "out" | "both" = "none";
   /** The time that each chunk of a snapshot takes to get here. */
