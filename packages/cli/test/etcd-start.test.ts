@@ -5,6 +5,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type HoldfastServer, openServer } from "@holdfast/server";
 import { CLI, eventually, freePorts, startCli, tmpDir } from "@holdfast/testkit";
@@ -12,7 +13,7 @@ import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
 import { holdfast } from "./in-process.ts";
 import { READY } from "./ready.ts";
 
-async function scene(t: TestContext) {
+async function scene(t: TestContext, timing: { readonly replaceAfterMs?: number } = {}) {
   const running: HoldfastServer[] = [];
   t.after(() => Promise.all(running.map((server) => server.close())));
   const home = tmpDir(t);
@@ -35,6 +36,7 @@ async function scene(t: TestContext) {
     const launch = await etcdLaunch([...flags, ...more], {}, note);
     const server = await openServer({
       ...launch.server,
+      timing: { ...launch.server.timing, ...timing },
       log: { debug() {}, info() {}, warn, error: warn },
       onFailure: ({ message }) => note(message),
     });
@@ -44,11 +46,25 @@ async function scene(t: TestContext) {
   return { home, url, start, lines };
 }
 
-async function member(server: HoldfastServer, verb: string, body: object): Promise<boolean> {
-  const url = `http://${server.address}/v3/cluster/member/${verb}`;
-  const response = await fetch(url, { method: "POST", body: JSON.stringify(body) });
-  await response.text();
-  return response.ok;
+/** Resolves with the response of the gateway, or with undefined if that is an error. */
+async function post(server: HoldfastServer, path: string, body: object, token = "") {
+  const request = { method: "POST", headers: { authorization: token }, body: JSON.stringify(body) };
+  const response = await fetch(`http://${server.address}/v3/${path}`, request);
+  const answer = (await response.json()) as { readonly token?: string };
+  return response.ok ? answer : undefined;
+}
+
+async function member(server: HoldfastServer, verb: string, body: object, token?: string) {
+  return (await post(server, `cluster/member/${verb}`, body, token)) !== undefined;
+}
+
+/** Resolves with a token of root. */
+async function enableAuth(server: HoldfastServer): Promise<string | undefined> {
+  const root = { name: "root", password: "a long password" };
+  assert.ok(await post(server, "auth/user/add", root));
+  assert.ok(await post(server, "auth/user/grant", { user: "root", role: "root" }));
+  assert.ok(await post(server, "auth/enable", {}));
+  return (await post(server, "auth/authenticate", root))?.token;
 }
 
 function healthy(...servers: HoldfastServer[]): Promise<unknown> {
@@ -128,6 +144,29 @@ test("a member that has started before it is added again names the setting that 
   await says(/as member 4, not as member 3: empty .* --initial-cluster-state=existing/);
   await c.close();
   wipe();
+  await healthy(await start("c", "abc", EXISTING));
+});
+
+test("identity-18 with auth and no secret, an empty server joins only once root has added it", async (t) => {
+  const { home, url, start, lines } = await scene(t, { replaceAfterMs: 500 });
+  const wipe = (): void => rmSync(join(home, "c"), { recursive: true });
+  const [a, b, old] = await Promise.all([start("a", "abc"), start("b", "abc"), start("c", "abc")]);
+  await healthy(a, b, old);
+  const token = await enableAuth(a);
+  await old.close();
+  wipe();
+
+  const empty = await start("c", "abc");
+  const remedy = /gets no place by itself.*HOLDFAST_SECRET, or have root remove any old member 3/;
+  await eventually("it says why", () => remedy.test(empty.status().trouble ?? ""));
+  await sleep(4000);
+  assert.equal(empty.status().clusterId, 0);
+  await eventually("it logs why", () => lines.some((line) => remedy.test(line)));
+
+  await empty.close();
+  wipe();
+  await eventually("it is removed", () => member(a, "remove", { ID: 3 }, token));
+  await eventually("it is added", () => member(a, "add", { peerURLs: [url("c")] }, token));
   await healthy(await start("c", "abc", EXISTING));
 });
 

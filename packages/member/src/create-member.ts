@@ -91,7 +91,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   };
   const meetings = peers && new Meetings({ clock, lastWrite, survey: discovery?.survey, ...peers });
   const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin: meetings };
-  const own = { machine: machine.combined, release: machine.release, onReplay, ...hooks };
+  const hasAuth = (): boolean => machine.store.store.auth.isEnabled;
+  const own = { machine: machine.combined, release: machine.release, onReplay, hasAuth, ...hooks };
   const replica = await host.openReplica({ ...own, beginsFormat: true }, machine);
   const timeouts = new CallTimeouts(replica, clock);
   const health = new Health({ replica, machine, timeouts });

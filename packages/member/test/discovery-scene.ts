@@ -64,8 +64,10 @@ export class DiscoveryScene {
   readonly calls: string[] = [];
   /** The lines about changes of members, from all replicas. */
   readonly changes: string[] = [];
-  /** The warnings about a neighbor with another cluster, from all replicas. */
+  /** The warnings about a neighbor that has another cluster or gets no place, from all replicas. */
   readonly warnings: string[] = [];
+  /** Whether the replicas that start from now on have a secret or TLS. */
+  provesPeers = false;
   /** Runs when an answer arrives, before the caller gets it. */
   onAnswer: (from: number, to: string) => Promise<void> | void = () => {};
   readonly #random = new Random(11);
@@ -102,7 +104,7 @@ export class DiscoveryScene {
           openReplica({
             ...{ ...own, disk, clock, random, preallocate: false, addresses: list ?? {} },
             config: makeConfig({ id: number, members }),
-            network: this.#networkOf(host),
+            network: { ...this.#networkOf(host), provesPeers: this.provesPeers },
             replaceAfterMs: REPLACE_AFTER_MS,
             onFailure: (error) => failures.push(error),
           }),
@@ -112,7 +114,7 @@ export class DiscoveryScene {
         backups,
         observe: ({ kind, text }) => {
           if (kind === "members") this.changes.push(text);
-          if (kind === "other-cluster") this.warnings.push(text);
+          if (kind === "other-cluster" || kind === "unproven") this.warnings.push(text);
         },
       },
     );

@@ -27,6 +27,8 @@ export interface ReplicaHooks {
   readonly restoring?: Restoring | undefined;
   /** Whether the leader may delay a command while its machine lags (overload-6). Default: no. */
   readonly isPaced?: ((command: Uint8Array) => boolean) | undefined;
+  /** Whether the applied state has auth enabled (identity-18). Default: it never has. */
+  readonly hasAuth?: (() => boolean) | undefined;
   /** Called for a machine with `position` while its kept results are large (sessions-13). */
   readonly onLargeResults?: (bytes: number) => void;
   /**

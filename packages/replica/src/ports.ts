@@ -157,6 +157,11 @@ export interface Network {
    * broken, in ms. A founder listens that long. Default 0: no other node can know it.
    */
   readonly calledWithinMs?: number;
+  /**
+   * @internal Whether each node that answers a dial has proved that it has the cluster's secret or
+   * a member's certificate (identity-18). Default: no.
+   */
+  readonly provesPeers?: boolean;
   close(): Promise<void>;
 }
 

@@ -45,7 +45,8 @@ function recorded(announced: string): string {
     },
   };
   const contacts = { announcedBy: (id: number) => `${announced[id - 1]}:1` };
-  new MemberRecords(core as never, contacts as never, 60_000, undefined as never).update();
+  const unused = undefined as never;
+  new MemberRecords(core as never, contacts as never, 60_000, unused, unused).update();
   return nodes.map(({ address }) => address[0]).join("");
 }
 

@@ -19,6 +19,7 @@ export interface MachineEvent {
     | "priority"
     | "members"
     | "other-cluster"
+    | "unproven"
     | "history"
     | "heap"
     | "backup"

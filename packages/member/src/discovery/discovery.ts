@@ -122,12 +122,13 @@ export class Discovery implements Neighborhood {
   async start(parts: DiscoveryParts): Promise<void> {
     const { replica, call, machine, preferred, restorer, meetings } = parts;
     const { node } = this.#parts;
+    const { proofRule } = node;
     this.#started = { replica, restorer, meetings };
     this.#release = machine.release;
     if (node.identity.number >= DRAWN_MIN)
       this.#createdAt = await creationDateOf(replica, machine.date());
     const found = { survey: this.survey, createdAtOf: (id: NodeId) => this.#createdAtOf(id) };
-    this.votes = new Votes({ ...this.#options, replica, machine, preferred, ...found });
+    this.votes = new Votes({ ...this.#options, replica, machine, preferred, proofRule, ...found });
     this.survey.start({
       call,
       token: this.#token,

@@ -51,6 +51,7 @@ export class DnsFinder implements Finder {
       answer: survey.answer,
       isFull: new Set([nodeId, ...receiversOf(raft.log.members)]).size >= MEMBERS_MAX,
       hasBackups: entrance.veto !== undefined,
+      ...(node.proofRule.isClosed && { needsProof: true }),
     };
   }
 

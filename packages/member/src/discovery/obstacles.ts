@@ -4,6 +4,7 @@
  * forbid a founding, but never permits one.
  */
 
+import { unprovenText } from "@holdfast/replica";
 import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Who } from "../survey/who.ts";
@@ -36,7 +37,7 @@ export function obstacleTo(
   if (round.failure !== undefined) {
     return passing(`can't find the others: ${round.failure}; it goes on once DNS answers`);
   }
-  const lasting = twinsIn(own, survey.neighbors) ?? clusterIn(survey, name);
+  const lasting = twinsIn(own, survey.neighbors) ?? clusterIn(own, survey, name);
   if (lasting !== undefined) return { kind: "lasting", text: lasting };
   const allSilent = round.replies.filter((one) => one.kind === "silent");
   const itself = allSilent.find(({ address }) => survey.isOwn(address));
@@ -84,7 +85,7 @@ function twinsIn(own: Who, neighbors: readonly Who[]): string | undefined {
   return `finds two replicas with the number ${seat}: give each a HOLDFAST_ID of its own`;
 }
 
-function clusterIn(survey: Survey, name: string): string | undefined {
+function clusterIn(own: Who, survey: Survey, name: string): string | undefined {
   const [refusing] = survey.refusing;
   if (refusing !== undefined) {
     return (
@@ -93,6 +94,9 @@ function clusterIn(survey: Survey, name: string): string | undefined {
     );
   }
   const member = survey.neighbors.find(({ state }) => state === "member");
+  if (member?.needsProof === true) {
+    return `has found a cluster at ${member.address}, but ${unprovenText(own.number)}`;
+  }
   if (member?.isFull === true) {
     return (
       `has found a cluster at ${member.address}, which takes at most ${MEMBERS_MAX} members: ` +

@@ -33,6 +33,8 @@ export interface Who {
   readonly answer: readonly string[];
   /** Its cluster admits no more members. */
   readonly isFull: boolean;
+  /** Its cluster admits no replica by itself (identity-18). */
+  readonly needsProof?: boolean;
   /** It is empty, and may have a backup to restore, so no empty cluster is founded (restore-5). */
   readonly hasBackups?: boolean;
   readonly restored?: Restored;

@@ -7,8 +7,8 @@
 import type { Observe, OperatorRequest, Release } from "@holdfast/cluster";
 import type { Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";
 import { assert, isVoter, receiversOf } from "@holdfast/raft";
-import type { Clock, Replica } from "@holdfast/replica";
-import { Alarm, type CoreStatus, drawId, joinedId, nameOf } from "@holdfast/replica";
+import type { Clock, DiscoveringNode, Replica } from "@holdfast/replica";
+import { Alarm, type CoreStatus, drawId, joinedId, nameOf, unprovenText } from "@holdfast/replica";
 import { decodeCapabilities } from "../basics/capabilities.ts";
 import { guard, guardTask } from "../basics/guard.ts";
 import { isDifference } from "../health/health.ts";
@@ -18,6 +18,7 @@ import type { VoteReport } from "../peers/exchange.ts";
 import { presenceOf } from "../peers/peer.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import type { Survey } from "../survey/survey.ts";
+import type { Who } from "../survey/who.ts";
 import { type ClosingAnswer, giveHeadStart, untilReleased } from "./closing.ts";
 import { KEPT_VOTE, lineOf, neededLine, replacementLines, wantedText } from "./lines.ts";
 import {
@@ -47,6 +48,7 @@ export interface VotesParts {
   readonly machine: Pick<MemberMachine, "application" | "date" | "observe" | "problems">;
   readonly preferred: Pick<PreferredLeader, "exchange" | "peers" | "priorities">;
   readonly survey: Survey;
+  readonly proofRule: DiscoveringNode["proofRule"];
   /** See `MemberView.createdAt`. */
   readonly createdAtOf: (id: NodeId) => number | undefined;
   /** Silence after which a learner that isn't in DNS is forgotten. Default: ten minutes. */
@@ -278,9 +280,22 @@ export class Votes {
     if ((survey.round?.askedAt ?? 0) <= this.#removedAt) return [];
     return survey.neighbors
       .filter((who) => who.clusterId === 0 || who.clusterId === clusterId)
+      .filter((who) => this.#mayJoin(who))
       .map(({ number, address }) => {
         return { id: joinedId(number, drawId(random)), storeId: 0, name: nameOf(number), address };
       });
+  }
+
+  /** Whether a neighbor is a member, or may become one without an operator (identity-18). */
+  #mayJoin({ id, number, address }: Who): boolean {
+    const { replica, proofRule } = this.#parts;
+    const name = nameOf(number);
+    if (replica.members.nodes.some((node) => node.name === name)) return true;
+    if (proofRule.isClosed) {
+      const text = `finds a replica at ${address}, which ${unprovenText(number)}`;
+      this.#observe({ kind: "unproven", subject: name, text });
+    }
+    return proofRule.admits(name, id);
   }
 
   /** A silent address may be that of the member, which is still loading its data. */

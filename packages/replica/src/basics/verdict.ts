@@ -41,7 +41,11 @@ export const VERDICTS = [
   "restored-too",
 ] as const;
 
-export type Verdict = (typeof VERDICTS)[number];
+/**
+ * An answer to a hello. `unproven` says that the sender is new, and gets no place by itself
+ * (identity-18). That verdict has no byte of its own on the wire: see `hello.ts`.
+ */
+export type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 /** Not refusals: the sender tries again soon. */
 export const NOT_YET: readonly Verdict[] = ["starting", "founding", "founded", "joining"];

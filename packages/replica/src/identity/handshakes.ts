@@ -30,14 +30,20 @@ import { KnownPeers, type KnownPeersOptions, NO_START } from "./known-peers.ts";
 import { Listening } from "./listening.ts";
 import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
+import { type ProofOptions, ProofRule } from "./proof-rule.ts";
 import { RestoredFounder } from "./restored-founder.ts";
 import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
 import { Sightings } from "./sightings.ts";
 import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
-export interface HandshakeOptions extends JoiningOptions, ContactOptions, KnownPeersOptions {
-  readonly network: ContactOptions["network"] & Pick<Network, "isHeard" | "reconnect">;
+export interface HandshakeOptions
+  extends JoiningOptions,
+    ContactOptions,
+    KnownPeersOptions,
+    ProofOptions {
+  readonly network: ContactOptions["network"] &
+    Pick<Network, "isHeard" | "reconnect" | "provesPeers">;
   /** See `ReplicaOptions`. */
   readonly replaceAfterMs: number;
   /** See `listeningMs`. Default 0. */
@@ -71,6 +77,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly meeting: FoundingMeeting;
   readonly peers: KnownPeers;
   readonly records: MemberRecords;
+  readonly proofRule: ProofRule;
   readonly #options: HandshakeOptions;
   /** What this node announces, and the format that it requires of a member. */
   #formats: Formats;
@@ -101,15 +108,23 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (entrance.is("listening")) entrance.becomeMember();
     });
     this.meeting = new FoundingMeeting(options, this.#listening);
+    const proofRule = new ProofRule(options, core);
+    this.proofRule = proofRule;
     this.#listings = new Listings(core);
     this.#contacts = new Contacts(options);
     this.#joining = new Joining(options, entrance, this.meeting, this.#contacts);
     this.#restored = new RestoredFounder(options, core, entrance, this);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
-    this.records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
+    this.records = new MemberRecords(
+      core,
+      this.#contacts,
+      replaceAfterMs,
+      this.#withdrawals,
+      proofRule,
+    );
     this.peers = new KnownPeers({ ...options, formats: () => this.#formats }, core, this.meeting);
     this.#startedAt = clock.now();
-    const parts = { contacts: this.#contacts, records: this.records, entrance };
+    const parts = { contacts: this.#contacts, records: this.records, entrance, proofRule };
     const fail = (error: Error): void => this.#refuse(error);
     options.neighborhood?.attach({
       identity,
@@ -302,7 +317,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #judgeEmpty(hello: Hello): Verdict {
     if (hello.to !== this.#options.identity.number) return "other-node";
     if (this.#isTooOld(hello)) return "other-formats";
-    return this.#restored.awaits(hello) ? "joining" : this.records.judge(hello);
+    if (!this.#restored.awaits(hello)) return this.records.judge(hello);
+    return this.proofRule.isClosed ? "unproven" : "joining";
   }
 
   /**

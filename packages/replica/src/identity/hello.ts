@@ -70,6 +70,12 @@ export interface Answer {
   readonly ips?: ReadonlyMap<NodeId, string>;
 }
 
+/**
+ * Release 0.10 can't read the verdict `unproven`. So it is sent as `name-in-use`, with this code
+ * instead of the record in the listing, which that release reads as `none`.
+ */
+const UNPROVEN = RECORDS.length;
+
 const shared = new ByteWriter(4 << 10);
 
 export function encodeHello(hello: Hello): Uint8Array {
@@ -80,9 +86,10 @@ export function encodeHello(hello: Hello): Uint8Array {
 
 export function encodeAnswer({ verdict, hello, listing, ips = new Map() }: Answer): Uint8Array {
   shared.reset();
-  shared.byte(VERDICTS.indexOf(verdict));
+  const isUnproven = verdict === "unproven";
+  shared.byte(VERDICTS.indexOf(isUnproven ? "name-in-use" : verdict));
   // Both are sent instead of the members, which no release reads in the answer of a member.
-  const members = listing && [...countsOfListing(listing), ...countsOfIps(ips)];
+  const members = listing && [...countsOfListing(listing, isUnproven), ...countsOfIps(ips)];
   putHello(shared, members === undefined ? hello : { ...hello, members });
   return shared.take();
 }
@@ -115,7 +122,8 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
   if (!isOfMember || hello.members.length === 0) return { verdict, hello };
   const [record = 0, index = 0, isCurrent, ...ips] = hello.members;
   const listing = { record: RECORDS[record] ?? "none", index, isCurrent: isCurrent === 1 };
-  return { verdict, hello: { ...hello, members: [] }, listing, ips: ipsIn(ips) };
+  const meant = verdict === "name-in-use" && record === UNPROVEN ? "unproven" : verdict;
+  return { verdict: meant, hello: { ...hello, members: [] }, listing, ips: ipsIn(ips) };
 }
 
 function putHello(writer: ByteWriter, hello: Hello): void {
@@ -143,8 +151,8 @@ function placeIn([vacant = 0, ...codes]: readonly number[]): Place {
   return { address: textOf(codes), vacantMs: vacant === 0 ? undefined : vacant - 1 };
 }
 
-function countsOfListing({ record, index, isCurrent }: Listing): readonly number[] {
-  return [RECORDS.indexOf(record), index, Number(isCurrent)];
+function countsOfListing({ record, index, isCurrent }: Listing, isUnproven: boolean): number[] {
+  return [isUnproven ? UNPROVEN : RECORDS.indexOf(record), index, Number(isCurrent)];
 }
 
 function countsOfIps(ips: ReadonlyMap<NodeId, string>): readonly number[] {

@@ -82,7 +82,7 @@ export class Joining {
     if (this.#otherMarkAt >= since) return OTHER_MARK;
     const why = this.#wait;
     // With discovery, the leader learns names and addresses without an operator.
-    const isReplacing = why?.verdict === "name-in-use" || why?.verdict === "joining";
+    const isReplacing = ["unproven", "name-in-use", "joining"].includes(why?.verdict ?? "");
     if (neighborhood && identity.clusterId === 0 && !isReplacing) return neighborhood.trouble;
     if (why !== undefined && (isReplacing || !neighborhood)) return this.#waitText(why, since);
     if (identity.clusterId !== 0) {

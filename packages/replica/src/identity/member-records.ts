@@ -18,6 +18,7 @@ import type { Clock } from "../ports.ts";
 import type { Core } from "../turn/core.ts";
 import type { Contacts } from "./contacts.ts";
 import type { Hello } from "./hello.ts";
+import type { ProofRule } from "./proof-rule.ts";
 import { isSameAddress } from "./same-address.ts";
 import type { Withdrawals } from "./withdrawals.ts";
 
@@ -53,6 +54,7 @@ export class MemberRecords {
   readonly #contacts: Contacts;
   readonly #replaceAfterMs: number;
   readonly #withdrawals: Withdrawals;
+  readonly #proofRule: ProofRule;
   /** The configuration whose addresses are right. */
   #checked: Members | undefined;
   /** Members whose announced address was recorded. If it differs now, an operator has said so. */
@@ -67,7 +69,9 @@ export class MemberRecords {
     contacts: Contacts,
     replaceAfterMs: number,
     withdrawals: Withdrawals,
+    proofRule: ProofRule,
   ) {
+    this.#proofRule = proofRule;
     this.#withdrawals = withdrawals;
     this.#core = core;
     this.#replaceAfterMs = replaceAfterMs;
@@ -81,6 +85,7 @@ export class MemberRecords {
     if (namesakes.some((node) => node.storeId === storeId)) return "founded";
     const member = namesakes.at(-1);
     if (member === undefined) return "unknown-name";
+    if (member.storeId !== 0 && this.#proofRule.isClosed) return "unproven";
     if (!this.#isGone(member)) return "name-in-use";
     return this.#isAddressOf(member.id, address) ? "joining" : "other-address";
   }
@@ -102,6 +107,7 @@ export class MemberRecords {
     // It may be a node of another deployment that has inherited the IP address (identity-14). Where
     // an operator has made a place, the address may be spelled differently.
     if ((!isKnown && record.storeId !== 0) || this.#withdrawals.isPaused(id)) return;
+    if (record.storeId !== 0 && !this.#proofRule.admits(name, id)) return;
     const isUsable = isKnown && address !== "" && !isShared({ ...record, address }, nodes);
     const next = { id, storeId, name, address: isUsable ? address : record.address };
     const others = nodes.filter((node) => node.id !== id);

@@ -9,6 +9,7 @@ import type { Contacts } from "./contacts.ts";
 import type { Entrance } from "./entrance.ts";
 import type { Finder, FoundingMeeting } from "./founding-meeting.ts";
 import type { MemberRecords } from "./member-records.ts";
+import type { ProofRule } from "./proof-rule.ts";
 
 export interface Neighborhood {
   /** Called once, before the replica connects to any node. */
@@ -33,6 +34,7 @@ export interface DiscoveringNode {
   readonly contacts: Pick<Contacts, "relist" | "heard" | "announcedBy">;
   readonly records: Pick<MemberRecords, "recheck">;
   readonly entrance: Entrance;
+  readonly proofRule: Pick<ProofRule, "isClosed" | "admits">;
   readonly meeting: Pick<FoundingMeeting, "programs">;
   /** Stops the replica. */
   fail(error: Error): void;

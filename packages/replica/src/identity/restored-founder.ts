@@ -16,12 +16,14 @@ import type { Entrance } from "./entrance.ts";
 import type { FoundingMeeting } from "./founding-meeting.ts";
 import type { Answer, Hello } from "./hello.ts";
 import type { JoiningOptions } from "./joining.ts";
+import type { ProofRule } from "./proof-rule.ts";
 import { isSameAddress } from "./same-address.ts";
 
 type RestoredCore = Pick<Core, "raft" | "step" | "fail">;
 
 interface Contact {
   readonly meeting: FoundingMeeting;
+  readonly proofRule: ProofRule;
   readonly isAsking: boolean;
 }
 
@@ -170,7 +172,9 @@ export class RestoredFounder {
     if (isRival && this.rivals === undefined) {
       this.entrance.moveTo({ kind: "leaving" });
       this.#options.clock.soon(() => this.#core.fail(new RestoredTwiceError(peer, KEEP_ONE)));
-    } else if (verdict === "newcomer" && this.awaits(hello) && haveAllAnswered) this.#addOthers();
+    } else if (verdict === "newcomer" && this.awaits(hello) && haveAllAnswered) {
+      if (this.#contact.proofRule.admits(hello.name, hello.storeId)) this.#addOthers();
+    }
   }
 
   /**

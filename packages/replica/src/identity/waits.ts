@@ -7,7 +7,7 @@ import type { Index, NodeId } from "@holdfast/raft";
 import type { Verdict } from "../basics/verdict.ts";
 
 /** What members answer to a node that is new, the most important first. */
-const WAITS = ["name-in-use", "other-address", "unknown-name", "joining"] as const;
+const WAITS = ["unproven", "name-in-use", "other-address", "unknown-name", "joining"] as const;
 
 /** No member; the receiver; a place that waits for a directory; another directory. */
 export const RECORDS = ["none", "own", "vacant", "other"] as const;
@@ -27,6 +27,15 @@ export interface Reply {
   readonly listing: Listing | undefined;
 }
 
+/** Why a directory gets no place by itself, and what to do about it (identity-18). */
+export function unprovenText(number: NodeId): string {
+  return (
+    "gets no place by itself, because auth is enabled and the members use neither a secret nor " +
+    `TLS: give all of them the same HOLDFAST_SECRET, or have root remove any old member ${number} ` +
+    "and add the new one"
+  );
+}
+
 export function isWait(verdict: Verdict): verdict is Reply["verdict"] {
   return WAITS.some((wait) => wait === verdict);
 }
@@ -43,6 +52,7 @@ export function weightiest(replies: readonly Reply[]): Reply | undefined {
 
 /** The predicate of a sentence. `mayBeLost`: there are signs that no majority is left. */
 export function waitText({ verdict, listing }: Reply, number: NodeId, mayBeLost: boolean): string {
+  if (verdict === "unproven") return `is new, and ${unprovenText(number)}`;
   if (verdict === "name-in-use") {
     return (
       `is new, but member ${number} was heard a short time ago with another directory: start it ` +
