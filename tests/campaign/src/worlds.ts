@@ -39,6 +39,7 @@ export const WORLDS: readonly World[] = [
     "rollouts",
     "runs",
     "schedules",
+    "strangers",
     "versions",
     "waits",
     "workers",

@@ -191,6 +191,19 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     ...inLibrary("server", ["members: a removed one"]),
   },
   {
+    name: "stranger-replaces-member",
+    title: "An empty directory without proof replaces a silent member although auth is enabled",
+    cites: SECURITY,
+    changes: [
+      {
+        file: "replica/identity/member-records.js",
+        find: "record.storeId !== 0 && !this.#proofRule.admits(name, id)",
+        put: "false",
+      },
+    ],
+    ...inLibrary("strangers", ["strangers: gets no place"]),
+  },
+  {
     name: "waiting-commands-shuffled",
     title: "A client's commands that wait for an upgrade run in the order of their retries",
     cites: ["docs/guide/promises.md"],

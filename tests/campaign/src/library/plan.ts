@@ -235,6 +235,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     snapshotEvery: 0,
   },
   mishaps: { ...SCRIPTED, script: "mishaps", members: 3 },
+  strangers: { ...SCRIPTED, script: "strangers", members: 3, clients: 1 },
   space: { ...SCRIPTED, snapshotEvery: 0 },
   clients: {
     families: ["machine"],

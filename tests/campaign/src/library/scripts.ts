@@ -13,6 +13,7 @@ import { playOperators } from "./operators/run.ts";
 import { RequestsRun } from "./requests/run.ts";
 import { RolloutsRun } from "./rollouts/run.ts";
 import { playRuns } from "./runs/run.ts";
+import { playStrangers } from "./strangers/run.ts";
 import { playWaits } from "./waits/run.ts";
 import { playWorkers } from "./workers/run.ts";
 
@@ -35,6 +36,7 @@ export const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void
   workers: playWorkers,
   history: playHistory,
   links: playLinks,
+  strangers: playStrangers,
 };
 
 /** Undefined if the plan names no script. Throws `PlanError` if it names an unknown one. */
