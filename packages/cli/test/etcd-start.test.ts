@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -22,6 +23,7 @@ async function scene(t: TestContext, timing: { readonly replaceAfterMs?: number 
   const lines: string[] = [];
   const note = (line: string): void => void lines.push(line);
   const warn = (_: object, line: string): void => note(line);
+  const env: Record<string, string> = {};
   /** `cluster` has a letter for each name. */
   const start = async (name: string, cluster: string, ...more: string[]) => {
     const flags = [
@@ -33,7 +35,7 @@ async function scene(t: TestContext, timing: { readonly replaceAfterMs?: number 
       `--initial-cluster=${[...cluster].map((one) => `${one}=${url(one)}`)}`,
       "--election-timeout=400",
     ];
-    const launch = await etcdLaunch([...flags, ...more], {}, note);
+    const launch = await etcdLaunch([...flags, ...more], env, note);
     const server = await openServer({
       ...launch.server,
       timing: { ...launch.server.timing, ...timing },
@@ -43,7 +45,7 @@ async function scene(t: TestContext, timing: { readonly replaceAfterMs?: number 
     running.push(server);
     return server;
   };
-  return { home, url, start, lines };
+  return { home, url, start, lines, env };
 }
 
 /** Resolves with the response of the gateway, or with undefined if that is an error. */
@@ -161,13 +163,32 @@ test("identity-18 with auth and no secret, an empty server joins only once root 
   await eventually("it says why", () => remedy.test(empty.status().trouble ?? ""));
   await sleep(4000);
   assert.equal(empty.status().clusterId, 0);
-  await eventually("it logs why", () => lines.some((line) => remedy.test(line)));
+  for (const logged of [remedy, /^rejected .*: auth is enabled.*HOLDFAST_SECRET/]) {
+    await eventually("both ends log why", () => lines.some((line) => logged.test(line)));
+  }
 
   await empty.close();
   wipe();
   await eventually("it is removed", () => member(a, "remove", { ID: 3 }, token));
   await eventually("it is added", () => member(a, "add", { peerURLs: [url("c")] }, token));
   await healthy(await start("c", "abc", EXISTING));
+});
+
+test("identity-18 with auth, a lost server rejoins by itself once the members dial with a secret", async (t) => {
+  const { home, start, env } = await scene(t, { replaceAfterMs: 500 });
+  const secret = randomBytes(32).toString("hex");
+  env["HOLDFAST_SECRET"] = `none,${secret}`;
+  const [a, b, old] = await Promise.all([start("a", "abc"), start("b", "abc"), start("c", "abc")]);
+  await healthy(a, b, old);
+  await enableAuth(a);
+  await old.close();
+  rmSync(join(home, "c"), { recursive: true });
+  const empty = await start("c", "abc");
+  await eventually("it is refused", () => /gets no place/.test(empty.status().trouble ?? ""));
+
+  await Promise.all([a.close(), b.close()]);
+  env["HOLDFAST_SECRET"] = `${secret},none`;
+  await healthy(await start("a", "abc"), await start("b", "abc"), empty);
 });
 
 test("a directory doesn't start where another cluster, such as a restored one, has added it", async (t) => {

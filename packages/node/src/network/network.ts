@@ -98,6 +98,7 @@ export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNet
 class RealNetwork implements TcpNetwork {
   readonly address: string;
   readonly calledWithinMs: number;
+  readonly provesPeers: boolean;
   isLeaving = false;
   countWorkers = (): number => 0;
   private readonly options: TcpNetworkOptions;
@@ -131,6 +132,7 @@ class RealNetwork implements TcpNetwork {
     this.limits = { ...DEFAULT_LIMITS, ...kept };
     this.server = server;
     this.transport = transport;
+    this.provesPeers = transport.dialsWith !== "nothing";
     this.address = addressOf(server);
     this.calledWithinMs = calledWithinMs(options);
     this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
