@@ -81,7 +81,7 @@ test("comparing.md: one command makes a replaced state that of the cluster again
   assert.equal(mistaken.code, 1);
   assert.match(
     mistaken.output,
-    /can't be used: it isn't among the states and stores in \S+2.differing: none/,
+    /can't be used: \S+: it isn't among the states and stores in \S+2.differing: none/,
   );
   await follow(adoptFile);
   await first.do.sell();

@@ -28,6 +28,7 @@ export {
 export { WatchStarts } from "./client/watch-starts.ts";
 export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";
 export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
+export { withDetail } from "./error-detail.ts";
 export {
   CommandFailed,
   callError,

@@ -130,7 +130,8 @@ test("without a member, a call says why each can't be reached", () =>
     const client = stage.connect(ADDRESSES.slice(0, 2));
     await assert.rejects(add(client, 1), (error: Error) => {
       assert.ok(error instanceof NotDone);
-      assert.match(error.message, /^No member can be reached: host\d:\d: connection refused; host/);
+      assert.equal(error.message, "No member can be reached");
+      assert.match(`${error.detail}`, /^host\d:\d: connection refused; host/);
       return true;
     });
   }));

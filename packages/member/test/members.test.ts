@@ -187,7 +187,7 @@ test("without a majority, calls end in time and say that nothing was done", () =
     const call = cluster.with({ timeoutMs: 700 }).do.pay({ from: "ann", euros: 1 });
     await assert.rejects(
       call,
-      (error) => error instanceof NotDone && /: this member knows no leader/.test(error.message),
+      (error) => error instanceof NotDone && /^this member knows no leader/.test(`${error.detail}`),
     );
     assert.ok(stage.clock.now() - started < 1000);
     await cluster.close();

@@ -35,7 +35,7 @@ describe("connect with dir", { concurrency: 3 }, () => {
     const isExplained = (): boolean =>
       /no member runs in .*data/.test(`${client.status().trouble}`);
     await eventually("it says what is missing", isExplained);
-    const refusal = { name: "NotDone", message: /call.* share or open/ };
+    const refusal = { name: "NotDone", detail: /call.* share or open/ };
     await assert.rejects(client.kv.get("a", { timeoutMs: 50 }), refusal);
     assert.equal(existsSync(dir), false);
 
@@ -124,8 +124,8 @@ describe("connect with dir", { concurrency: 3 }, () => {
     const says = (): boolean => /another cluster.*restart/.test(`${client.status().trouble}`);
     await eventually("it asks for a restart", says);
     assert.doesNotMatch(`${client.status().trouble}`, /`members`/);
-    const message = /emptied, restart this program; the member in .*data runs in process \d+/;
-    await assert.rejects(client.kv.get("a", { timeoutMs: 50 }), { name: "NotDone", message });
+    const detail = /emptied, restart this program; the member in .*data runs in process \d+/;
+    await assert.rejects(client.kv.get("a", { timeoutMs: 50 }), { name: "NotDone", detail });
   });
 
   const skip = whyNoNamespaces();

@@ -76,10 +76,10 @@ test("with TLS, a client needs a certificate of the same CA", async (t) => {
   };
 
   assert.deepEqual(await ask({ tls: ca.sign("client", { names: "DNS:worker.example" }) }), []);
-  await assert.rejects(ask({}), { message: /it uses TLS, so the option tls is needed here, too/ });
+  await assert.rejects(ask({}), { detail: /it uses TLS, so the option tls is needed here, too/ });
   const stranger = new CertificateAuthority(dir, "other-ca").sign("stranger");
   await assert.rejects(ask({ tls: stranger }), {
-    message: /its certificate isn't signed by the CA/,
+    detail: /its certificate isn't signed by the CA/,
   });
 });
 
@@ -100,10 +100,11 @@ test("who can't be reached is named, with the reason", async (t) => {
     await client.close();
     stranger.close();
   });
-  await assert.rejects(client.with({ timeoutMs: 1000 }).ask.read("all"), (error: Error) => {
-    assert.match(error.message, /^No member can be reached: /);
-    assert.match(error.message, new RegExp(`127.0.0.1:${port}: connect ECONNREFUSED`));
-    assert.match(error.message, new RegExp(`127.0.0.1:${other}: another program listens there`));
+  await assert.rejects(client.with({ timeoutMs: 1000 }).ask.read("all"), (error) => {
+    const { message, detail } = Object(error);
+    assert.equal(message, "No member can be reached");
+    assert.match(detail, new RegExp(`127.0.0.1:${port}: connect ECONNREFUSED`));
+    assert.match(detail, new RegExp(`127.0.0.1:${other}: another program listens there`));
     return true;
   });
 

@@ -11,7 +11,7 @@ import { NO_LOG, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts"
 const USER = 65_534;
 const AS_USER = `process.setgid(${USER}); process.setuid(${USER});`;
 const PUTS = `for (let nth = 0; ; nth++) {
-  const said = await cluster.kv.put("a", "b", { timeoutMs: 500 }).then(() => "written", (error) => error.message);
+  const said = await cluster.kv.put("a", "b", { timeoutMs: 500 }).then(() => "written", (error) => error.detail);
   console.log(said, "by", cluster.status().host?.pid);
   await new Promise((resolve) => setTimeout(resolve, 50));
 }`;

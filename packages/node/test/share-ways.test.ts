@@ -163,7 +163,7 @@ describe("the way to the member", { concurrency: 3 }, () => {
     await eventually("the other cluster is refused", () =>
       misled.kv.put("a", "b", { timeoutMs: 100 }).then(
         () => assert.fail("It has written to another cluster"),
-        (error) => /another cluster/.test(error.message),
+        (error) => /another cluster/.test(error.detail),
       ),
     );
     await misled.close();

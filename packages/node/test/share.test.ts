@@ -145,7 +145,7 @@ describe("share", { concurrency: 3 }, () => {
     assert.equal(code, "MACHINE_VERSION");
     assert.ok(old.status().trouble?.includes(message));
     await assert.rejects(old.with({ timeoutMs: 50 }).do.add(), (error) =>
-      `${error}`.includes(message),
+      Object(error).detail.includes(message),
     );
     const late = ["a", "b", "c"].map((name) => scene.start(name, { machine: first }));
     await Promise.all(late.map((start) => assert.rejects(start, { code, message })));
@@ -263,7 +263,9 @@ describe("share", { concurrency: 3 }, () => {
     rmSync(scene.dir, { recursive: true, maxRetries: 5 });
     await host.close();
     await eventually("it has failed", () => scene.failures.has("worker"));
-    await assert.rejects(worker.kv.put("a", "", { timeoutMs: 50 }), /belongs to another cluster/);
+    await assert.rejects(worker.kv.put("a", "", { timeoutMs: 50 }), {
+      detail: /belongs to another cluster/,
+    });
   });
 
   test("a host whose disk fails leaves the member to another worker, and stays a client", async (t) => {
@@ -359,7 +361,7 @@ describe("share", { concurrency: 3 }, () => {
     const named = new RegExp(`process ${host.pid} .*doesn't answer`);
     for (const worker of [early, late]) {
       await eventually("it is named", () => named.test(worker.status().trouble ?? ""));
-      await assert.rejects(worker.kv.get("a", { timeoutMs: 50 }), named);
+      await assert.rejects(worker.kv.get("a", { timeoutMs: 50 }), { detail: named });
       assert.match(worker.metrics(), /^holdfast_healthy 0$/m);
     }
     assert.deepEqual(scene.hosts, []);

@@ -11,7 +11,7 @@ import {
   storeOf,
   systemClock,
 } from "@holdfast/node";
-import { CliError, EXIT_FAILED, UsageError } from "../program/cli-error.ts";
+import { CliError, EXIT_FAILED, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Flag, Settings } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
@@ -178,5 +178,5 @@ async function dismissBacklog(
 /** The usual text for a call without an answer would claim that nothing was changed. */
 function interrupted(cause: unknown): unknown {
   if (!(cause instanceof Error && "code" in cause)) return cause;
-  return new CliError(`Stopped partway, so run the command again: ${cause.message}`, { cause });
+  return new CliError(`Stopped partway, so run the command again: ${lineOf(cause)}`, { cause });
 }

@@ -1,6 +1,6 @@
 /** Errors of the commands: a one-line message for people and an exit code for scripts. */
 
-import { oneLine } from "@holdfast/node";
+import { NotDone, oneLine, Unknown } from "@holdfast/node";
 
 /** Exit code if the command failed. */
 export const EXIT_FAILED = 1;
@@ -38,9 +38,11 @@ export function failWith(cause: unknown): never {
   throw cause instanceof CliError ? cause : new CliError(lineOf(cause), { cause });
 }
 
-/** Message of any error, as a single line of plain text. */
+/** Message of any error with its detail, as a single line of plain text. */
 export function lineOf(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error);
+  const message = error instanceof Error ? error.message : String(error);
+  const detail = error instanceof NotDone || error instanceof Unknown ? error.detail : undefined;
+  const text = detail === undefined ? message : `${message}: ${detail}`;
   return oneLine(text.trim().replaceAll(/\s*\n\s*/g, "; "));
 }
 

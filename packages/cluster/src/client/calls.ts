@@ -32,7 +32,7 @@ import {
 import { CallEnded, type Request, ResultAwaited, Waiting } from "./waiting-call.ts";
 
 export interface CallsOptions extends MemberLinkOptions {
-  /** What else is known about the member, for the error of a call that has no answer. */
+  /** What else is known about the member, for the detail of a call that has no answer. */
   readonly whereabouts?: () => string;
   /** Whether a call waits for a rollout if the member's machine lacks its name. Default: no. */
   readonly awaitsNames?: () => boolean;
@@ -433,12 +433,12 @@ export class Calls {
     this.#move.answered(id);
   }
 
-  #giveUp(id: number, reason: string, message: string): void {
+  #giveUp(id: number, reason: string, message: string, detail?: string): void {
     this.#endHold(id);
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#drop(id);
-    waiting.failed(new CallEnded(reason, message, waiting.tries));
+    waiting.failed(new CallEnded(reason, message, waiting.tries, false, detail));
     // A call that waits for its next try has had an answer.
     if (!waiting.isSent || waiting.retryAt > 0 || this.#isClosed) return;
     this.#policy.noteAbandoned(waiting.sentAt);
@@ -451,7 +451,7 @@ export class Calls {
     let next = Number.POSITIVE_INFINITY;
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadline <= now) {
-        this.#giveUp(id, "no-answer", this.whyLate);
+        this.#giveUp(id, "no-answer", ...this.whyLate);
         continue;
       }
       if (waiting.retryAt > 0 && waiting.retryAt <= now) {
@@ -468,12 +468,12 @@ export class Calls {
   }
 
   /** Why a call has no answer. */
-  get whyLate(): string {
+  get whyLate(): readonly [message: string, detail: string] {
     const { member, trouble } = this.link;
     const { whereabouts } = this.#options;
     const more = whereabouts === undefined ? "" : `; ${whereabouts()}`;
-    if (member !== undefined) return `${member} hasn't answered in time${more}`;
-    return `No member can be reached: ${trouble}${more}`;
+    if (member === undefined) return ["No member can be reached", `${trouble}${more}`];
+    return ["The member hasn't answered in time", `it is at ${member}${more}`];
   }
 }
 

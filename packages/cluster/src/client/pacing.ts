@@ -30,7 +30,11 @@ export class Pacing {
     this.#calls = calls;
     this.#observe = observe;
     const options = {
-      outage: () => (calls.link.isConnected ? undefined : new NotDone("no-answer", calls.whyLate)),
+      outage: () => {
+        if (calls.link.isConnected) return undefined;
+        const [message, detail] = calls.whyLate;
+        return new NotDone("no-answer", message, { detail });
+      },
       onLate: (sentAt: number) => this.#noteLate(sentAt),
     };
     this.#commands = new CallWindow(calls.clock, options);

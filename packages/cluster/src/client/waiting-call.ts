@@ -19,8 +19,8 @@ export class CallEnded extends NotDone {
   /** A member has refused it, and others would, too. Otherwise the caller has stopped waiting. */
   readonly isRefused: boolean;
 
-  constructor(reason: string, message: string, tries: number, isRefused = false) {
-    super(reason, message);
+  constructor(reason: string, message: string, tries: number, isRefused = false, detail?: string) {
+    super(reason, message, { detail });
     this.tries = tries;
     this.isRefused = isRefused;
   }

@@ -7,6 +7,7 @@ import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { LeaseSignal } from "../abort-signal.ts";
+import { type DetailOptions, keepDetail } from "../error-detail.ts";
 import { NotDone, Unknown } from "../errors.ts";
 import { bytesOf, queueKey } from "../keyspace/keys.ts";
 import { shown } from "../known-options.ts";
@@ -74,10 +75,13 @@ export interface LeaseOptions {
 export class LeaseEnded extends Error {
   readonly code = "LEASE_ENDED";
   readonly statusCode = 503;
+  /** See `NotDone.detail`. */
+  declare readonly detail?: string;
 
-  constructor(message: string, options?: { readonly cause: unknown }) {
+  constructor(message: string, options?: DetailOptions) {
     super(message, options);
     this.name = "LeaseEnded";
+    keepDetail(this, options);
   }
 }
 
@@ -174,6 +178,7 @@ export class HeldLease implements Lease {
   readonly #fired = new JoinedSignal();
   /** Why the signal has fired; undefined before. */
   #why: string | undefined;
+  #detail: string | undefined;
   readonly #aborted = (): void => this.fire("was given up by the signal in the options");
   readonly #releasing = latch();
   /** Fires when the lease is released, or has ended in the store. */
@@ -355,9 +360,10 @@ export class HeldLease implements Lease {
   }
 
   /** Asks the holder to stop. The name stays taken. */
-  fire(why: string): void {
+  fire(why: string, detail?: string): void {
     if (this.#why !== undefined) return;
     this.#why = why;
+    this.#detail = detail;
     this.#firedMs = this.#ageMs();
     this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
@@ -396,7 +402,8 @@ export class HeldLease implements Lease {
   }
 
   #abort(): void {
-    this.#controller?.abort(new LeaseEnded(`The lease on ${shown(this.name)} ${this.#why}`));
+    const message = `The lease on ${shown(this.name)} ${this.#why}`;
+    this.#controller?.abort(new LeaseEnded(message, { detail: this.#detail }));
   }
 
   #isKept(ageMs: number): boolean {

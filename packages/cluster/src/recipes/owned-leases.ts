@@ -220,7 +220,7 @@ export class OwnedLeases {
     this.#shutdown.closing.fire();
     this.#shutdown.stopped.fire();
     for (const lease of this.#leases) {
-      lease.fire(`can't be renewed: ${error.message}`);
+      lease.fire("can't be renewed, because its member has stopped", error.message);
       lease.drop();
     }
   }
@@ -377,7 +377,8 @@ export class OwnedLeases {
 
 function failureOf({ name, signal }: HeldLease, error: unknown): unknown {
   if (signal.aborted && signal.reason instanceof Error) {
-    return new NotDone("lease-ended", signal.reason.message, { cause: error });
+    const { message, detail } = Object(signal.reason);
+    return new NotDone("lease-ended", message, { cause: error, detail });
   }
   return error instanceof Unknown ? noAnswer(name, error) : error;
 }

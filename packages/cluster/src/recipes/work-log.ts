@@ -5,6 +5,7 @@
  */
 
 import type { Timer } from "@holdfast/replica";
+import { withDetail } from "../error-detail.ts";
 import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
@@ -82,7 +83,7 @@ export class WorkLog {
       const isQuiet = isPassing(error) || reason === "aborted" || STOPPED.includes(reason);
       if (failures < FAILURES_MIN || isQuiet || reason === logged) return;
       logged = reason;
-      this.advise(`stalled ${reason}`, name, `${problem}, and keeps trying: ${error.message}`);
+      this.advise(`stalled ${reason}`, name, `${problem}, and keeps trying: ${withDetail(error)}`);
     };
   }
 
@@ -93,7 +94,7 @@ export class WorkLog {
     this.advise(
       `watch ${error.reason}`,
       name,
-      `has lost its watch of ${shown(name)} (${error.message}): ${remedy}`,
+      `has lost its watch of ${shown(name)} (${withDetail(error)}): ${remedy}`,
     );
   }
 

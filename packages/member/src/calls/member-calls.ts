@@ -172,7 +172,7 @@ export class MemberCalls {
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
     // The replica itself waits for a leader.
     const isWorthIt = isHeld || isBusy(error.reason) || error.reason === "superseded";
-    if (!isWorthIt) throw this.#callError(this.#explained(error));
+    if (!isWorthIt) throw this.#explained(error);
     // Each pause of an aborted call ends at once, so further attempts would block the event loop.
     if (deadline.signal?.aborted === true)
       throw new NotDone("aborted", `Aborted. ${error.message}`);
@@ -183,7 +183,7 @@ export class MemberCalls {
     else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);
     turn?.fire();
     // An attempt without time would turn a certain failure into an unknown outcome.
-    if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(this.#explained(error));
+    if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#explained(error);
   }
 
   /** Also ends with the call and the replica. Calls go on in the order in which they came. */
@@ -223,9 +223,9 @@ export class MemberCalls {
   }
 
   /** Says why there is no leader, if that is known. */
-  #explained(error: NotCommittedError): NotCommittedError {
-    const { trouble } = this.replica.status();
-    if (error.reason !== "no-leader" || trouble === undefined) return error;
-    return new NotCommittedError(error.reason, `${error.message}: this member ${trouble}`);
+  #explained(error: NotCommittedError): NotDone {
+    const trouble = error.reason === "no-leader" ? this.replica.status().trouble : undefined;
+    const detail = trouble && `this member ${trouble}`;
+    return new NotDone(error.reason, error.message, { cause: error, detail });
   }
 }

@@ -51,7 +51,9 @@ export class PacedProposals {
     if (refusal !== undefined) return refusal;
     const { leader, trouble } = replica.status();
     if (leader !== NO_NODE) return undefined;
-    const cause = trouble === undefined ? "" : `: this member ${trouble}`;
-    return new NotDone("no-leader", `No leader accepted the command within the timeout${cause}`);
+    const detail = trouble && `this member ${trouble}`;
+    return new NotDone("no-leader", "No leader accepted the command within the timeout", {
+      detail,
+    });
   }
 }

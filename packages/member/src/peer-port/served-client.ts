@@ -20,6 +20,7 @@ import {
   SMALL_BYTES,
   TOO_MANY_WATCHES,
   textOf,
+  withDetail,
 } from "@holdfast/cluster";
 import type { WatchEvent } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
@@ -249,7 +250,10 @@ export class ServedClient {
       const { cluster } = this.#host;
       if (cluster !== undefined) stopIfBug(cluster.calls.replica, error);
       const { reason, message } = reasonOf(error);
-      this.#end(call, [id, isRetryable(reason) ? "later" : "refused", reason, message]);
+      const isLater = isRetryable(reason);
+      // A client puts this text into a message only if the call is refused, or the member is busy.
+      const text = error instanceof NotDone && (isLater || word === "operate") && withDetail(error);
+      this.#end(call, [id, isLater ? "later" : "refused", reason, text || message]);
     }
     if (!hasTurn) return;
     await this.#line.drained();
