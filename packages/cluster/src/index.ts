@@ -76,7 +76,7 @@ export { bytesOf } from "./keyspace/keys.ts";
 export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
 export { answerOf, oversizedError } from "./keyspace/store-answer.ts";
-export { checkNames, checkSignal, knownArguments, shown } from "./known-options.ts";
+export { checkNames, checkSignal, isRecord, knownArguments, shown } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
 export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
 export type { ApplicationMachineOptions } from "./machine/application-options.ts";

@@ -1,5 +1,6 @@
 /** Checks the options of `serve` that say where and how it listens. */
 
+import { shown } from "@holdfast/cluster";
 import {
   bareAddresses,
   checkClientTls,
@@ -49,8 +50,10 @@ export function checkListening(options: Given, field: string): Listening | undef
   return address && { address, otherPorts, clientTls, names };
 }
 
+/** Of an object, the message has only the type, because it may hold a private key. */
 export function wrong(field: string, rule: string, given: unknown): never {
-  throw new NodeConfigError(field, `must be ${rule}, got ${String(given)}`);
+  const text = typeof given === "string" ? given : shown(given);
+  throw new NodeConfigError(field, `must be ${rule}, got ${text}`);
 }
 
 function addressesIn(field: string, listen: unknown): readonly string[] {

@@ -1,7 +1,7 @@
 /** Parses command lines. Each flag must be known and may appear once. Errors name the flag. */
 
 import { parseArgs } from "node:util";
-import { pathIn, shown, trimmed } from "@holdfast/node";
+import { HAS_KEY, hasKey, pathIn, shown, trimmed } from "@holdfast/node";
 import { asUsage, UsageError } from "./cli-error.ts";
 
 export interface Flag {
@@ -101,6 +101,7 @@ function checkedValue(
  */
 export function valueIn(source: string, placeholder: string, text: string): string {
   if (/KEY|VALUE|PREFIX|JSON/.test(placeholder)) return text;
+  if (hasKey(text)) throw new UsageError(`${source} ${HAS_KEY}`);
   return /DIR|FILE/.test(placeholder) ? asUsage(() => pathIn(source, text)) : trimmed(text);
 }
 

@@ -59,7 +59,10 @@ function parse(file: string): object {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw new UsageError(`Config file ${file} is not JSON: ${escaped(lineOf(cause))}`, { cause });
+    // The message may quote a part of the file, which may be a key or a secret.
+    const why = lineOf(cause).replace(/,? ?(\.\.\.)?".*is not valid JSON$/s, "");
+    // biome-ignore lint/style/useErrorCause: The cause has that quote too.
+    throw new UsageError(`Config file ${file} is not JSON${why && `: ${escaped(why)}`}`);
   }
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new UsageError(`Config file ${file} is not a JSON object`);

@@ -30,7 +30,7 @@ export const FIELDS: readonly string[] = Object.keys({
 /** Throws `ConfigError`, which names the field. */
 export function checkMachine(declared: AnyMachine): void {
   if (typeof declared !== "object" || declared === null) {
-    throw new ConfigError("machine", `must come from machine(), got ${String(declared)}`);
+    throw new ConfigError("machine", `must come from machine(), got ${shown(declared)}`);
   }
   checkNames(declared, FIELDS);
   const { state, commands, queries = {}, snapshot, restore, version = 1 } = declared;

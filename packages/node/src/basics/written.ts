@@ -8,11 +8,16 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { escaped, trimmed } from "@holdfast/member";
 import { NodeConfigError } from "../errors.ts";
+import { HAS_KEY, hasKey } from "./key-text.ts";
 
 export { escaped, trimmed };
 
-/** Formats a value for a message: quoted and escaped if it has spaces or invisible characters. */
+/**
+ * Formats a value for a message: quoted and escaped if it has spaces or invisible characters. A
+ * private key is left out.
+ */
 export function shown(text: string): string {
+  if (hasKey(text)) return "(a private key)";
   if (/^[^\s\p{C}]+$/u.test(text)) return text;
   return escaped(JSON.stringify(text));
 }
@@ -26,12 +31,13 @@ export function itemsIn(text: string): readonly string[] {
 }
 
 /**
- * Finds the remains of line ends that were not understood: a carriage return inside a value, or
- * the next line of a file of variables. `node --env-file` drops carriage returns, and so joins such
- * lines. The result continues a sentence that starts with the name of the setting. It doesn't
- * show the value, as the lines that follow may hold secrets.
+ * Finds what must be refused without being shown. That is a private key, or the remains of line
+ * ends that were not understood: a carriage return inside a value, or the next line of a file of
+ * variables, which may hold a secret. `node --env-file` drops carriage returns, and so joins such
+ * lines. The result continues a sentence that starts with the name of the setting.
  */
-export function lineEndFlaw(text: string): string | undefined {
+export function hiddenFlaw(text: string): string | undefined {
+  if (hasKey(text)) return HAS_KEY;
   const remedy = "save the file that sets it with LF or CRLF line ends";
   const hasReturn = itemsIn(text).some((item) => item.includes("\r"));
   const joined = /(?:HOLDFAST|ETCD)_[A-Z_]+(?==)/.exec(text)?.[0];
@@ -42,9 +48,11 @@ export function lineEndFlaw(text: string): string | undefined {
 
 /**
  * Trims the path in the setting `source`. Throws `NodeConfigError` if the untrimmed path exists,
- * because it is then unclear which one is meant, and a member must not leave its data behind.
+ * because it is then unclear which one is meant, and a member must not leave its data behind. It
+ * also throws for a private key.
  */
 export function pathIn(source: string, text: string): string {
+  if (hasKey(text)) throw new NodeConfigError(source, HAS_KEY);
   const path = trimmed(text);
   if (path === text || !existsSync(text)) return path;
   const problem = `stands for ${shown(path)}, but ${shown(text)} exists`;

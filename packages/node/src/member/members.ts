@@ -1,6 +1,6 @@
 /** `member.members`: the public form of `Membership`, which has the rules. */
 
-import { inspect } from "node:util";
+import { shown } from "@holdfast/cluster";
 import {
   type MemberChange,
   type MemberInfo,
@@ -102,7 +102,7 @@ export class ClusterMembers {
     checkObject(options, ["file"]);
     const { file } = options;
     if (file !== undefined && typeof file !== "string") {
-      throw new MembersError(`The file must be a name or a path, got ${inspect(file)}`);
+      throw new MembersError(`The file must be a name or a path, got ${shown(file)}`);
     }
     await this.#membership.adopt(id, file);
   }

@@ -1,10 +1,11 @@
 /** Checks options by their table before anything is opened. All checks throw `NodeConfigError`. */
 
-import { checkNames } from "@holdfast/cluster";
+import { checkNames, isRecord, shown } from "@holdfast/cluster";
 import type { NumberOption } from "@holdfast/member";
 import { ConfigError, makeConfig, membersOf, type NodeId, type RaftConfig } from "@holdfast/raft";
 import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
+import { HAS_KEY, hasKey } from "../basics/key-text.ts";
 import { isLogger } from "../basics/logger.ts";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
 import type { PemFiles, TlsOptions } from "../tls/credentials.ts";
@@ -17,6 +18,11 @@ const TLS_FILES = ["certificateFile", "keyFile", "caFile", "crlFile"] as const;
 const TLS_CLIENT_FILES = ["clientCertificateFile", "clientKeyFile"] as const;
 const TLS_LISTS = ["allowedCommonNames", "allowedHosts", "cipherSuites"] as const;
 const TLS_VERSIONS = ["minVersion", "maxVersion"] as const;
+
+/** The values of these options are the program's own objects, whose fields are never quoted. */
+const UNSEARCHED: readonly string[] = ["machine", "log"];
+/** An option, one of its fields, and an item of that field. */
+const SEARCH_DEPTH = 3;
 
 /** The properties of a machine that are checked. */
 type AnyMachine = Readonly<Partial<Record<"apply" | "snapshot" | "restore", unknown>>>;
@@ -45,15 +51,21 @@ export function optionsFor<T extends object>(taker: Taker, options: T): T {
   return Object.fromEntries(Object.entries(options).filter(([name]) => names.includes(name))) as T;
 }
 
-/** `given` must be an object with no other fields than `names`. `path` is the option that it is. */
+/**
+ * `given` must be an object with no other fields than `names`, and no private key in any of them.
+ * `path` is the option that it is.
+ */
 export function checkObject(given: object, names: readonly string[], path?: string): void {
-  if (typeof given !== "object" || given === null) {
-    throw new NodeConfigError(path ?? "options", `must be an object, got ${String(given)}`);
-  }
+  const isObject = typeof given === "object" && given !== null && !ArrayBuffer.isView(given);
+  need(isObject, path ?? "options", "must be an object", given);
+  const pathOf = (name: string): string => (path === undefined ? name : `${path}.${name}`);
   try {
     checkNames({ ...given }, names);
   } catch (error) {
-    throw nodeConfigError(error, (name) => (path === undefined ? name : `${path}.${name}`));
+    throw nodeConfigError(error, pathOf);
+  }
+  for (const [name, value] of Object.entries(given)) {
+    refuseKeys(pathOf(name), value, UNSEARCHED.includes(name) ? 0 : SEARCH_DEPTH);
   }
 }
 
@@ -98,6 +110,15 @@ export function numbersFor(part: "core" | "replica", options: object): Record<st
     }
   }
   return numbers;
+}
+
+function refuseKeys(path: string, value: unknown, depth: number): void {
+  const text = ArrayBuffer.isView(value)
+    ? Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("latin1")
+    : value;
+  if (typeof text === "string" && hasKey(text)) throw new NodeConfigError(path, HAS_KEY);
+  if (depth === 0 || !(isRecord(value) || Array.isArray(value))) return;
+  for (const [name, item] of Object.entries(value)) refuseKeys(`${path}.${name}`, item, depth - 1);
 }
 
 function namesOf(taker: Taker): readonly string[] {
@@ -198,9 +219,12 @@ function checkMachine(machine: AnyMachine): void {
   }
 }
 
-/** `rule` completes a sentence about the option `field`. */
+/**
+ * `rule` completes a sentence about the option `field`. Of an object, the message has only the
+ * type, because a buffer or a list may hold a private key.
+ */
 export function need(condition: boolean, field: string, rule: string, value: unknown): void {
   if (condition) return;
-  const shown = typeof value === "string" ? JSON.stringify(value) : String(value);
-  throw new NodeConfigError(field, `${rule}, got ${shown}`);
+  refuseKeys(field, value, 0);
+  throw new NodeConfigError(field, `${rule}, got ${shown(value)}`);
 }

@@ -5,7 +5,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { lineEndFlaw, shown, trimmed } from "../basics/written.ts";
+import { hiddenFlaw, shown, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 import { type Env, nearestName, unknownVariables, VARIABLE_NAMES } from "./variable-names.ts";
 
@@ -85,7 +85,7 @@ export function mistakesInValues(
 export function shellSyntaxIn(source: string, text: string, dir?: string): readonly Mistake[] {
   const problem = SHELL_SYNTAX.find(([syntax]) => syntax.test(trimmed(text)))?.[1];
   // A value that has swallowed the next lines is refused with that cause when it is read.
-  if (problem === undefined || lineEndFlaw(text) !== undefined) return [];
+  if (problem === undefined || hiddenFlaw(text) !== undefined) return [];
   // If the user only corrected the setting, the member would leave that data behind.
   let move = [text, trimmed(text)].some(existsSync) ? ", and move what is at that path" : "";
   if (dir !== undefined && existsSync(dir)) move = `, and move the directory ${shown(dir)}`;

@@ -1,6 +1,6 @@
 /** Finds Holdfast's variables, and tells them from misspelled ones and from those of a platform. */
 
-import { lineEndFlaw, trimmed } from "../basics/written.ts";
+import { hiddenFlaw, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
@@ -50,7 +50,7 @@ export function variableIn(env: Env, name: string): string | undefined {
   const line = new RegExp(`\\r(?:export )?${name}=`);
   const holder = source ?? names.find((other) => line.test(env[other] ?? ""));
   if (holder === undefined) return undefined;
-  const flaw = lineEndFlaw(env[holder] ?? "");
+  const flaw = hiddenFlaw(env[holder] ?? "");
   if (flaw !== undefined) throw new NodeConfigError(trimmed(holder), flaw);
   return source && env[source];
 }

@@ -1,7 +1,7 @@
 /** Trims options like flags and variables, which is where they often come from. */
 
 import { bareAddress } from "@holdfast/member";
-import { lineEndFlaw, pathIn } from "../basics/written.ts";
+import { hiddenFlaw, pathIn } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
 
 const ADDRESSES = ["listen", "peers", "members"];
@@ -17,7 +17,7 @@ export function readOptions<T extends object>(options: T): T {
 
 /** Trims the option `name` for a directory that may be created. Throws `NodeConfigError`. */
 export function directoryIn(name: string, text: string): string {
-  const flaw = lineEndFlaw(text);
+  const flaw = hiddenFlaw(text);
   if (flaw !== undefined) throw new NodeConfigError(name, flaw);
   return pathIn(name, text);
 }

@@ -4,7 +4,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@holdfast/replica";
 import { TlsError } from "../basics/network-errors.ts";
-import { pathIn } from "../basics/written.ts";
+import { pathIn, shown } from "../basics/written.ts";
 import { nextTurn } from "../system/timers.ts";
 import { type Block, blocksIn, blocksInSteps, Unreadable } from "./blocks.ts";
 import { pemText } from "./chain.ts";
@@ -31,14 +31,14 @@ const CONVERT = "if it is PKCS #7 or #12, convert it with openssl pkcs7 or pkcs1
 
 /** Rejects with `TlsError`. */
 export async function readBytes(file: string): Promise<Buffer> {
-  // Node's error would copy the key into the log.
+  // Node's error would quote all of it. `pathIn` refuses a key in any other format.
   if (file.includes("-----BEGIN")) {
     throw new TlsError("An option for TLS has text in PEM format, but must name a file");
   }
   try {
     return await readFile(pathIn("tls", file));
   } catch (cause) {
-    const where = "path" in Object(cause) ? "" : ` '${file}'`;
+    const where = "path" in Object(cause) ? "" : ` '${shown(file)}'`;
     throw new TlsError(`A file can't be read: ${messageOf(cause)}${where}`, { cause });
   }
 }

@@ -1,6 +1,14 @@
 /** Collects etcd's settings: from flags in Go's syntax and `ETCD_*` variables, or from a file. */
 
-import { type Env, isServiceVariable, lineEndFlaw, shown, trimmed } from "@holdfast/node";
+import {
+  type Env,
+  HAS_KEY,
+  hasKey,
+  hiddenFlaw,
+  isServiceVariable,
+  shown,
+  trimmed,
+} from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
 import { parseFlags, type Settings } from "../../program/flags.ts";
 import { BACKUP_FLAGS } from "../backup-flags.ts";
@@ -52,7 +60,7 @@ export async function readSettings(
   const variables = variablesIn(env).filter(([name]) => ETCD_SETTINGS.has(name));
   const known = variables.filter(hasValue);
   for (const [, { source, text }] of known) {
-    const flaw = lineEndFlaw(text);
+    const flaw = hiddenFlaw(text);
     if (flaw !== undefined) throw new UsageError(`${source} ${flaw}`);
   }
   const file = new EtcdSettings(new Map([...known, ...flags])).path("config-file");
@@ -61,6 +69,8 @@ export async function readSettings(
     if (list.length > 0) note(`ignores ${why}: ${list.map(([, { source }]) => source).join(", ")}`);
   };
   const all = file === undefined ? [...known, ...flags] : await readYamlFile(file);
+  const [, key] = all.find(([name, { text }]) => ETCD_SETTINGS.has(name) && hasKey(text)) ?? [];
+  if (key !== undefined) throw new UsageError(`${key.source} ${HAS_KEY}`);
   if (file === undefined) {
     report(
       "variables for which there is a flag",
