@@ -73,6 +73,23 @@ export function chainOf(
 }
 
 /**
+ * OpenSSL's code for a chain that only a CA outside its dates would make trusted. Deno's TLS library
+ * ignores the dates of trusted CAs. Other runtimes have checked them already, and may have verified
+ * a chain of which they show only a part, so there the result is always undefined.
+ */
+export function lapsedCaIn(
+  presented: () => readonly X509Certificate[],
+  trusted: readonly X509Certificate[],
+): string | undefined {
+  if (!("deno" in process.versions)) return undefined;
+  const now = Date.now();
+  const valid = trusted.filter((ca) => Date.parse(ca.validFrom) <= now && now <= endOf(ca));
+  if (valid.length === trusted.length) return undefined;
+  if (chainOf(presented(), valid).some(({ isTrusted }) => isTrusted)) return undefined;
+  return trusted.some((ca) => endOf(ca) < now) ? "CERT_HAS_EXPIRED" : "CERT_NOT_YET_VALID";
+}
+
+/**
  * The same file with each issuer after its certificate. OpenSSL takes them in any order, but then
  * Node shows the other end only a part of the chain.
  */

@@ -20,7 +20,15 @@ import {
   namesHost,
   serverFault,
 } from "./certificate.ts";
-import { certificatesIn, chainOf, endOf, inOrder, isForServers, type Link } from "./chain.ts";
+import {
+  certificatesIn,
+  chainOf,
+  endOf,
+  inOrder,
+  isForServers,
+  type Link,
+  lapsedCaIn,
+} from "./chain.ts";
 import { serverWith, trustIn } from "./context.ts";
 import { protocolOf, type TlsRules } from "./rules.ts";
 import {
@@ -167,9 +175,11 @@ export async function makeCredentials(
     if (separate !== undefined && namesHost(separate.certificate)) checkHost(separate, host);
   }
   const { asServer, asClient } = await tryOut(context, server, files);
+  const lapseOf = ({ pair }: Identity) => lapsedCaIn(() => certificatesIn(pair.cert), trusted);
   const isForBoth = isMember && separate === undefined;
-  if (isMember) checkVerified(serving, asServer, isForBoth ? chainFault : serverFault);
-  checkVerified(dialing, asClient, isForBoth ? chainFault : clientFault);
+  if (isMember)
+    checkVerified(serving, asServer ?? lapseOf(serving), isForBoth ? chainFault : serverFault);
+  checkVerified(dialing, asClient ?? lapseOf(dialing), isForBoth ? chainFault : clientFault);
   const identities = separate === undefined ? [serving] : [serving, separate];
   return {
     pem,

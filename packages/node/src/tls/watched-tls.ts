@@ -8,8 +8,8 @@ import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@holdfast/replica";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
-import { allowedFault } from "./certificate.ts";
-import { certificatesIn, chainOf, fromDer, type Link, presentedBy } from "./chain.ts";
+import { allowedFault, chainFault } from "./certificate.ts";
+import { certificatesIn, chainOf, fromDer, type Link, lapsedCaIn, presentedBy } from "./chain.ts";
 import { type Contents, type Pem, type PemFiles, pemIn, readContents } from "./credentials.ts";
 import { type Serial, serialsOf } from "./revocation-list.ts";
 import { Revocations } from "./revocations.ts";
@@ -87,8 +87,10 @@ export class WatchedTls<T extends Prepared> {
    */
   admit(socket: TLSSocket): string | undefined {
     const { crlFile, allowedCommonNames, allowedHosts } = this.#options;
-    if ((crlFile ?? allowedCommonNames ?? allowedHosts) === undefined) return undefined;
     try {
+      const lapse = lapsedCaIn(() => presentedBy(socket).map(fromDer), this.current.trusted);
+      if (lapse !== undefined) return chainFault(lapse);
+      if ((crlFile ?? allowedCommonNames ?? allowedHosts) === undefined) return undefined;
       const presented = presentedBy(socket).map(fromDer);
       const [certificate] = presented;
       if (certificate === undefined) return "is missing";

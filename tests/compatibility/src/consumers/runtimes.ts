@@ -1,7 +1,7 @@
 /** The packed package on Bun, Deno and the newest Node. */
 
 import assert from "node:assert/strict";
-import { chmodSync, cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { GrpcClient, RANGE } from "@holdfast/server";
 import { CertificateAuthority, freeAddresses, missing } from "@holdfast/testkit";
@@ -50,6 +50,10 @@ export async function runRuntimes(scene: Scene): Promise<void> {
       `${name} ${version}: three members with TLS outlive a full pool and a kill`,
       () => runCluster(scene, name, runtimes[name]),
     );
+    await scene.check(`${name} ${version}: no port or dial trusts an expired CA`, async () => {
+      const env = { ...ENV, DENO_DIR: join(scene.dir, "deno") };
+      await outputOf(scene, [...runtimes[name], "expired-ca.js", join("volume", name)], env);
+    });
   }
   await scene.check("members on all three share a secret, and refuse strangers", () =>
     runSecretCluster(scene, runtimes, ENV),
@@ -65,12 +69,17 @@ async function install(scene: Scene): Promise<void> {
   const packages = [await packedProduct(scene), ...FROM_NPM];
   await outputOf(scene, ["npm", "install", "--no-audit", "--no-fund", ...packages], process.env);
   cpSync(new URL("runtime-program.js", import.meta.url), join(dir, "app.js"));
+  cpSync(new URL("expired-ca-program.js", import.meta.url), join(dir, "expired-ca.js"));
   const ca = new CertificateAuthority(dir);
   const revoked = ca.sign("revoked");
   writeFileSync(join(dir, "revoked.crl"), ca.revoke([revoked.certificateFile]));
+  const expired = new CertificateAuthority(dir, "expired", { days: -1 });
+  const both = Buffer.concat([ca.file, expired.file].map((file) => readFileSync(file)));
+  writeFileSync(join(dir, "both.crt"), both);
   const others = [
     ca.sign("member"),
     ca.sign("localhost"),
+    expired.sign("orphan"),
     ca.sign("client", { usage: "clientAuth" }),
   ];
   for (const { keyFile } of [revoked, ...others]) chmodSync(keyFile, 0o644);
