@@ -33,7 +33,7 @@ const ENTRIES: readonly Entry[] = [
     title: "Three empty seats found a cluster although another replica has one",
     expect: ["founding: each address has answered"],
     recipe: "volumes",
-    changes: [[OBSTACLES, " ?? clusterIn(survey, name)", ""]],
+    changes: [[OBSTACLES, " ?? clusterIn(own, survey, name)", ""]],
   },
   {
     name: "founds-beside-silence",
