@@ -249,7 +249,7 @@ export interface NodeEvent extends ClusterEvent {
     readonly leader?: NodeId;
 }
 
-export interface NodeOptions<M> {
+export interface NodeOptions<M> extends AccessOptions {
     readonly id: NodeId;
     readonly dir: string;
     readonly listen: string;
@@ -257,7 +257,6 @@ export interface NodeOptions<M> {
     readonly machine: M;
     readonly release?: Uint8Array | undefined;
     readonly foundingMark?: number | undefined;
-    readonly tls?: TlsOptions | undefined;
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -330,7 +329,7 @@ export interface Position {
     readonly term: Term;
 }
 
-export type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
+export type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
 
 export type ReplicaState = "running" | "failed" | "closed";
 
@@ -1216,7 +1215,7 @@ class MemberMachine {
 class MemberRecords {
     #private;
     silentMsOf: (id: NodeId) => number;
-    constructor(core: RecordsCore, contacts: Contacts, replaceAfterMs: number, withdrawals: Withdrawals);
+    constructor(core: RecordsCore, contacts: Contacts, replaceAfterMs: number, withdrawals: Withdrawals, proofRule: ProofRule);
     judge({ from, name, storeId, address }: Hello): Verdict;
     found(member: NodeId, { from, name, storeId, address, founding }: Hello): void;
     update(): void;
@@ -1267,9 +1266,8 @@ class NotDone extends Error {
     readonly code = "NOT_DONE";
     readonly statusCode = 503;
     readonly reason: string;
-    constructor(reason: string, message: string, options?: {
-        readonly cause: unknown;
-    });
+    readonly detail?: string;
+    constructor(reason: string, message: string, options?: DetailOptions);
 }
 
 class OpenWatch {
@@ -1449,6 +1447,13 @@ class Progress {
     private probe;
     private isOldestAnswered;
     private dropOldest;
+}
+
+class ProofRule {
+    #private;
+    constructor({ network, hasAuth }: ProofOptions, core: Pick<Core, "raft">);
+    get isClosed(): boolean;
+    admits(name: string, id: number): boolean;
 }
 
 class ProtobufPart {
@@ -2214,6 +2219,11 @@ const STATES: readonly ["starting", "empty", "founding", "member"];
 
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
 
+interface AccessOptions {
+    readonly secret?: string | readonly string[] | undefined;
+    readonly tls?: TlsOptions | undefined;
+}
+
 interface Address {
     readonly file: PackFile;
     readonly at: number;
@@ -2594,6 +2604,7 @@ interface DiscoveringNode {
     readonly contacts: Pick<Contacts, "relist" | "heard" | "announcedBy">;
     readonly records: Pick<MemberRecords, "recheck">;
     readonly entrance: Entrance;
+    readonly proofRule: Pick<ProofRule, "isClosed" | "admits">;
     readonly meeting: Pick<FoundingMeeting, "programs">;
     fail(error: Error): void;
 }
@@ -3099,7 +3110,7 @@ interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: Upgrade
 }
 
 interface MachineEvent {
-    readonly kind: "command-failed" | "unstorable" | "first-state" | "lost-validator" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "history" | "heap" | "backup" | "backup-failed" | "earlier-backups" | "restored" | "task";
+    readonly kind: "command-failed" | "unstorable" | "first-state" | "lost-validator" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "unproven" | "history" | "heap" | "backup" | "backup-failed" | "earlier-backups" | "restored" | "task";
     readonly subject: string;
     readonly text: string;
     readonly thrown?: unknown;
@@ -4339,6 +4350,7 @@ interface VotesParts {
     readonly machine: Pick<MemberMachine, "application" | "date" | "observe" | "problems">;
     readonly preferred: Pick<PreferredLeader, "exchange" | "peers" | "priorities">;
     readonly survey: Survey;
+    readonly proofRule: DiscoveringNode["proofRule"];
     readonly createdAtOf: (id: NodeId) => number | undefined;
     readonly forgetAfterMs?: number | undefined;
 }
@@ -4409,6 +4421,7 @@ interface Who {
     readonly address: string;
     readonly answer: readonly string[];
     readonly isFull: boolean;
+    readonly needsProof?: boolean;
     readonly hasBackups?: boolean;
     readonly restored?: Restored;
     readonly createdAt?: number | undefined;
@@ -4643,7 +4656,7 @@ type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : 
 
 type Guard = (request?: OperatorRequest) => string | undefined;
 
-type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+type HandshakeFault = "not-a-peer" | "tls" | "no-secret" | "other-version" | "damaged";
 
 type Image = ReadableFile & Pick<DiskFile, "close">;
 
@@ -5098,7 +5111,7 @@ type UserCommand = ({
 
 type Validated<I> = string extends keyof I ? never : keyof I;
 
-type Verdict = (typeof VERDICTS)[number];
+type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VersionChain = readonly Release[];
 

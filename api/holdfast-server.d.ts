@@ -19,7 +19,7 @@ export interface ServeOptions {
 }
 
 export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen">, MemberSettings {
-    readonly client: ServeOptions["listen"];
+    readonly client?: ServeOptions["listen"] | undefined;
     readonly machine?: Machine<object, object, object> | undefined;
     readonly backup?: BackupOptions | undefined;
 }
@@ -206,6 +206,11 @@ class Schedules {
 }
 
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
+
+interface AccessOptions {
+    readonly secret?: string | readonly string[] | undefined;
+    readonly tls?: TlsOptions | undefined;
+}
 
 interface At<Name extends string = string> {
     readonly index: number;
@@ -564,7 +569,7 @@ interface NodeEvent extends ClusterEvent {
     readonly leader?: NodeId;
 }
 
-interface NodeOptions<M> {
+interface NodeOptions<M> extends AccessOptions {
     readonly id: NodeId;
     readonly dir: string;
     readonly listen: string;
@@ -572,7 +577,6 @@ interface NodeOptions<M> {
     readonly machine: M;
     readonly release?: Uint8Array | undefined;
     readonly foundingMark?: number | undefined;
-    readonly tls?: TlsOptions | undefined;
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -979,7 +983,7 @@ type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : 
     readonly [Name in keyof F]: Name extends keyof I ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest> : F[Name];
 };
 
-type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+type HandshakeFault = "not-a-peer" | "tls" | "no-secret" | "other-version" | "damaged";
 
 type Index = number;
 
@@ -1210,7 +1214,7 @@ type RaftEvent = {
     readonly why: string;
 };
 
-type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
+type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
 
 type ReplicaState = "running" | "failed" | "closed";
 
@@ -1244,6 +1248,6 @@ type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTi
 
 type Validated<I> = string extends keyof I ? never : keyof I;
 
-type Verdict = (typeof VERDICTS)[number];
+type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";

@@ -722,6 +722,7 @@ interface Network {
     reconnect?(peer: NodeId): void;
     isHeard?(peer: NodeId): boolean;
     readonly calledWithinMs?: number;
+    readonly provesPeers?: boolean;
     close(): Promise<void>;
 }
 
@@ -1644,7 +1645,7 @@ type Transfer = OnNode<"transfer">;
 
 type Validated<I> = string extends keyof I ? never : keyof I;
 
-type Verdict = (typeof VERDICTS)[number];
+type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
 

@@ -152,12 +152,11 @@ export class ConfigError extends Error {
     constructor(field: string, message: string);
 }
 
-export interface ConnectOptions<S, C, Q, Log = Logger> {
+export interface ConnectOptions<S, C, Q, Log = Logger> extends AccessOptions {
     readonly members: readonly string[];
     readonly discover?: string | undefined;
     readonly dir?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
-    readonly tls?: TlsOptions | undefined;
     readonly log?: Log | undefined;
 }
 
@@ -181,6 +180,7 @@ export interface EnvOptions {
     readonly discover?: string;
     readonly backup?: BackupOptions;
     readonly priority?: number;
+    readonly tls?: TlsOptions;
 }
 
 export type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;
@@ -283,9 +283,8 @@ export interface Lease extends AsyncDisposable {
 export class LeaseEnded extends Error {
     readonly code = "LEASE_ENDED";
     readonly statusCode = 503;
-    constructor(message: string, options?: {
-        readonly cause: unknown;
-    });
+    readonly detail?: string;
+    constructor(message: string, options?: DetailOptions);
 }
 
 export interface LeaseOptions {
@@ -432,16 +431,15 @@ export class NotDone extends Error {
     readonly code = "NOT_DONE";
     readonly statusCode = 503;
     readonly reason: string;
-    constructor(reason: string, message: string, options?: {
-        readonly cause: unknown;
-    });
+    readonly detail?: string;
+    constructor(reason: string, message: string, options?: DetailOptions);
 }
 
 export interface OnceOptions extends LockOptions {
     readonly rememberMs?: number | undefined;
 }
 
-export interface OpenOptions<S, C, Q, Log = Logger> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace">, MemberSettings {
+export interface OpenOptions<S, C, Q, Log = Logger> extends Pick<NodeOptions<unknown>, "dir" | "secret" | "tls" | "timing" | "limits" | "snapshot" | "onFailure" | "trace">, MemberSettings {
     readonly id?: number | undefined;
     readonly members?: Readonly<Record<number, string>> | undefined;
     readonly discover?: string | undefined;
@@ -618,8 +616,8 @@ export class Unknown extends Error {
     #private;
     readonly code = "UNKNOWN";
     readonly statusCode = 504;
-    constructor(message: string, options?: {
-        readonly cause?: unknown;
+    readonly detail?: string;
+    constructor(message: string, options?: DetailOptions & {
         readonly outcome?: (() => Promise<unknown>) | undefined;
     });
     outcome(signal?: Signal): Promise<unknown>;
@@ -733,6 +731,11 @@ const UNSET: unique symbol;
 
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
 
+interface AccessOptions {
+    readonly secret?: string | readonly string[] | undefined;
+    readonly tls?: TlsOptions | undefined;
+}
+
 interface Candidate {
     readonly kind: "candidate";
     readonly granted: NodeId[];
@@ -823,7 +826,7 @@ interface Moment extends Position {
     readonly time: number;
 }
 
-interface NodeOptions<M> {
+interface NodeOptions<M> extends AccessOptions {
     readonly id: NodeId;
     readonly dir: string;
     readonly listen: string;
@@ -831,7 +834,6 @@ interface NodeOptions<M> {
     readonly machine: M;
     readonly release?: Uint8Array | undefined;
     readonly foundingMark?: number | undefined;
-    readonly tls?: TlsOptions | undefined;
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -1087,7 +1089,7 @@ type Group<F, S, Old, I, Names extends string, Rest extends unknown[]> = {
     readonly [Name in Validated<Old, I>]?: Call<S, Valid<Validation<Old, I, Name>>, Rest> | null;
 }>;
 
-type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+type HandshakeFault = "not-a-peer" | "tls" | "no-secret" | "other-version" | "damaged";
 
 type HasNewItems<Old, New> = [Old] extends [New] ? false : Old extends Iterable<unknown> & object ? true : string extends keyof Old ? true : {
     [Key in keyof Old & keyof New]: HasNewItems<Old[Key], New[Key]>;
@@ -1309,7 +1311,7 @@ type RaftEvent = {
     readonly why: string;
 };
 
-type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "certificate";
+type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
 
 type ReplicaState = "running" | "failed" | "closed";
 
@@ -1363,7 +1365,7 @@ type Validation<Old, I, Name> = string extends keyof I ? "none" : Name extends k
 
 type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> : "none";
 
-type Verdict = (typeof VERDICTS)[number];
+type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
 

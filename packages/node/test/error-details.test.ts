@@ -37,7 +37,7 @@ function assertHidden(error: unknown): void {
   assert.doesNotMatch(JSON.stringify(error), PLACE);
 }
 
-/** Makes each kind of call. All must fail, and a read and a command must say why in their detail. */
+/** Makes each kind of call. All must fail, and the first two must say why in their detail. */
 async function assertCallsHide(cluster: Handle, detail: RegExp | undefined): Promise<void> {
   const calls = [
     () => cluster.with(BRIEF).do.add(),

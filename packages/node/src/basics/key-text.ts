@@ -7,7 +7,7 @@
 
 /** The label in PEM, or the private part of a JSON Web Key. */
 const AS_TEXT = /PRIVATE KEY-|"d"\s*:\s*"[\w-]{32}/;
-/** In DER, each format of keys begins with a sequence, a small version number and its first field. */
+/** In DER, each format of keys begins with a sequence, a small version number and a field. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: These are the bytes of DER.
 const AS_DER = /0.{1,3}\x02\x01[\x00\x01\x03][0\x02\x04]/s;
 /** The shortest key, one for Ed25519, has 64 characters in base64. */

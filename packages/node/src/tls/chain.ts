@@ -73,9 +73,9 @@ export function chainOf(
 }
 
 /**
- * OpenSSL's code for a chain that only a CA outside its dates would make trusted. Deno's TLS library
- * ignores the dates of trusted CAs. Other runtimes have checked them already, and may have verified
- * a chain of which they show only a part, so there the result is always undefined.
+ * OpenSSL's code for a chain that only a CA outside its dates would make trusted. Deno ignores the
+ * dates of trusted CAs. Other runtimes have checked them already, and may have verified a chain of
+ * which they show only a part, so there the result is always undefined.
  */
 export function lapsedCaIn(
   presented: () => readonly X509Certificate[],
