@@ -1,4 +1,5 @@
-# Three members on one machine: docker compose -f examples/containers/compose.yaml up --build -d
+# Three members on one machine. First put a secret into the file .env beside this one: see README.md.
+# Start them: docker compose -f examples/containers/compose.yaml up --build -d
 # Then, only once: docker compose -f examples/containers/compose.yaml exec visits holdfast init
 services:
   visits:
@@ -13,6 +14,8 @@ services:
     environment:
       # The name of the service has the address of each replica.
       HOLDFAST_DISCOVER: visits:7101
+      # Only those who have the secret get in. Make it with: openssl rand -hex 32
+      HOLDFAST_SECRET: ${HOLDFAST_SECRET:?}
       HOLDFAST_DIR: /data
       HOLDFAST_BACKUP_DIR: /backups
       HOLDFAST_BACKUP_RESTORE: "true"
@@ -21,7 +24,7 @@ services:
       # new containers get empty ones, and `holdfast init` restores the newest backup.
       - /data
       - backups:/backups
-    # Each replica gets a free port on this machine.
+    # Each replica gets a free port on this machine. The metrics on port 9101 stay unpublished.
     ports: ["127.0.0.1::3000"]
 
 volumes:

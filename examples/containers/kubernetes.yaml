@@ -1,3 +1,6 @@
+# First create the secret of the members, once:
+#   openssl rand -hex 32 | kubectl create secret generic visits --from-file=secret=/dev/stdin
+
 # The name by which members and clients find the members. It has the address of each pod.
 apiVersion: v1
 kind: Service
@@ -60,6 +63,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: HOLDFAST_DISCOVER
               value: visits:7101
+            - name: HOLDFAST_SECRET
+              valueFrom: { secretKeyRef: { name: visits, key: secret } }
             - name: HOLDFAST_DIR
               value: /data
             - name: HOLDFAST_BACKUP_DIR
@@ -70,6 +75,8 @@ spec:
           ports:
             - { name: http, containerPort: 3000 }
             - { name: members, containerPort: 7101 }
+            # The metrics name your jobs, so the service visits-http leaves this port out.
+            - { name: metrics, containerPort: 9101 }
           # An update goes on to the next member when this one has caught up.
           readinessProbe:
             httpGet: { path: /ready, port: http }

@@ -14,7 +14,8 @@ const app = Fastify({ logger: { level: "warn", stream: process.stderr } });
 const log = app.log.child({}, { level: "info" });
 const cluster = await open({ ...fromEnv(), machine: visits, log, onFailure });
 app.post("/visits", async () => ({ total: await cluster.do.add() }));
-app.get("/metrics", () => cluster.metrics());
+// The metrics name the jobs, so they stay off the public port.
+const metrics = Fastify().get("/metrics", () => cluster.metrics());
 app.get("/ready", (_, reply) => {
   const { trouble } = cluster.status();
   return reply.code(trouble === undefined ? 200 : 503).send(trouble ?? "ready");
@@ -24,7 +25,7 @@ app.addHook("onSend", async (_, reply) => {
   if (!app.server.listening) reply.header("connection", "close");
 });
 process.once("SIGTERM", async () => {
-  await app.close();
+  await Promise.all([app.close(), metrics.close()]);
   // While another member is down, this one stays until the cluster can do without it. The limit is
   // a little below the five minutes after which the platform kills the container.
   await cluster.close({ graceMs: 290_000 });
@@ -32,3 +33,6 @@ process.once("SIGTERM", async () => {
 // Containers are reached from outside, so not only on localhost.
 const port = Number(process.env["PORT"] ?? 3000);
 console.log(await app.listen({ port, host: "0.0.0.0" }));
+// The service works without its metrics, as when several members on one host want the same port.
+const metricsPort = Number(process.env["METRICS_PORT"] ?? 9101);
+await metrics.listen({ port: metricsPort, host: "0.0.0.0" }).catch((error) => log.warn(error));

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -109,7 +110,10 @@ async function lookIntoBackup(machines: GuideMachines): Promise<void> {
     says(beginning).text.replaceAll("127.0.0.1", "10.0.0.9");
   const { settings } = machines;
   const unset = says("unset ").text.replace("unset ", "");
-  machines.settings = settings.filter((one) => !one.startsWith(`${unset}=`));
+  const secret = says("export HOLDFAST_SECRET=")
+    .text.replace("export ", "")
+    .replace(/\$\(.*\)/, randomBytes(32).toString("hex"));
+  machines.settings = [...settings.filter((one) => !one.startsWith(`${unset}=`)), secret];
   await machines.run(says("holdfast snapshot restore"));
   const server = machines.launch(line("holdfast serve"));
   await machines.until({ text: line("ETCDCTL_ENDPOINTS="), shown: "color\nblue\n" });

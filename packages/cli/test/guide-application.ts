@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { stepsOf } from "@holdfast/testkit";
+import { stepsOf, TEST_SECRET } from "@holdfast/testkit";
 import { Guide } from "./guide.ts";
 import { GuideMachines } from "./guide-machines.ts";
 
@@ -21,7 +21,9 @@ export async function installApplication(
   machines.folder.save(file.name, edit(file.code));
   const says = deploy.section("2. Write the settings");
   const settings = ["ID", "MEMBERS", "DIR"].map((name) => says(`HOLDFAST_${name}=`).text);
-  // On one host, the three web servers can't have the same port.
-  machines.settings = [...settings, "PORT=0"];
+  // The test's own clients have the secret of the test kit.
+  const secret = says("HOLDFAST_SECRET=").text.replace(/SECRET$/, TEST_SECRET);
+  // On one host, the three web servers can't have the same ports.
+  machines.settings = [...settings, secret, "PORT=0", "METRICS_PORT=0"];
   return machines;
 }

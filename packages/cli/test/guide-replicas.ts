@@ -2,7 +2,15 @@
 
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { CLI, type Ended, eventually, freePorts, Program, tmpDir } from "@holdfast/testkit";
+import {
+  CLI,
+  type Ended,
+  eventually,
+  freePorts,
+  Program,
+  TEST_SECRET,
+  tmpDir,
+} from "@holdfast/testkit";
 import { members, valueIn } from "./guide-steps.ts";
 
 /** Takes the place of a hosts file, which a test can't change. */
@@ -83,7 +91,7 @@ export class GuideReplicas {
 
   #program(args: readonly string[], variables: object): Program {
     const resolver = `--import=data:text/javascript,${encodeURIComponent(RESOLVER)}`;
-    const env = { ...variables, REPLICAS: this.#ips.join() };
+    const env = { ...variables, HOLDFAST_SECRET: TEST_SECRET, REPLICAS: this.#ips.join() };
     return new Program([process.execPath, resolver, CLI, ...args], { t: this.#t, env });
   }
 }

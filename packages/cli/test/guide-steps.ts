@@ -93,7 +93,8 @@ export async function beginAlone(
     const words = cluster.local(says("holdfast serve").text).split(" ").slice(1);
     // All servers of this cluster get the machine of the test, in place of that of the page.
     assert.equal(words.at(-2), "--machine");
-    servers.run(id, words.slice(0, -2));
+    // The test reads and writes through a client port, which the server of the page doesn't need.
+    servers.run(id, [...words.slice(0, -2), `--client=${servers.url(id)}`]);
     servers.ids = [id];
     cluster.edit(id, { dir, list: words[words.indexOf("--peers") + 1] ?? "" });
   }

@@ -77,7 +77,7 @@ test("docs/reference/tls.md: its commands make certificates, with which three me
   const opening = fragment.replaceAll('"/etc/app', 'dirname(fromEnv().dir) + "');
   const machines = await installApplication(t, (program) =>
     program.replace(
-      /^const tls = .*?^}\);/ms,
+      /^const app = .*?^}\);/ms,
       `import { dirname } from "node:path";\nconst app = Fastify();\n${opening}`,
     ),
   );

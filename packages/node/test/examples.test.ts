@@ -273,17 +273,21 @@ test("containers: Compose and Kubernetes start the members, each with its own da
   assert.ok(existsSync(new URL(program, ROOT)), program);
 
   const { environment, volumes } = parse(fileOf("compose.yaml")).services.visits;
-  const replica = fromEnv(environment);
+  const { HOLDFAST_SECRET: secret, ...others } = environment;
+  assert.match(secret, /^\$\{HOLDFAST_SECRET:\?\}$/);
+  const replica = fromEnv(others);
   assert.equal(replica.discover, "visits:7101");
   assert.deepEqual(volumes, [replica.dir, `backups:${replica.backup?.dir}`]);
 
   const [service, , set] = parseAllDocuments(fileOf("kubernetes.yaml")).map((one) => one.toJS());
   const { template } = set.spec;
   const [{ env, volumeMounts }] = template.spec.containers;
-  const entries = env.map(({ name, value = "visits-4" }: { name: string; value?: string }) => [
-    name,
-    value,
-  ]);
+  const isSecret = ({ name }: { name: string }): boolean => name === "HOLDFAST_SECRET";
+  const { name, key } = env.find(isSecret).valueFrom.secretKeyRef;
+  assert.ok(fileOf("README.md").includes(`create secret generic ${name} --from-file=${key}=`));
+  const entries = env
+    .filter((one: { name: string }) => !isSecret(one))
+    .map(({ name, value = "visits-4" }: { name: string; value?: string }) => [name, value]);
   const { id, dir, discover, backup } = fromEnv(Object.fromEntries(entries));
   assert.deepEqual([id, discover], [5, `${service.metadata.name}:7101`]);
   assert.deepEqual([dir, backup?.dir], [volumeMounts[0].mountPath, volumeMounts[1].mountPath]);
@@ -300,7 +304,9 @@ test("containers: Compose and Kubernetes start the members, each with its own da
 });
 
 test("containers: a member that is stopped hands over, and the others stay ready", async () => {
-  await using members = await ThreeProcesses.start("containers/service", { PORT: "0" });
+  const [metricsPort] = await freePorts(1);
+  const ports = { PORT: "0", METRICS_PORT: String(metricsPort) };
+  await using members = await ThreeProcesses.start("containers/service", ports);
   const { lines } = members;
   await eventually("all listen", () => idsOf(lines).size === 3);
   const ask = (id: number, path: string, method = "GET"): Promise<Response> =>
@@ -311,8 +317,11 @@ test("containers: a member that is stopped hands over, and the others stay ready
   });
   assert.deepEqual(await (await ask(1, "/visits", "POST")).json(), { total: 1 });
   await eventually("the metrics say that it is healthy", async () => {
-    return /^holdfast_healthy 1$/m.test(await (await ask(2, "/metrics")).text());
+    return /^holdfast_healthy 1$/m.test(
+      await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text(),
+    );
   });
+  assert.equal((await ask(2, "/metrics")).status, 404);
   const running = request(`${lines.find(({ id }) => id === 1)?.text}/visits`, {
     method: "POST",
     headers: { "content-type": "application/json", expect: "100-continue" },

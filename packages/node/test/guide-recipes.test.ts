@@ -91,11 +91,18 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
 
   test("one-host.md: the routes of each worker show the member", async (t) => {
     const folder = await folderWith(t, PRODUCTION);
-    const ports = await freePorts(2);
-    const workers = ports.map((port) => folder.start(`PORT=${port} node server.mjs`));
-    for (const port of ports) {
+    const ports = await freePorts(4);
+    const pairs = [ports.slice(0, 2), ports.slice(2)];
+    const workers = pairs.map(([port, metrics]) =>
+      folder.start(`PORT=${port} METRICS_PORT=${metrics} node server.mjs`),
+    );
+    for (const [port, metrics] of pairs) {
       assert.equal(await answerOf(`http://127.0.0.1:${port}/ready`, "GET"), "ready\n");
-      assert.match(await answerOf(`http://127.0.0.1:${port}/metrics`, "GET"), /^holdfast_term /m);
+      assert.match(
+        await answerOf(`http://127.0.0.1:${metrics}/metrics`, "GET"),
+        /^holdfast_term /m,
+      );
+      assert.equal((await fetch(`http://127.0.0.1:${port}/metrics`)).status, 404);
     }
     for (const one of workers) assert.equal((await one.kill("SIGTERM")).code, 0, one.stdout);
   });
@@ -121,11 +128,13 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     folder.save("server.mjs", code.replace("machine: counter,", "$& listen: process.env.LISTEN,"));
     folder.save("resolver.mjs", RESOLVER);
     const lines = linesIn("containers.md", "Kubernetes").filter((line) => /^HOLDFAST_/.test(line));
-    const settings = [...lines, "TLS_DIR=/tls"].join(" ").replaceAll("=/", "=");
+    const files =
+      "HOLDFAST_TLS_CERTIFICATE=/tls/tls.crt HOLDFAST_TLS_KEY=/tls/tls.key HOLDFAST_TLS_CA=/tls/ca.crt";
+    const settings = [...lines, files].join(" ").replaceAll("=/", "=");
     const ports = await freePorts(3);
     const replicas = ports.map((port, at) => {
       const own = settings.replace("visits-0", `visits-${at}`).replace("=data", `=data-${at}`);
-      const place = `PORT=${port} LISTEN=127.0.0.${11 + at}:7101`;
+      const place = `PORT=${port} METRICS_PORT=0 LISTEN=127.0.0.${11 + at}:7101`;
       return folder.start(`${own} ${place} node --import ./resolver.mjs server.mjs`);
     });
 
@@ -165,6 +174,8 @@ function onLaptop(command: string): string {
 
 async function folderWith(t: TestContext, page: string): Promise<ReaderFolder> {
   const folder = await ReaderFolder.create(t);
+  // A reader has only the secret that the page makes.
+  folder.variables["HOLDFAST_SECRET"] = undefined;
   folder.saveCounter();
   for (const step of stepsOf(page)) if (step.kind === "file") folder.save(step.name, step.code);
   return folder;
@@ -181,7 +192,8 @@ async function follow(
   for (const step of stepsOf(page, heading)) {
     for (const line of step.kind === "lines" ? step.lines : []) {
       const [, name, value = ""] = /^export (\w+)=(.*)/.exec(line) ?? [];
-      if (name !== undefined) folder.variables[name] = folder.withPorts(value);
+      if (name !== undefined)
+        folder.variables[name] = (await folder.start(`printf %s ${value}`).ended()).stdout;
       else if (line.endsWith("node app.mjs"))
         members.push(...Array.from({ length: workers }, () => folder.start(line)));
       else await folder.run({ command: line, shown: "" });

@@ -30,7 +30,7 @@ export interface ShownCommand {
 export const GUIDE_DIR: URL = new URL("../../../../docs/guide/", import.meta.url);
 
 /** The ports that the guide uses. A test replaces them with free ones. */
-const PORTS = ["7101", "7102", "7103", "3000"];
+const PORTS = ["7101", "7102", "7103", "3000", "9101"];
 const WARNING = /^holdfast: .*\n/gm;
 
 /** The blocks of a page or of one of its sections, in their order. */

@@ -22,7 +22,8 @@ export const MANUAL: readonly string[] = [
   "docs",
   "examples",
 ];
-const LEFT_OUT = ["examples/dist", "examples/test"];
+/** The file `.env` has the secret of someone who has tried the example for Docker Compose. */
+const LEFT_OUT = ["examples/dist", "examples/test", "examples/containers/.env"];
 
 /** For `files` in the manifest. */
 export const MANUAL_FILES: readonly string[] = [...MANUAL, ...LEFT_OUT.map((name) => `!${name}`)];

@@ -76,15 +76,14 @@ export class Instance {
 
   /** Makes this member the leader, with the command that an operator would use. */
   async lead(): Promise<void> {
-    const tls = ["--tls-certificate", "tls.crt", "--tls-key", "tls.key", "--tls-ca", "ca.crt"];
-    const command = [process.execPath, CLI, "member", "lead", String(this.id), ...tls];
+    const command = [process.execPath, CLI, "member", "lead", String(this.id)];
     const program = new Program(command, { cwd: this.#dir, env: this.#env });
     assert.equal((await program.ended()).code, 0, program.output);
   }
 
   /** The metrics whose names begin with `holdfast_backup_`, by the rest of their names. */
   async backupMetrics(): Promise<ReadonlyMap<string, number>> {
-    const { text } = await httpCall(this.#url("/metrics"));
+    const { text } = await httpCall(`http://127.0.0.1:${this.#env["METRICS_PORT"]}/metrics`);
     const lines = text.matchAll(/^holdfast_backup_(\w+)\S* (\S+)$/gm);
     return new Map(Array.from(lines, ([, name = "", value]) => [name, Number(value)]));
   }
@@ -108,12 +107,16 @@ export async function deploy(dir: string, roundMs: number): Promise<readonly Ins
   for (const [name, code] of applicationFiles()) writeFileSync(join(dir, name), code);
   new CertificateAuthority(dir).sign("tls");
   const env = {
-    TLS_DIR: dir,
+    HOLDFAST_TLS_CERTIFICATE: join(dir, "tls.crt"),
+    HOLDFAST_TLS_KEY: join(dir, "tls.key"),
+    HOLDFAST_TLS_CA: join(dir, "ca.crt"),
     HOLDFAST_MEMBERS: (await freeAddresses(3)).join(","),
     SWEEP_EVERY_MS: String(5 * roundMs),
     HOLDFAST_BACKUP_EVERY_MS: String(Math.min(15 * roundMs, 60_000)),
     HOLDFAST_BACKUP_KEEP: "3",
   };
-  const ports = await freePorts(3);
-  return ports.map((port, at) => new Instance(at + 1, dir, { ...env, PORT: String(port) }));
+  const ports = (await freePorts(6)).map(String);
+  return [1, 2, 3].map(
+    (id) => new Instance(id, dir, { ...env, PORT: ports[id - 1], METRICS_PORT: ports[id + 2] }),
+  );
 }

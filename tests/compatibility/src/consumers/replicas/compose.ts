@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { Scene } from "../scene.ts";
-import { Containers, EXAMPLE, ipOf } from "./containers.ts";
+import { Containers, EXAMPLE, ipOf, SECRET } from "./containers.ts";
 import { Writers } from "./writers.ts";
 
 interface Service {
@@ -19,7 +19,8 @@ interface Service {
 
 export async function runCompose(scene: Scene, compose: string, family: 4 | 6): Promise<void> {
   const config = ["-f", join(EXAMPLE, "compose.yaml"), "config", "--format=json"];
-  const { isOk, stdout, output } = await scene.run(compose, config);
+  const env = { ...process.env, HOLDFAST_SECRET: SECRET };
+  const { isOk, stdout, output } = await scene.run(compose, config, { env });
   assert.ok(isOk, output);
   const service: Service = JSON.parse(stdout).services.visits;
   // Docker's DNS has no cache, and Fly.io's answers last for a few seconds.

@@ -5,6 +5,7 @@
  */
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CLI, holdNetwork, httpCall, inNetworkOf, type Program } from "@holdfast/testkit";
@@ -13,6 +14,8 @@ import type { Scene } from "../scene.ts";
 import { Dns, type DnsOptions } from "./dns.ts";
 
 export const EXAMPLE: string = join(WORKING_TREE, "examples/containers");
+/** The secret that the operator has made for the replicas and their clients. */
+export const SECRET: string = randomBytes(32).toString("hex");
 
 export interface ContainerSpec {
   readonly name: string;

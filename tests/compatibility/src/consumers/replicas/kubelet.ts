@@ -24,8 +24,14 @@ interface Pod {
   };
 }
 
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: { readonly secretKeyRef?: { readonly name: string; readonly key: string } };
+}
+
 interface PodContainer {
-  readonly env: readonly { name: string; value?: string; valueFrom?: object }[];
+  readonly env: readonly Variable[];
   readonly ports: readonly { name: string; containerPort: number }[];
   readonly volumeMounts: readonly { name: string; mountPath: string }[];
   readonly readinessProbe: {
@@ -89,17 +95,26 @@ export class Kubelet {
     const path = `${CORE}/pods/${name}`;
     const binding = { metadata: { name, uid }, target: { name: NODE } };
     await this.#kube.expect(201, "POST", `${path}/binding`, binding);
-    const entries = env.map((one) => {
-      if (one.valueFrom === undefined) return [one.name, one.value];
-      assert.match(JSON.stringify(one.valueFrom), /"metadata\.name"/);
-      return [one.name, name];
-    });
+    const entries = await Promise.all(
+      env.map(async (one) => [one.name, await this.#valueOf(one, name)]),
+    );
     const host = ++this.#host;
     const volumes = await this.#volumesOf(pod);
     await this.#containers.start({ name, host, variables: Object.fromEntries(entries), volumes });
     await this.#probeUntilDeleted(pod, ipOf(host));
     if (this.#containers.names.includes(name)) await this.#containers.stop(name, "SIGTERM");
     await this.#kube.expect(200, "DELETE", path, { gracePeriodSeconds: 0, preconditions: { uid } });
+  }
+
+  /** A variable has a literal value, a key of a secret, or the name of its pod. */
+  async #valueOf({ value, valueFrom }: Variable, podName: string): Promise<string | undefined> {
+    if (valueFrom === undefined) return value;
+    if (valueFrom.secretKeyRef === undefined) {
+      assert.match(JSON.stringify(valueFrom), /"metadata\.name"/);
+      return podName;
+    }
+    const { name, key } = valueFrom.secretKeyRef;
+    return atob(JSON.parse(await this.#kube.until(`${CORE}/secrets/${name}`, 200)).data[key]);
   }
 
   /** A volume has the uid of its claim as its name, so a new claim gets an empty one. */

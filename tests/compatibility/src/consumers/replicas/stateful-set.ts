@@ -6,7 +6,7 @@ import { CertificateAuthority } from "@holdfast/testkit";
 import { KubeApi } from "../kube-api.ts";
 import type { Scene } from "../scene.ts";
 import { Servers } from "../servers.ts";
-import { Containers, EXAMPLE } from "./containers.ts";
+import { Containers, EXAMPLE, SECRET } from "./containers.ts";
 import { CORE, Kubelet } from "./kubelet.ts";
 import { Writers } from "./writers.ts";
 
@@ -28,6 +28,8 @@ interface Stage {
 export async function runStatefulSet(scene: Scene, bin: string, kubectl: string): Promise<void> {
   const stage = await openStage(scene, bin, kubectl);
   await scene.check("three pods found a cluster", async () => {
+    // The output of openssl ends with a line break, which the variable then has too.
+    await stage.kubectl("create secret generic visits", `--from-literal=secret=${SECRET}\n`);
     await stage.kubectl("apply -f", join(EXAMPLE, "kubernetes.yaml"));
     await untilReady(stage, 3);
   });

@@ -10,6 +10,7 @@ import { printLine } from "@holdfast/cli";
 import { httpCall } from "@holdfast/testkit";
 import { type Client, connect } from "holdfast";
 import type { Scene } from "../scene.ts";
+import { SECRET } from "./containers.ts";
 
 const EVERY_MS = 50;
 const REQUEST_MS = 15_000;
@@ -144,5 +145,5 @@ export class Writers {
 }
 
 function connectByName(): Promise<Client> {
-  return connect({ discover: "visits:7101", log: QUIET });
+  return connect({ discover: "visits:7101", secret: SECRET, log: QUIET });
 }

@@ -30,6 +30,7 @@ cluster.schedule("report", { everyMs: 1000 }, ({ dueAt }) => console.log("Report
 export class GuideHost {
   readonly id: number;
   readonly url: string;
+  readonly metricsUrl: string;
   readonly #scene: Scene;
   readonly #ports: Ports;
   /** The folder of the scene that stands for the root of this host. */
@@ -41,6 +42,7 @@ export class GuideHost {
   constructor(scene: Scene, id: number, ports: Ports) {
     this.id = id;
     this.url = `http://127.0.0.1:${ports.web}/`;
+    this.metricsUrl = `http://127.0.0.1:${ports.metrics}/metrics`;
     this.#scene = scene;
     this.#ports = ports;
     this.#root = `host-${id}`;
@@ -61,7 +63,9 @@ export class GuideHost {
       ["server.mjs", "PORT = 3000", `PORT = ${this.#ports.web}`],
       ["server.mjs", '"0.0.0.0"', '"127.0.0.1"'],
       ["web.mjs", "listen(3000", `listen(${this.#ports.web}, "127.0.0.1"`],
-      ["member.mjs", "listen(3001", `listen(${this.#ports.metrics}, "127.0.0.1"`],
+      ["server.mjs", "METRICS_PORT = 9101", `METRICS_PORT = ${this.#ports.metrics}`],
+      ["web.mjs", "listen(9101", `listen(${this.#ports.metrics}`],
+      ["member.mjs", "listen(9101", `listen(${this.#ports.metrics}`],
       ...edits,
     ];
     for (const [file, from, to] of all) {
@@ -117,7 +121,8 @@ export class GuideHost {
     const { dir } = this.#scene;
     const env = pm2EnvIn(this.#scene);
     const PATH = `${join(dir, "node_modules/.bin")}:${env["PATH"]}`;
-    return { ...env, PATH, PORT: undefined, PM2_HOME: join(dir, this.#root, "pm2") };
+    const unset = { PORT: undefined, HOLDFAST_SECRET: undefined };
+    return { ...env, ...unset, PATH, PM2_HOME: join(dir, this.#root, "pm2") };
   }
 
   #local(text: string): string {

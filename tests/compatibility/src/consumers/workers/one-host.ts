@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { eventually, freePorts, GUIDE_DIR } from "@holdfast/testkit";
 import type { Scene } from "../scene.ts";
@@ -28,15 +29,20 @@ const LONG_JOB = `cluster.schedule("long", { nextRun: () => new Date("2100-01-01
 
 /** The scene needs pm2, Fastify, Express and Holdfast. */
 export async function runOneHost(scene: Scene): Promise<void> {
-  const [metrics = 0, ...ports] = await freePorts(7);
+  const ports = await freePorts(9);
   const hostOf = (id: number): GuideHost =>
-    new GuideHost(scene, id, { web: ports[id + 2] ?? 0, metrics, peers: ports });
+    new GuideHost(scene, id, {
+      web: ports[id + 2] ?? 0,
+      metrics: ports[id + 5] ?? 0,
+      peers: ports,
+    });
   const [host, ...others] = [hostOf(1), hostOf(2), hostOf(3)] as const;
   await scene.check("the guide's service ends if its start fails", () => failToStart(host));
   await scene.check("it starts, has metrics, and a script writes beside it", async () => {
     await host.follow("Start it");
     await host.answers("Hello from 1");
-    assert.match(await host.answers(METRICS, `${host.url}metrics`), /^text\/plain/);
+    assert.match(await host.answers(METRICS, host.metricsUrl), /^text\/plain/);
+    assert.equal((await fetch(`${host.url}metrics`)).status, 404);
     await host.run("node greet.mjs Hi");
     await host.answers("Hi from 1");
   });
@@ -44,7 +50,7 @@ export async function runOneHost(scene: Scene): Promise<void> {
   await scene.check("it returns to its backup", () => restore(host));
   await scene.check("with graceMs, a reload lets a job finish", () => finishJob(host));
   await scene.check("a process for jobs runs them, also after a reload", () => runJobs(host));
-  await scene.check("it keeps its data with a dedicated member", () => dedicate(host, metrics));
+  await scene.check("it keeps its data with a dedicated member", () => dedicate(host));
   await scene.check("it grows to three hosts, and outlives the first", () => grow(host, others));
   await scene.check("with Express, pm2 --watch restarts it only for an edit", () => watch(host));
 }
@@ -123,21 +129,26 @@ async function runJobs(host: GuideHost): Promise<void> {
   assert.equal(host.logs("error", "jobs"), "");
 }
 
-async function dedicate(host: GuideHost, metricsPort: number): Promise<void> {
+async function dedicate(host: GuideHost): Promise<void> {
   host.release(6, [
     SECOND_VERSION,
+    ["server.mjs", /^(const| *await) metrics\b.*\n/gm, ""],
     ["server.mjs", "{ fromEnv,", "{ connect, fromEnv,"],
     ["server.mjs", /share\(\{.*?^\}\)/ms, quoted(/(?<=`)connect\(.*?\)(?=`)/)],
   ]);
   await host.follow("A dedicated member");
   await host.answers("Hi from 6");
-  assert.equal(await host.answers(METRICS, `http://127.0.0.1:${metricsPort}/`), "text/plain");
+  assert.equal(await host.answers(METRICS, host.metricsUrl), "text/plain");
   await host.run("pm2 delete server member");
   assert.doesNotMatch(host.daemonLog, /SIGKILL/);
 }
 
 async function grow(first: GuideHost, others: readonly GuideHost[]): Promise<void> {
-  for (const host of [first, ...others]) host.release(7, [SECOND_VERSION]);
+  const secret = randomBytes(32).toString("hex");
+  for (const host of [first, ...others]) {
+    host.release(7, [SECOND_VERSION]);
+    await host.run(`echo ${secret} > /var/lib/app/secret`);
+  }
   await first.follow("Start it");
   await first.answers("Hi from 7");
   const [settings = "", ...lines] = linesIn("From one host under pm2", "production.md");
@@ -170,7 +181,7 @@ async function watch(host: GuideHost): Promise<void> {
   host.exports.splice(0, 1, "unset HOLDFAST_DIR HOLDFAST_BACKUP_DIR");
   // The daemon would pass the variables of its first shell on to the workers.
   await host.run(`pm2 kill\n${linesIn("pm2 and node:cluster", "tools.md").join("\n")}`);
-  assert.match(await host.answers(METRICS, `${host.url}metrics`), /^text\/plain/);
+  assert.match(await host.answers(METRICS, host.metricsUrl), /^text\/plain/);
   for (const value of [1, 2, 3]) await host.run(`npx holdfast put key ${value} --dir data`);
   assert.doesNotMatch(host.daemonLog, /Change detected/);
 
