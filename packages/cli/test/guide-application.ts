@@ -8,17 +8,14 @@ import { GuideMachines } from "./guide-machines.ts";
 
 export const deploy: Guide = new Guide("production.md");
 
-/** Installs the program and its settings. `edit` may change the program first. */
-export async function installApplication(
-  t: TestContext,
-  edit: (program: string) => string = (program) => program,
-): Promise<GuideMachines> {
+/** Installs the program and its settings. */
+export async function installApplication(t: TestContext): Promise<GuideMachines> {
   const file = stepsOf("one-host.md").find((step) => step.kind === "file") ?? assert.fail();
   const { text: unit } = deploy.section("3. Run it under systemd")("[Unit]");
   assert.ok(unit.includes(`ExecStart=/usr/bin/node /srv/app/${file.name}`), unit);
   const machines = await GuideMachines.open(t, `node ${file.name}`);
   machines.folder.saveCounter();
-  machines.folder.save(file.name, edit(file.code));
+  machines.folder.save(file.name, file.code);
   const says = deploy.section("2. Write the settings");
   const settings = ["ID", "MEMBERS", "DIR"].map((name) => says(`HOLDFAST_${name}=`).text);
   // The test's own clients have the secret of the test kit.

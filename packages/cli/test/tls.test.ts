@@ -72,15 +72,12 @@ test("docs/reference/tls.md: its commands make certificates, with which three me
   skip: missingOpenssl(),
 }, async (t) => {
   const guide = new Guide("../reference/tls.md");
-  const { text: fragment } = guide.section("Start the members")("const tls");
-  // The program is the same on all machines, so each finds its files beside its data.
-  const opening = fragment.replaceAll('"/etc/app', 'dirname(fromEnv().dir) + "');
-  const machines = await installApplication(t, (program) =>
-    program.replace(
-      /^const app = .*?^}\);/ms,
-      `import { dirname } from "node:path";\nconst app = Fastify();\n${opening}`,
-    ),
-  );
+  const says = guide.section("Start the members");
+  const files = ["CERTIFICATE", "KEY", "CA"].map((name) => says(`HOLDFAST_TLS_${name}=`).text);
+  const machines = await installApplication(t);
+  const others = machines.settings.filter((one) => !one.startsWith("HOLDFAST_SECRET="));
+  machines.folder.variables["HOLDFAST_SECRET"] = undefined;
+  machines.settings = [...others, ...files];
   const { dir: cwd } = machines.folder;
   const page = readFileSync(new URL("../reference/tls.md", GUIDE_DIR), "utf8");
   for (const [, commands = ""] of page.matchAll(/^```sh\n(.*?)^```/gms)) {
@@ -97,6 +94,8 @@ test("docs/reference/tls.md: its commands make certificates, with which three me
 
   machines.start();
 
+  await machines.until({ text: "holdfast status", shown: "…\n1 more voter may fail\n" });
+  machines.settings = others;
   await machines.until(guide.section("Connect clients and commands")("holdfast member list"));
   for (const text of ["holdfast member list", "holdfast status"]) {
     await machines.until({ text, shown: `…\n…${NEEDS_FLAGS}…\n…\n` });
