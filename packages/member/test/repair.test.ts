@@ -284,7 +284,7 @@ test("application-16 the first replaced state outlasts later repairs, and comes 
     assert.match([first, ...later].join(), /^state-\d+,state-\d+-again$/);
     assert.equal(leader.state.euros, 21);
     await assert.rejects(odd.port.repairs.adoptFile("state-1"), {
-      message: new RegExp(`: ${first},`),
+      detail: new RegExp(`: ${first},`),
     });
     const files = filesOf(stage, odd);
     const whole = files.get(first) ?? [];
@@ -292,7 +292,7 @@ test("application-16 the first replaced state outlasts later repairs, and comes 
       first,
       whole.map((chunk) => chunk.map((byte, at) => byte ^ Number(at === 9))),
     );
-    await assert.rejects(odd.port.repairs.adoptFile(first), { message: /it is damaged/ });
+    await assert.rejects(odd.port.repairs.adoptFile(first), { detail: /it is damaged/ });
     files.set(first, whole);
     await odd.port.repairs.adoptFile(first);
     await stage.clock.sleep(5000);
@@ -319,7 +319,7 @@ test("application-16 a file from before an upgrade is converted, and a store's r
     const state = statesIn(stage, odd).find((name) => name.startsWith("state")) ?? "";
     files.delete(`${state}.info`);
     await assert.rejects(async () => all[idOf(odd) - 1]?.port.repairs.adoptFile(state), {
-      message: /rename it to state-\d+-v1/,
+      detail: /rename it to state-\d+-v1/,
     });
     files.set(`${state}-v1`, files.get(state) ?? []).delete(state);
     for (const name of statesIn(stage, odd)) await all[idOf(odd) - 1]?.port.repairs.adoptFile(name);
