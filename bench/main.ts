@@ -5,6 +5,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { TEST_SECRET } from "@holdfast/testkit";
 import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
 /** The benchmarks by folder, in the order in which they run. */
@@ -85,6 +86,8 @@ async function runOne(name: string): Promise<readonly Row[]> {
   const rows: Row[] = [];
   const folder = Object.keys(FOLDERS).find((one) => FOLDERS[one]?.includes(name));
   const child = fork(fileURLToPath(new URL(`./${folder}/${name}.js`, import.meta.url)), {
+    // The library needs a secret. A server in etcd's place has none by default, like etcd.
+    env: { ...process.env, HOLDFAST_SECRET: folder === "server" ? "none" : TEST_SECRET },
     timeout: ON_REQUEST.includes(name) ? ON_REQUEST_MS_MAX : MS_MAX,
     killSignal: "SIGKILL",
   });

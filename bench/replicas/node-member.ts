@@ -15,6 +15,7 @@ export interface NodeMember {
   readonly dir: string;
   readonly peers: Readonly<Record<NodeId, string>>;
   readonly trace?: string;
+  readonly secret?: string;
   readonly tls?: TlsOptions;
 }
 

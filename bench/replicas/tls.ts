@@ -11,7 +11,7 @@ import { compare, printComparison, ROUNDS, startNodes } from "./turns.ts";
 async function run(dir: string): Promise<readonly Row[]> {
   const all: Server[] = [];
   try {
-    const plain = await startNodes(join(dir, "plain"), all);
+    const plain = await startNodes(join(dir, "plain"), all, () => ({ secret: "none" }));
     const tls = new CertificateAuthority(dir).sign("node");
     return await compare(plain, await startNodes(join(dir, "tls"), all, () => ({ tls })));
   } finally {
