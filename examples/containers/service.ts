@@ -17,8 +17,9 @@ app.post("/visits", async () => ({ total: await cluster.do.add() }));
 // The metrics name the jobs, so they stay off the public port.
 const metrics = Fastify().get("/metrics", () => cluster.metrics());
 app.get("/ready", (_, reply) => {
-  const { trouble } = cluster.status();
-  return reply.code(trouble === undefined ? 200 : 503).send(trouble ?? "ready");
+  // The member logs why it isn't ready. That text has addresses, so it isn't sent.
+  const isReady = cluster.status().trouble === undefined;
+  return reply.code(isReady ? 200 : 503).send(isReady ? "ready" : "not ready");
 });
 // Otherwise a load balancer that keeps its connection would hold up the end for a minute.
 app.addHook("onSend", async (_, reply) => {

@@ -24,8 +24,9 @@ if (second) app.post("/release", ({ body }) => second.do.release(body as never))
 app.get("/hall", () => cluster.ask.hall());
 app.get("/metrics", () => cluster.metrics());
 app.get("/ready", (_, reply) => {
-  const { trouble } = cluster.status();
-  return reply.code(trouble === undefined ? 200 : 503).send(trouble ?? "ready");
+  // The member logs why it isn't ready. That text has addresses, so it isn't sent.
+  const isReady = cluster.status().trouble === undefined;
+  return reply.code(isReady ? 200 : 503).send(isReady ? "ready" : "not ready");
 });
 process.once("SIGTERM", async () => {
   await cluster.close();

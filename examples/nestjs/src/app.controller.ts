@@ -37,7 +37,7 @@ export class AppController {
   @Get("health")
   health(): string {
     const { trouble } = this.cluster.status();
-    if (trouble !== undefined) throw new ServiceUnavailableException(trouble);
+    if (trouble !== undefined) throw new ServiceUnavailableException("not ready");
     return "ready";
   }
 }
