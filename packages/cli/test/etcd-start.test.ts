@@ -230,7 +230,7 @@ test("restore-2 after a restore on one member, all start with their usual flags"
   const old = await Promise.all([start("a", "ab"), start("b", "ab")]);
   await healthy(...old);
   const backup = join(home, "backup.snap");
-  await holdfast("snapshot save", backup, `--members=${old[0].status().address}`);
+  await holdfast("snapshot save", backup, `--dir=${old[0].status().dir}`);
   await Promise.all(old.map((server) => server.close()));
   for (const name of "ab") rmSync(join(home, name), { recursive: true });
   const restored = await holdfast("snapshot restore", backup, join(home, "a"));

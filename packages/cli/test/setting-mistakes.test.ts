@@ -136,10 +136,14 @@ test("etcd's settings don't silently take the place of Holdfast's variables", as
 test("a setting that loses to another one is named", async () => {
   const listed = ["--id=1", "--dir=d", "--peers=localhost:1", "--priority=1"];
   const backup = ["--backup-dir=b", "--backup-keep=1", "--backup-every-ms=1", "--backup-restore"];
-  for (const name of [...VARIABLE_NAMES, "ETCD_CERT_FILE"]) {
-    assert.match(await notesOf({ [name]: "7" }, ...listed, ...backup), new RegExp(name));
+  const tls = ["certificate", "key", "ca", "crl"].map((name) => `--tls-${name}=file`);
+  // The secret has no flag that could override it.
+  const names = VARIABLE_NAMES.filter((name) => name !== "HOLDFAST_SECRET");
+  for (const name of [...names, "ETCD_CERT_FILE"]) {
+    assert.match(await notesOf({ [name]: "7" }, ...listed, ...backup, ...tls), new RegExp(name));
   }
   assert.equal(await notesOf({ HOLDFAST_DIR: "d", HOLDFAST_PRIORITY: "1" }, ...listed), "");
+  await assert.rejects(notesOf({ HOLDFAST_TLS_CA: "ca" }, "--name=a"), /_CA: has no effect beside/);
   assert.match(warningsOf({ ETCD_DATA_DIR: "d" }), /ETCD_DATA_DIR has no effect/);
   assert.match(warningsOf({ HOLDFAST_PRIORITY: '""' }), /HOLDFAST_PRIORITY is empty/);
 

@@ -136,7 +136,12 @@ test("both ends say why a secret or certificate doesn't fit", async (t) => {
       /it has TLS, and not the secret/,
     ],
     [{ tls }, { secret: A }, /it uses TLS, so the option tls/, /it has a secret, but this member/],
-    [{ secret: "none" }, { secret: A }, /it takes no secret/, /all the same HOLDFAST_SECRET/],
+    [
+      { secret: "none" },
+      { secret: A },
+      /a member without a secret/,
+      /all the same HOLDFAST_SECRET/,
+    ],
   ] as const) {
     const { address, says } = await openWith(t, member);
     await assert.rejects(callAt(address, STATUS, caller), callerSays);

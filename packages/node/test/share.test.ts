@@ -219,18 +219,19 @@ describe("share", { concurrency: 3 }, () => {
     }
   });
 
-  test("with auth, workers need TLS, and their certificates are checked on loopback", async (t) => {
+  test("with auth, workers need a secret or TLS, and their certificates are checked on loopback", async (t) => {
     const scene = new SharedDirectory(t);
     const [port] = await freePorts(1);
     const place = { members: { 1: `localhost:${port}` }, listen: `127.0.0.1:${port}` };
-    await using plain = await open({ dir: scene.dir, log });
+    const none = { ...place, secret: "none" };
+    await using plain = await open({ dir: scene.dir, log, ...none });
     const { store } = RunningMember.partsOf(plain)?.port ?? assert.fail();
     await store.execute({ kind: "user-add", name: "root", hashedPassword: "hash" });
     await store.execute({ kind: "user-grant-role", user: "root", role: "root" });
     await store.execute({ kind: "auth-enable" });
-    await assert.rejects(scene.start("client"), /tls: is missing, but the cluster has auth/);
+    await assert.rejects(scene.start("client", none), /begins with none, but the cluster has auth/);
     await plain.close();
-    await assert.rejects(scene.start("host"), /tls: is missing, but the cluster has auth/);
+    await assert.rejects(scene.start("host", none), /begins with none, but the cluster has auth/);
 
     const sign = () =>
       new CertificateAuthority(tmpDir(t)).sign("member", { names: "DNS:localhost" });

@@ -64,7 +64,7 @@ async function logsOf(
       listen: `127.0.0.1:${[one, two][at]}`,
       peers: { 1: `127.0.0.1:${one}`, 2: `${hostOfTwo}:${two}` },
       machine: counter,
-      ...(tls && { tls }),
+      ...(tls ? { tls } : { secret: "none" }),
       log,
     });
     t.after(() => node.close());
@@ -121,8 +121,7 @@ describe("two nodes", { concurrency: true }, () => {
   });
 
   test("of which only one uses TLS: both say so", async (t) => {
-    const why =
-      "one of the two uses TLS and the other doesn't, set `tls` on all members or on none$";
+    const why = "one of the two uses TLS or a secret and the other doesn't: give all members `tls`";
     const lines = (other: number): RegExp[] => [
       RegExp(`^can't connect to member ${other}: ${why}`),
       RegExp(`^rejected 127\\.0\\.0\\.1 port \\d+: ${why}`),

@@ -52,7 +52,7 @@ const OPERATORS = [
   "adopt",
   "adopt-file",
 ];
-/** It accepts the secret, but dials plain TCP. Plain callers have the same rights as under `none`. */
+/** It accepts the secret, but dials plain TCP. Plain callers have the rights of `none`. */
 const PLAIN = { secret: `none,${TEST_SECRET}` };
 const NO_MESSAGE = { encode: () => new Uint8Array(0), decode: () => ({}) };
 const counter = machine({

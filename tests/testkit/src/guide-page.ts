@@ -56,6 +56,7 @@ export class ReaderFolder {
   readonly variables: NodeJS.ProcessEnv = {
     NODE_TEST_CONTEXT: undefined,
     PORT: undefined,
+    HOLDFAST_SECRET: undefined,
     NODE_OPTIONS: "--test-reporter=spec",
   };
   readonly #t: TestContext;

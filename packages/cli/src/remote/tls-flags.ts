@@ -23,7 +23,7 @@ export const TLS_FLAGS: readonly Flag[] = [
   { name: "tls-crl", value: "FILE", help: "Refuse the certificates on this revocation list" },
 ];
 
-/** The files in the flags, or else the files or the secret in the variables. Throws `UsageError`. */
+/** The files in the flags, or else the files or secret in the variables. Throws `UsageError`. */
 export function parseAccess(settings: Settings): Access {
   return asUsage(() => accessIn({ tls: parseTls(settings) }));
 }

@@ -42,7 +42,8 @@ const MISFITS: Readonly<Record<string, string>> = {
     "it needs a secret: set HOLDFAST_SECRET as on the members, or connect through the member's directory",
   "other-secret": "it has another secret: set HOLDFAST_SECRET as on the members",
   "uses-secret": "it uses a secret, so the option tls must be left out here, too",
-  "is-open": "it takes no secret: give it the same HOLDFAST_SECRET, or set that to none here",
+  "is-open":
+    "another program listens there, or a member without a secret, which needs HOLDFAST_SECRET=none here",
   "not-a-peer": "another program listens there",
   "other-version": "it speaks another version of the protocol: update the older side",
 };

@@ -34,8 +34,8 @@ export interface Acceptance {
   /** The caller has come through the socket in the data directory. */
   readonly hasDirectory: boolean;
   /**
-   * Data can be exchanged through `socket`, which ignores errors. `certificate` is set if the caller
-   * has the secret, or a certificate that the CA has signed, which is enough for a client.
+   * Data can be exchanged through `socket`, which ignores errors. `certificate` is set if the
+   * caller has the secret, or a certificate that the CA has signed, which is enough for a client.
    */
   readonly ready: (socket: Socket, certificate?: MemberCheck) => void;
   /** The connection must be closed. `detail` is for people. */

@@ -27,7 +27,7 @@ export interface AccessOptions {
   readonly tls?: TlsOptions | undefined;
 }
 
-/** These options with their defaults. At most one is set. With neither, a client dials plain TCP. */
+/** These options with their defaults. At most one is set. A client with neither dials plain TCP. */
 export interface Access {
   readonly secret?: readonly string[];
   readonly tls?: TlsOptions;

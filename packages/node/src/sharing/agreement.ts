@@ -83,11 +83,13 @@ function inTls({ tls }: Settings, { hasTls }: MemberNotice): Difference | undefi
   return hasTls ? ["tls", "not set", "set"] : ["tls", "set", "not set"];
 }
 
-/** Lists may differ, as they do during a rotation, if each accepts the entry that the other dials. */
+/** Lists may differ, as in a rotation, if each accepts the entry with which the other dials. */
 function otherSecret(own: Settings, member: MemberNotice, pid: number): Error | undefined {
   const [here, there] = [[own.secret ?? []].flat(), secretsOf(member)];
   const fits = here.includes(there[0] ?? "") && there.includes(here[0] ?? "");
-  if (fits || member.hasTls || !hasAddress(own)) return undefined;
+  // A member without a fixed address draws its secret, and has no peers that must know it.
+  const isAlone = !hasAddress(own) || member.namedAddress.endsWith(":0");
+  if (fits || isAlone || member.hasTls) return undefined;
   const steps = "none,SECRET, then SECRET,none, then SECRET; or OLD,NEW, then NEW,OLD, then NEW";
   return new NodeConfigError(
     "HOLDFAST_SECRET",
