@@ -36,12 +36,15 @@ const CLOSED = "it has closed the connection";
 const REFUSED = `${CLOSED}: it is still starting, or its log says why it refuses this certificate`;
 /** Why the other end can't be a member for this client, by the words of errors. */
 const MISFITS: Readonly<Record<string, string>> = {
-  tls: "it uses TLS, so the option tls is needed here, too",
+  // On Bun and Deno, a member with a secret gives this answer too.
+  tls: "it uses TLS, so the option tls is needed here, too, or the members' HOLDFAST_SECRET",
+  "uses-tls": "it uses TLS, so the option tls is needed here, too",
   "no-tls": "it doesn't use TLS, so the option tls must be left out here, too",
   "no-secret":
     "it needs a secret: set HOLDFAST_SECRET as on the members, or connect through the member's directory",
   "other-secret": "it has another secret: set HOLDFAST_SECRET as on the members",
-  "uses-secret": "it uses a secret, so the option tls must be left out here, too",
+  "uses-secret":
+    "it has other cipher suites, or uses a secret, so the option tls must be left out here, too",
   "is-open":
     "another program listens there, or a member without a secret, which needs HOLDFAST_SECRET=none here",
   "not-a-peer": "another program listens there",

@@ -26,13 +26,10 @@ export type ConnectionLane = Lane | "client";
 export type HandshakeFault = "not-a-peer" | "tls" | "no-secret" | "other-version" | "damaged";
 
 /** Fatal alerts of TLS (RFC 8446, section 6), which tell a caller why it is refused. */
-export const ALERTS: Readonly<
-  Record<"needsTls" | "needsCertificate" | "needsSecret" | "unknownSecret", Buffer>
-> = {
+export const ALERTS: Readonly<Record<"needsTls" | "needsCertificate" | "needsSecret", Buffer>> = {
   needsTls: fatalAlert(70),
   needsCertificate: fatalAlert(116),
   needsSecret: fatalAlert(49),
-  unknownSecret: fatalAlert(112),
 };
 
 /** The first bytes of a connection are not a handshake of this version. */
@@ -67,12 +64,6 @@ export function encodeHandshake({ lane, body }: Handshake): Buffer {
   return bytes;
 }
 
-/** Whether a handshake can begin with these bytes. */
-export function mayBeHandshake(bytes: Buffer): boolean {
-  const length = Math.min(bytes.length, MAGIC.length);
-  return MAGIC.compare(bytes, 0, length, 0, length) === 0;
-}
-
 /**
  * Collects the first bytes of a connection. Rejects them at the first byte that can't be part of a
  * handshake.
@@ -93,7 +84,8 @@ export class HandshakeReader {
       }
       throw new HandshakeError("tls", "Peer uses TLS, and this member doesn't");
     }
-    if (!mayBeHandshake(bytes)) {
+    const magicBytes = Math.min(bytes.length, MAGIC.length);
+    if (MAGIC.compare(bytes, 0, magicBytes, 0, magicBytes) !== 0) {
       throw new HandshakeError("not-a-peer", "Connection doesn't start with a replica's handshake");
     }
     // Magic and version stay at the same offset in all future versions. The rest may change.

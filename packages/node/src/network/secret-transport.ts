@@ -5,19 +5,13 @@
  */
 
 import type { Socket } from "node:net";
-import {
-  connect,
-  createSecureContext,
-  type SecureContext,
-  type SecureContextOptions,
-  type Server,
-} from "node:tls";
+import { connect, createSecureContext, type SecureContext, type Server } from "node:tls";
 import { assert } from "@holdfast/raft";
 import { NO_SECRET } from "../settings/access.ts";
 import { serverWith } from "../tls/context.ts";
-import { certificateOfSecret, nameOfSecret, SECRET_DOMAIN } from "../tls/secret-certificate.ts";
-import { ALERTS, mayBeHandshake } from "./handshake.ts";
-import { isTls, peek, TlsHandshakes } from "./tls-accept.ts";
+import { certificateOfSecret, nameOfSecret } from "../tls/secret-certificate.ts";
+import { ALERTS } from "./handshake.ts";
+import { isTls, peek, secure } from "./tls-accept.ts";
 import {
   type Acceptance,
   type MemberCheck,
@@ -26,17 +20,13 @@ import {
   type Transport,
 } from "./transport.ts";
 
-/** A secret, and what is derived from it when it is first used. That takes a few milliseconds. */
-interface Entry {
-  readonly secret: string;
-  readonly name: string;
-  context?: SecureContext;
-  server?: Server;
-}
-
 /** Whoever has the secret counts as a member, on any host. */
 export const HAS_SECRET: MemberCheck = () => undefined;
 
+/** Deriving a context takes milliseconds. A thousand clients in one process share this one. */
+let latest: { readonly secret: string; readonly context: SecureContext } | undefined;
+
+const PROTOCOL = { minVersion: "TLSv1.3", ecdhCurve: "X25519" } as const;
 const REMEDY = "give it this member's HOLDFAST_SECRET, or let it connect through the directory";
 
 /** The transport for a list of secrets, of which the first is used to dial. */
@@ -46,16 +36,17 @@ export function transportOfSecrets(secrets: readonly string[] = [NO_SECRET]): Tr
 
 export class SecretTransport implements Transport {
   readonly dialsWith: Transport["dialsWith"];
-  readonly #entries: readonly Entry[];
+  /** The secrets by their host names, in the order of the list. */
+  readonly #secrets: ReadonlyMap<string, string>;
+  readonly #contexts = new Map<string, SecureContext>();
   readonly #acceptsPlain: boolean;
-  readonly #handshakes = new TlsHandshakes();
+  #server: Server | undefined;
 
-  constructor(secrets: readonly string[]) {
-    this.dialsWith = secrets[0] === NO_SECRET ? "nothing" : "secret";
-    this.#acceptsPlain = secrets.includes(NO_SECRET);
-    this.#entries = secrets
-      .filter((one) => one !== NO_SECRET)
-      .map((secret) => ({ secret, name: nameOfSecret(secret) }));
+  constructor(list: readonly string[]) {
+    this.dialsWith = list[0] === NO_SECRET ? "nothing" : "secret";
+    this.#acceptsPlain = list.includes(NO_SECRET);
+    const secrets = list.filter((one) => one !== NO_SECRET);
+    this.#secrets = new Map(secrets.map((secret) => [nameOfSecret(secret), secret]));
   }
 
   connect(target: Target, onReady: () => void): Socket {
@@ -63,55 +54,67 @@ export class SecretTransport implements Transport {
     if (this.dialsWith === "nothing" || target.socket !== undefined) {
       return PLAIN_TCP.connect(target, onReady);
     }
-    const [entry] = this.#entries;
-    assert(entry !== undefined, "SecretTransport: no secret");
-    entry.context ??= createSecureContext(optionsOf(entry));
+    const [servername = ""] = this.#secrets.keys();
+    const secureContext = this.#contextOf(servername);
+    assert(secureContext !== undefined, "SecretTransport: no secret");
     const { host, port, lookup } = target;
     // Without `rejectUnauthorized`, the variable NODE_TLS_REJECT_UNAUTHORIZED would decide.
-    const checks = { secureContext: entry.context, rejectUnauthorized: true };
-    return connect({ host, port, lookup, servername: entry.name, ...checks }, onReady);
+    const checks = { servername, secureContext, rejectUnauthorized: true };
+    return connect({ host, port, lookup, ...checks }, onReady);
   }
 
   accept(socket: Socket, caller: Acceptance): void {
     // The directory tells the secret to whoever can use it.
     if (caller.hasDirectory) caller.ready(socket, HAS_SECRET);
+    // A peek slows down large writes, so only a port that takes both kinds of callers peeks.
+    else if (!this.#acceptsPlain) this.#secure(socket, caller);
     else {
       peek(socket, (first) =>
-        isTls(first)
-          ? this.#acceptTls(socket, first, caller)
-          : this.#acceptPlain(socket, first, caller),
+        isTls(first) ? this.#secure(socket, caller) : caller.ready(socket.resume()),
       );
     }
   }
 
-  #acceptPlain(socket: Socket, first: Buffer, caller: Acceptance): void {
-    if (this.#acceptsPlain) {
-      caller.ready(socket);
-      socket.resume();
-    } else if (mayBeHandshake(first)) {
-      socket.write(ALERTS.needsSecret);
-      caller.refuse("no-secret", `it has no secret: ${REMEDY}`);
-    } else caller.refuse("not-a-peer");
+  #secure(socket: Socket, caller: Acceptance): void {
+    // The server has no certificate of its own, so it shows none to a caller that lacks the name.
+    this.#server ??= serverWith({
+      ...PROTOCOL,
+      SNICallback: (name, use) => use(null, this.#contextOf(name)),
+      requestCert: true,
+      // This class checks `authorized`. Node itself would close the connection silently.
+      rejectUnauthorized: false,
+    });
+    secure(this.#server, socket, {
+      secured: (secured) => {
+        if (secured.authorized) caller.ready(secured, HAS_SECRET);
+        else caller.refuse("other-secret", `it can't prove that it has the secret: ${REMEDY}`);
+      },
+      failed: (error) => refuse(socket, caller, error),
+    });
   }
 
-  #acceptTls(socket: Socket, hello: Buffer, caller: Acceptance): void {
-    const entry = this.#entries.find(({ name }) => hello.includes(name));
-    if (entry === undefined) {
-      socket.write(ALERTS.unknownSecret);
-      const has = hello.includes(SECRET_DOMAIN) ? "another secret" : "TLS, and not the secret";
-      caller.refuse("other-secret", `it has ${has}: ${REMEDY}`);
-      return;
+  /** Undefined if no secret of the list has this host name. */
+  #contextOf(name: string): SecureContext | undefined {
+    const [secret, known] = [this.#secrets.get(name), this.#contexts.get(name)];
+    if (secret === undefined || known !== undefined) return known;
+    if (latest?.secret !== secret) {
+      const context = createSecureContext({ ...PROTOCOL, ...certificateOfSecret(secret) });
+      latest = { secret, context };
     }
-    // This class checks `authorized`. Node itself would close the connection silently.
-    const checks = { requestCert: true, rejectUnauthorized: false };
-    entry.server ??= serverWith({ ...optionsOf(entry), ...checks });
-    this.#handshakes.begin(entry.server, socket, (secured) => {
-      if (secured.authorized) caller.ready(secured, HAS_SECRET);
-      else caller.refuse("other-secret", `it can't prove that it has the secret: ${REMEDY}`);
-    });
+    this.#contexts.set(name, latest.context);
+    return latest.context;
   }
 }
 
-function optionsOf({ secret }: Entry): SecureContextOptions {
-  return { ...certificateOfSecret(secret), minVersion: "TLSv1.3", ecdhCurve: "X25519" };
+/** Reports a failed handshake, unless the caller has only gone away. */
+function refuse(socket: Socket, caller: Acceptance, error: NodeJS.ErrnoException): void {
+  const { code = "", message } = error;
+  if (!code.startsWith("ERR_SSL_")) return;
+  if (code === "ERR_SSL_HTTP_REQUEST") caller.refuse("not-a-peer");
+  // Deno has other words than Node and Bun for bytes that aren't TLS.
+  else if (code === "ERR_SSL_WRONG_VERSION_NUMBER" || message.includes("InvalidContentType")) {
+    // Node closes the connection only after this event, and sends no alert of its own.
+    socket.write(ALERTS.needsSecret);
+    caller.refuse("no-secret", `it has no secret: ${REMEDY}`);
+  } else caller.refuse("other-secret", `it has another secret, or a certificate: ${REMEDY}`);
 }

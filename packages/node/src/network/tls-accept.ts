@@ -2,10 +2,18 @@
 
 import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
-import { formatRemote } from "../basics/address.ts";
+
+/** What becomes of one handshake. Neither function is called if the connection just ends. */
+interface Outcome {
+  /** The secured socket ignores errors. */
+  readonly secured: (socket: TLSSocket) => void;
+  readonly failed?: (error: NodeJS.ErrnoException) => void;
+}
 
 const TLS_HANDSHAKE = 0x16;
-const RECORD_HEADER_BYTES = 5;
+
+/** By the connection that is being secured. */
+const outcomes = new WeakMap<Socket, Outcome>();
 
 /** Whether a connection that begins with these bytes is TLS. */
 export function isTls(first: Buffer): boolean {
@@ -13,52 +21,40 @@ export function isTls(first: Buffer): boolean {
 }
 
 /**
- * Passes the first bytes of a connection to `look`, and leaves them in the socket. With TLS, they
- * are the whole first record, which has the host name that the caller asks for.
+ * Passes the first bytes of a connection to `look`, and leaves them in the socket.
+ *
+ * Node sizes the read buffer of TLS by the first bytes that it gets. After a peek, a TLS connection
+ * therefore reads about 100 kB in a turn of the event loop, instead of 1 MB.
  */
 export function peek(socket: Socket, look: (first: Buffer) => void): void {
-  const chunks: Buffer[] = [];
-  let missing = 1;
-  const onReadable = (): void => {
-    const chunk: Buffer | null = socket.read();
-    if (chunk === null) return;
-    chunks.push(chunk);
-    missing -= chunk.length;
-    if (missing > 0) return;
-    const first = Buffer.concat(chunks);
-    missing = bytesToSee(first) - first.length;
-    if (missing > 0) return;
-    socket.off("readable", onReadable).unshift(first);
+  socket.once("readable", () => {
+    const first: Buffer | null = socket.read();
+    if (first === null) return;
+    socket.unshift(first);
     look(first);
-  };
-  socket.on("readable", onReadable);
+  });
 }
 
-/** A TLS server doesn't say which connection it has secured, so this matches them by address. */
-export class TlsHandshakes {
-  readonly #waiting = new Map<string, (secured: TLSSocket) => void>();
-
-  /** Calls `onSecured` unless the handshake fails. The secured socket ignores errors. */
-  begin(server: Server, socket: Socket, onSecured: (secured: TLSSocket) => void): void {
-    const remote = formatRemote(socket);
-    this.#waiting.set(remote, onSecured);
-    socket.once("close", () => this.#waiting.delete(remote));
-    if (server.listenerCount("secureConnection") === 0) {
-      server.on("secureConnection", (secured) => this.#onSecured(secured));
-    }
-    server.emit("connection", socket);
+/** Lets a server that doesn't listen secure this connection. */
+export function secure(server: Server, socket: Socket, outcome: Outcome): void {
+  outcomes.set(socket, outcome);
+  if (server.listenerCount("secureConnection") === 0) {
+    server.on("tlsClientError", (error, failed) => outcomeOf(failed)?.failed?.(error));
+    server.on("secureConnection", (secured) => {
+      // Until Node 20.20, an error without a listener ends the process. "close" always follows.
+      secured.on("error", () => {});
+      const outcome = outcomeOf(secured);
+      if (outcome === undefined) secured.destroy();
+      else outcome.secured(secured);
+    });
   }
-
-  #onSecured(secured: TLSSocket): void {
-    // Until Node 20.20, an error without a listener ends the process. "close" always follows.
-    secured.on("error", () => {});
-    const onSecured = this.#waiting.get(formatRemote(secured));
-    if (onSecured === undefined) secured.destroy();
-    else onSecured(secured);
-  }
+  server.emit("connection", socket);
 }
 
-function bytesToSee(first: Buffer): number {
-  if (!isTls(first)) return 1;
-  return RECORD_HEADER_BYTES + (first.length < RECORD_HEADER_BYTES ? 0 : first.readUInt16BE(3));
+/**
+ * No public field says which connection a TLS socket wraps, but Node, Bun and Deno all have this
+ * one. The address won't do: a caller from the directory has none, and Deno drops it on a failure.
+ */
+function outcomeOf(socket: TLSSocket): Outcome | undefined {
+  return outcomes.get(Reflect.get(socket, "_parent"));
 }

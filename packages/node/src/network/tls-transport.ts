@@ -9,13 +9,12 @@ import { SECRET_DOMAIN } from "../tls/secret-certificate.ts";
 import { WatchedTls } from "../tls/watched-tls.ts";
 import { ALERTS } from "./handshake.ts";
 import type { Reporter } from "./report.ts";
-import { isTls, peek, TlsHandshakes } from "./tls-accept.ts";
+import { isTls, peek, secure } from "./tls-accept.ts";
 import type { Acceptance, MemberCheck, Target, Transport } from "./transport.ts";
 
 export class TlsTransport implements Transport {
   readonly dialsWith = "certificate";
   readonly #tls: WatchedTls<Credentials>;
-  readonly #handshakes = new TlsHandshakes();
   /** See `TlsOptions.sharedName`. Empty without one. */
   readonly #sharedNames: readonly string[];
 
@@ -76,13 +75,10 @@ export class TlsTransport implements Transport {
     this.#tls.close();
   }
 
-  /** A caller from the data directory has no address to be known by, so it gets its own server. */
   #secure(socket: Socket, caller: Acceptance): void {
     const credentials = this.#tls.current;
-    const [handshakes, server] = caller.hasDirectory
-      ? [new TlsHandshakes(), credentials.createServer()]
-      : [this.#handshakes, credentials.server];
-    handshakes.begin(server, socket, (secured) => this.#onSecured(secured, credentials, caller));
+    const secured = (ready: TLSSocket): void => this.#onSecured(ready, credentials, caller);
+    secure(credentials.server, socket, { secured });
   }
 
   #onSecured(socket: TLSSocket, credentials: Credentials, caller: Acceptance): void {

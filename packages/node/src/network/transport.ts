@@ -80,9 +80,10 @@ export function reasonOf(
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") return hasSecret ? "is-open" : "no-tls";
   // Node, Bun and Deno each have their own words for an alert.
   const words = `${code} ${message}`;
-  if (/unrecogni[sz]ed.?name/i.test(words)) return hasSecret ? "other-secret" : "uses-secret";
   const fault = CHAIN_FAULTS[code];
-  if (hasSecret && (fault !== undefined || /certificate.?required/i.test(words))) return "tls";
+  if (hasSecret && (fault !== undefined || /certificate.?required/i.test(words))) return "uses-tls";
+  if (hasSecret && /alert/i.test(words)) return "other-secret";
+  if (code.endsWith("_ALERT_HANDSHAKE_FAILURE")) return "uses-secret";
   // The messages of OpenSSL have several lines.
   if (code.startsWith("ERR_SSL_")) return code;
   if (fault !== undefined) return `its certificate ${fault}`;

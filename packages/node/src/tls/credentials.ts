@@ -103,8 +103,6 @@ export interface Credentials {
   readonly context: SecureContext;
   /** Secures the incoming connections that it is given. Doesn't listen. */
   readonly server: Server;
-  /** Makes another one like `server`. */
-  readonly createServer: () => Server;
 }
 
 /** A port for clients may have no CA. */
@@ -168,8 +166,7 @@ export async function makeCredentials(
   const clientFiles = { certificateFile, keyFile, caFile: files.caFile };
   const separate = pem.client && identityOf({ ...pem, ...pem.client }, clientFiles, trusted);
   const dialing = separate ?? serving;
-  const { context, createServer } = prepare(serving, dialing, pem.ca, files, isMember);
-  const server = createServer();
+  const { context, server } = prepare(serving, dialing, pem.ca, files, isMember);
   if (isMember) {
     checkHost(serving, host);
     if (separate !== undefined && namesHost(separate.certificate)) checkHost(separate, host);
@@ -191,7 +188,6 @@ export async function makeCredentials(
     trusted,
     context,
     server,
-    createServer,
   };
 }
 
@@ -273,7 +269,7 @@ function prepare(
   ca: string,
   options: TlsOptions,
   isMember: boolean,
-): Pick<Credentials, "context" | "createServer"> {
+): Pick<Credentials, "context" | "server"> {
   const protocol = protocolOf(options);
   // All members run Holdfast, so they need no older version. Clients follow what members allow.
   const isLatest = isMember && (options.minVersion ?? options.cipherSuites) === undefined;
@@ -288,7 +284,7 @@ function prepare(
   const accepted = { ...shared, requestCert: true, rejectUnauthorized: false };
   return {
     context: using(dialing, (pair) => createSecureContext({ ...shared, ...pair })),
-    createServer: () => using(serving, (pair) => serverWith({ ...accepted, ...pair })),
+    server: using(serving, (pair) => serverWith({ ...accepted, ...pair })),
   };
 }
 

@@ -13,7 +13,7 @@ await member.kv.put(`member ${options.id}`, new Uint8Array(1_000_000), PATIENT);
 
 for (const [secret, reason] of [
   [process.env["HOLDFAST_SECRET"], undefined],
-  ["none", /it needs a secret/],
+  ["none", /it needs a secret|the members' HOLDFAST_SECRET/],
   ["f".repeat(64), /it has another secret/],
 ] as const) {
   await using client = await connect({ secret });

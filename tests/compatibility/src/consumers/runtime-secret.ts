@@ -37,6 +37,7 @@ export async function runSecretCluster(
     const drawn = (await findMember(`${dir}-alone`, WAIT_MAX_MS))?.secret?.[0] ?? assert.fail();
     await checkPort(address, TEST_SECRET);
     await checkPort(alone, drawn);
+    await program.prints(/rejected .*: it has no secret/);
   }
   for (const name of processes.names) await processes.stop(name);
 }
@@ -45,7 +46,7 @@ export async function runSecretCluster(
 async function checkPort(address: string, secret: string): Promise<void> {
   const { certificateOfSecret, nameOfSecret } = await import(CERTIFICATES);
   assert.ok(await callAt(address, { call: "status" }, { secret }));
-  await assert.rejects(callAt(address, { call: "status" }, { secret: "none" }), /needs a secret/);
+  await assert.rejects(callAt(address, { call: "status" }, { secret: "none" }), /HOLDFAST_SECRET/);
   for (const own of [{}, certificateOfSecret("f".repeat(64))]) {
     const options = { servername: nameOfSecret(secret), rejectUnauthorized: false, ...own };
     const socket = dialTls({ ...parseAddress(address), ...options }).on("error", () => {});
