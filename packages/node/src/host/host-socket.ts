@@ -6,12 +6,14 @@
  * has the prefix of the directory's lock, so no release mistakes it for data, and the next owner
  * of the lock removes it after a crash.
  *
- * Only those who can read the data may connect. Usually the mode of the socket ensures that. In two
- * cases it can't, and a file with a secret that callers must send takes the socket's name:
+ * Only those who can read the data may connect. Usually the mode of the socket ensures that. In
+ * three cases it can't, and a file with a secret that callers must send takes the socket's name:
  *
  * - The file system has no sockets. The socket then gets a name of the operating system.
  * - The mode of a socket can't be set, as in a folder that a Mac shares with containers. The socket
  *   then stays in the directory under another name, where other containers can reach it.
+ * - The umask and the directory let others connect before that mode is set. The socket then stays
+ *   under that other name too.
  */
 
 import { randomBytes } from "node:crypto";
@@ -70,7 +72,7 @@ export async function listenAsHost(
   try {
     for (const stale of [...namesIn(dir), ...namesIn(dir, DOOR_PREFIX)]) removeClaim(dir, stale);
     if (hasSockets) await atShortPath(dir, door, listen);
-    if (hasSockets && restrict(join(dir, door))) {
+    if (hasSockets && restrict(dir, join(dir, door))) {
       secret = undefined;
       renameSync(join(dir, door), join(dir, name));
     } else {
@@ -116,10 +118,12 @@ export function isHostWorker(dir: string): boolean {
 }
 
 /** Leaves the socket to the owner of the data. Returns false if others can't be kept out. */
-function restrict(path: string): boolean {
+function restrict(dir: string, path: string): boolean {
   try {
+    // Whoever has connected before the change of the mode is still accepted afterwards.
+    const wasOpen = (statSync(path).mode & 0o022) !== 0 && (statSync(dir).mode & 0o011) !== 0;
     chmodSync(path, FILE_MODE);
-    return true;
+    return !wasOpen;
   } catch {
     return false;
   } finally {
