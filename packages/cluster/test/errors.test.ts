@@ -78,6 +78,8 @@ test("the text of an error has each of its causes once", () => {
     errorText(chain("fetch failed", "refused", "down")),
     "fetch failed (refused (down))",
   );
+  const unreached = new NotDone("no-answer", "No member", { detail: "db:1: refused" });
+  assert.equal(errorText(unreached), "No member (db:1: refused)");
   assert.equal(errorText(chain("Too late", "Too late", "Too late")), "Too late");
   assert.equal(
     errorText(chain("Not sent: too late", "too late", "off")),

@@ -103,11 +103,16 @@ test("a member that has stopped has that error only in the detail, also for its 
   const dir = tmpDir(t);
   await using member = await open({ dir, machine: fragile, log, onFailure() {} });
   const lease = await member.lock("held");
+  const changes = (await member.map("things")).changes();
 
   const unknown = await member.do.fail().catch((error) => error);
   await eventually("the lease ends", () => lease.signal.aborted);
 
-  for (const error of [unknown, lease.signal.reason]) {
+  const ofLoops = [member.kv.watch("a"), member.watch.total(), changes].map(async (loop) => {
+    for await (const _ of loop);
+  });
+  const ended = await Promise.all(ofLoops.map((loop) => loop.catch((error) => error)));
+  for (const error of [unknown, lease.signal.reason, ...ended]) {
     assertHidden(error);
     assert.match(error.detail, /\/srv\/app\/prices/);
   }

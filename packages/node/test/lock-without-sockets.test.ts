@@ -164,7 +164,7 @@ test("an idle member notices that its mark is gone", onLinux, async (t) => {
   await member.kv.get("none", PATIENT);
   rmSync(join(dir, marksIn(dir)[0] ?? assert.fail()));
   await eventually("the member stops", () => failures.length > 0);
-  await assert.rejects(member.kv.get("none"), /The lock on .* is gone/);
+  await assert.rejects(member.kv.get("none"), { detail: /The lock on .* is gone/ });
   await member.close().catch(() => {});
   assert.equal(failures.length, 1);
 });

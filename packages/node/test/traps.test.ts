@@ -182,7 +182,7 @@ test("a command may say no; with onThrow stop, any other error stops the member,
   assert.equal(member.status().state, "running");
   const flags = await member.map("flags");
   const changes = flags.changes()[Symbol.asyncIterator]().next();
-  const failure = assert.rejects(changes, { code: "MACHINE_FAILED" });
+  const failure = assert.rejects(changes, { code: "NOT_DONE", reason: "failed" });
 
   await assert.rejects(member.do.crash(), { code: "UNKNOWN" });
   await failure;

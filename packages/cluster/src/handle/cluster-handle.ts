@@ -2,7 +2,7 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { TIMEOUT_MS } from "@holdfast/replica";
-import { NotDone, Refused, readFrom } from "../errors.ts";
+import { NotDone, Refused, readFrom, stoppedBy } from "../errors.ts";
 import { FailedCalls } from "../failed-calls.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
 import { readAnswer } from "../machine/answer-bytes.ts";
@@ -195,10 +195,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     );
   }
 
-  /** The port has stopped for good. Loops over changes reject with this error. */
-  fail(error: Error): void {
-    this.#end.abort(error);
-    this.#recipes.fail(error);
+  /** The port has stopped for good. Loops over changes reject like calls, with this cause. */
+  fail(cause: Error): void {
+    this.#end.abort(stoppedBy(cause));
+    this.#recipes.fail(cause);
   }
 
   async close(options?: CloseOptions): Promise<void> {

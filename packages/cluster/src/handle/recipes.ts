@@ -1,7 +1,7 @@
 /** Coordination between processes: locks, leaders, jobs, schedules and shared maps. */
 
 import { TIMEOUT_MS } from "@holdfast/replica";
-import { NotDone } from "../errors.ts";
+import { NotDone, stoppedBy } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { readHolder } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";
@@ -156,10 +156,10 @@ export class Recipes {
     return (await map) as LiveMap<V>;
   }
 
-  /** The store has stopped permanently. Loops over changes of maps reject with this error. */
-  fail(error: Error): void {
-    this.#leases.fail(error);
-    this.#closeMaps(error);
+  /** The store has stopped permanently. Loops over changes of maps reject, with this cause. */
+  fail(cause: Error): void {
+    this.#leases.fail(cause);
+    this.#closeMaps(stoppedBy(cause));
   }
 
   /**

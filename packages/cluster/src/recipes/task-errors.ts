@@ -68,8 +68,14 @@ function messagesOf(thrown: unknown, causes: { left: number }): readonly string[
       one !== undefined && causes.left-- > 0 ? messagesOf(one, causes) : [],
     );
     if (isSilent && reasons.length > 0) return reasons;
-    return [String(message === "" ? thrown : (message ?? thrown)), ...reasons];
+    const own = String(message === "" ? thrown : (message ?? thrown));
+    return [own, ...detailsOf(thrown), ...reasons];
   } catch {
     return [textOf(thrown)];
   }
+}
+
+/** The errors of calls keep addresses and paths out of their messages, but a log needs them. */
+function detailsOf(thrown: unknown): readonly string[] {
+  return isOutage(thrown) ? [Object(thrown).detail ?? []].flat() : [];
 }
