@@ -25,6 +25,7 @@ export {
   isHidden,
   parseAddress,
   trimmed,
+  withoutSecret,
 } from "./basics/address.ts";
 export { type Budget, budgetFor, quotaBytesFor } from "./basics/budget.ts";
 export type { MemberReplica } from "./basics/member-replica.ts";

@@ -17,7 +17,7 @@ import { checkDiscover } from "./member/open-discovering.ts";
 import { WorkerNote } from "./member/worker-notes.ts";
 import { NO_MEMBER_METRICS } from "./metrics/metrics-text.ts";
 import type { NodeStatus } from "./observing/node-status.ts";
-import { checkAhead, type OpenOptions } from "./open.ts";
+import { checkAhead, hasAddress, type OpenOptions } from "./open.ts";
 import { type Access, accessIn, certifiedFor, withAccess } from "./settings/access.ts";
 import { checkBackup } from "./settings/backup-settings.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
@@ -130,8 +130,11 @@ function checked(settings: Settings): WorkerSettings {
   const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
   const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
   const base = baseOf(settings.dir);
+  // Without an address, `open` must still see which secret is an option and which a variable.
+  const access = accessIn(settings);
+  const isOwn = access.tls !== undefined || hasAddress(settings);
   return {
-    ...withAbsolutePaths(withAccess(settings, accessIn(settings))),
+    ...withAbsolutePaths(isOwn ? withAccess(settings, access) : settings),
     base,
     discover,
     snapshot: { everyEntries, ...snapshot },

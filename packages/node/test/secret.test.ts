@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
-import { createServer, connect as dialTcp } from "node:net";
+import { chmodSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer, connect as dialTcp, Socket } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { connect as dialTls, createServer as tlsServer } from "node:tls";
@@ -14,6 +14,7 @@ import {
   eventually,
   freeAddresses,
   freeMembers,
+  runCli,
   tmpDir,
   WAIT_MAX_MS,
 } from "@holdfast/testkit";
@@ -21,6 +22,7 @@ import { connect, fromEnv, open, share } from "holdfast";
 import { openNode } from "holdfast/replica";
 import { openServer } from "holdfast/server";
 import { encodeHandshake } from "../src/network/handshake.ts";
+import { transportOfSecrets } from "../src/network/secret-transport.ts";
 import { certificateOfSecret, nameOfSecret } from "../src/tls/secret-certificate.ts";
 import { PATIENT } from "./share-scene.ts";
 
@@ -53,7 +55,7 @@ async function openWith(t: TestContext, access: AccessOptions) {
 }
 
 test("a member without an address serves its directory, with a new secret at each start", async (t) => {
-  useVariables(t);
+  useVariables(t, { HOLDFAST_SECRET: "none" });
   const [dir, { log, says }] = [tmpDir(t), recordedLog()];
   await using host = await share({ dir, log });
   await using worker = await share({ dir, log });
@@ -128,12 +130,17 @@ test("both ends say why a secret or certificate doesn't fit", async (t) => {
       /it needs a secret: set HOLDFAST_/,
       /it has no secret: give/,
     ],
-    [{ secret: A }, { secret: B }, /it has another secret: set/, /it has another secret: give/],
+    [
+      { secret: A },
+      { secret: B },
+      /it has another secret: set/,
+      /it has another secret, or a certificate: give/,
+    ],
     [
       { secret: A },
       { tls },
-      /it uses a secret, so the option tls/,
-      /it has TLS, and not the secret/,
+      /uses a secret, so the option tls/,
+      /it has another secret, or a certificate/,
     ],
     [{ tls }, { secret: A }, /it uses TLS, so the option tls/, /it has a secret, but this member/],
     [
@@ -210,6 +217,16 @@ test("the traffic is encrypted, and a handshake may arrive byte by byte", async 
   assert.doesNotMatch(Buffer.concat(seen).toString("latin1"), /HOLDFAST|status|leader|a1a1/);
 });
 
+test("a port with only secrets leaves the first read to TLS, which sizes its buffer by it", () => {
+  const socket = new Socket();
+  const caller = { hasDirectory: false, ready: () => assert.fail(), refuse: () => assert.fail() };
+
+  transportOfSecrets([A, B]).accept(socket, caller);
+
+  assert.equal(socket.listenerCount("readable"), 0);
+  socket.destroy();
+});
+
 test("a worker whose secret can't replace that of the running member is refused", async (t) => {
   const [dir, members, { log }] = [tmpDir(t), await freeMembers(1), recordedLog()];
   await using _host = await share({ dir, members, log, secret: `none,${A}` });
@@ -236,11 +253,66 @@ test("the variables turn on TLS, also beside `tls: undefined` and a secret", asy
 
   await using _worker = await share({ ...fromEnv(), tls: undefined, secret: "none", log });
 
-  await assert.rejects(callAt(address, STATUS, { secret: "none" }), /it uses TLS/);
-  await using client = await connect({ log });
+  await using client = await connect({ log, secret: "none" });
   await client.kv.put("card", "4111", PATIENT);
+  process.env = {};
+  await assert.rejects(callAt(address, STATUS), /it uses TLS/);
   assert.throws(() => fromEnv({ ...files, HOLDFAST_TLS_KEY: undefined }), /_KEY: is not set/);
   assert.throws(() => fromEnv({ ...files, HOLDFAST_TLS_CA: "" }), /_CA: is empty/);
+});
+
+test("the variable for a revocation list applies beside the option tls", async (t) => {
+  const dir = tmpDir(t);
+  const ca = new CertificateAuthority(dir);
+  const [tls, revoked] = [ca.sign("member"), ca.sign("revoked")];
+  writeFileSync(join(dir, "list.crl"), ca.revoke([revoked.certificateFile]));
+  useVariables(t, { HOLDFAST_TLS_CRL: join(dir, "list.crl") });
+  const { address, says } = await openWith(t, { tls });
+  process.env = {};
+
+  await assert.rejects(callAt(address, STATUS, { tls: revoked }), { code: "NOT_REACHED" });
+
+  await says(/is revoked/);
+});
+
+test("a secret in the wrong place isn't shown", async (t) => {
+  const { log, lines } = recordedLog();
+  const addresses = [`${A}@db:7101`, `holdfast://app:${A}@db:7101`, `db:7101?secret=${A}`];
+  for (const options of [...addresses.map((one) => ({ members: [one] })), { tls: A as never }]) {
+    const error = await connect({ members: ["db:1"], log, ...options }).then(
+      () => assert.fail(),
+      Object,
+    );
+    lines.push(inspect(error));
+  }
+  for (const HOLDFAST_MEMBERS of addresses) {
+    const env = { HOLDFAST_ID: "1", HOLDFAST_DIR: "data", HOLDFAST_MEMBERS };
+    assert.throws(
+      () => fromEnv(env),
+      (error) => lines.push(inspect(error)) > 0,
+    );
+  }
+  for (const word of [`HOLDFAST_SECRET=${A}`, `--secret=${A}`]) {
+    lines.push(
+      (await runCli(t, [word, "status"])).stderr,
+      (await runCli(t, ["status", word])).stderr,
+    );
+  }
+
+  assert.doesNotMatch(lines.join("\n"), /a1a1/);
+});
+
+test("a socket that others could reach before it had its mode asks callers for a proof", async (t) => {
+  const [dir, { log }] = [tmpDir(t), recordedLog()];
+  chmodSync(dir, 0o755);
+  const before = process.umask(0);
+  await using _host = await share({ dir, log }).finally(() => process.umask(before));
+  const door = readdirSync(dir).find((name) => name.includes(".door-")) ?? assert.fail();
+
+  const early = dialTcp(join(dir, door)).on("data", () => assert.fail("It has got a notice"));
+  await once(early.end("{}\n".repeat(20)), "close");
+
+  assert.ok(await findMember(dir, WAIT_MAX_MS));
 });
 
 test("no log, status, handle, file or backup has the secret", async (t) => {

@@ -52,7 +52,8 @@ export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, n
   const isPlain = !etcd.list("listen-peer-urls").some((url) => /^https:/i.test(url));
   const example = etcd.sourceOf(etcd.names[0] ?? "name");
   const unused = [...givenIn(env)].flatMap(([source, text]) => {
-    if (source.startsWith("HOLDFAST_TLS_"))
+    // Peers with TLS do use the revocation list.
+    if (source.startsWith("HOLDFAST_TLS_") && (isPlain || !source.endsWith("_CRL")))
       return [{ source, problem: NO_TLS, isSerious: isPlain }];
     if (!(source in PLACE)) return [];
     const remedy = `use etcd's ${PLACE[source]} instead, or only Holdfast's settings`;

@@ -22,9 +22,10 @@ export class AddressError extends Error {
   readonly address: string;
 
   constructor(address: string, reason: string, options?: { readonly cause: unknown }) {
-    super(`Address ${escaped(JSON.stringify(address))} can't be used: ${reason}`, options);
+    const bare = withoutSecret(address);
+    super(`Address ${escaped(JSON.stringify(bare))} can't be used: ${reason}`, options);
     this.name = "AddressError";
-    this.address = address;
+    this.address = bare;
   }
 }
 
@@ -37,7 +38,7 @@ const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^“”]*)”|‘([^‘’]*)’)$/
 /** Throws {@link AddressError}. */
 export function parseAddress(text: string): Address {
   const [, bracketed, plain, digits] =
-    /^(?:\[([^\s[\]]+)\]|([^\s:[\]/]+)):(\d{1,5})$/.exec(text) ?? [];
+    /^(?:\[([^\s[\]]+)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
   const port = Number(digits);
   if (/\r/.test(text)) throw new AddressError(text, "has a stray carriage return");
@@ -45,6 +46,11 @@ export function parseAddress(text: string): Address {
   if (!isNodeText(text)) throw new AddressError(text, "must be up to 255 characters of ASCII");
   if (port > 65_535) throw new AddressError(text, "port must be at most 65535");
   return { host, port };
+}
+
+/** A wrong address for a message. People try a secret as in a URL, before `@` or after `?`. */
+export function withoutSecret(address: string): string {
+  return address.replace(/^.*@/s, "...@").replace(/\?.+/s, "?...");
 }
 
 /** What is wrong with an address, or undefined. */

@@ -48,6 +48,12 @@ export function obstacleTo(
     );
   }
   const [silent] = allSilent;
+  // Such a replica runs, and the network's reason has the remedy.
+  if (silent?.why.includes("HOLDFAST_SECRET") === true) {
+    return passing(
+      `waits for ${silent.address}, which is an address of ${name}, but ${silent.why}`,
+    );
+  }
   if (silent !== undefined) {
     return passing(
       `waits for ${silent.address}, which is an address of ${name} and may have data, but ` +

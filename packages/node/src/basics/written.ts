@@ -12,12 +12,16 @@ import { HAS_KEY, hasKey } from "./key-text.ts";
 
 export { escaped, trimmed };
 
+/** Such as a misplaced `HOLDFAST_SECRET=…` or `--secret …`. */
+const NAMED_SECRET = /(secret["']?[=: ]+["']?)[\w+/=,-]+/gi;
+
 /**
  * Formats a value for a message: quoted and escaped if it has spaces or invisible characters. A
- * private key is left out.
+ * private key is left out, and so is a secret that follows its name.
  */
-export function shown(text: string): string {
-  if (hasKey(text)) return "(a private key)";
+export function shown(given: string): string {
+  if (hasKey(given)) return "(a private key)";
+  const text = given.replace(NAMED_SECRET, "$1...");
   if (/^[^\s\p{C}]+$/u.test(text)) return text;
   return escaped(JSON.stringify(text));
 }

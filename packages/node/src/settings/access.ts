@@ -21,8 +21,7 @@ export interface AccessOptions {
   readonly secret?: string | readonly string[] | undefined;
   /**
    * Files for mutual TLS, in place of a secret. Set it on all members or on none. Default: the
-   * files in `HOLDFAST_TLS_CERTIFICATE`, `HOLDFAST_TLS_KEY` and `HOLDFAST_TLS_CA`, unless `secret`
-   * is given and this option is left out.
+   * files in `HOLDFAST_TLS_CERTIFICATE`, `HOLDFAST_TLS_KEY` and `HOLDFAST_TLS_CA`.
    */
   readonly tls?: TlsOptions | undefined;
 }
@@ -48,10 +47,9 @@ const MISSING =
 
 /** Applies the defaults from the environment. Throws `NodeConfigError`. */
 export function accessIn(options: AccessOptions): Access {
-  // `{ ...fromEnv(), tls: undefined }` must not turn off the TLS that the variables ask for.
-  const readsFiles = options.secret === undefined || "tls" in options;
-  const { tls = readsFiles ? tlsFromEnv(process.env).tls : undefined } = options;
-  if (tls !== undefined) return { tls };
+  // No option may turn off in silence what the variables for TLS ask for.
+  const tls = options.tls ?? tlsFromEnv(process.env).tls;
+  if (tls !== undefined) return { tls: withRevocations(tls) };
   if (options.secret !== undefined) return { secret: secretsIn("secret", options.secret) };
   const secret = secretsFromEnv(process.env);
   return secret === undefined ? {} : { secret };
@@ -64,10 +62,15 @@ export function requireAccess(options: AccessOptions): Access {
   throw new NodeConfigError("HOLDFAST_SECRET", MISSING);
 }
 
-/** Like {@link accessIn}, for a member without an address. It adds a random secret to the list. */
+/**
+ * Like {@link accessIn}, for a member without an address. It adds a random secret to the list. A
+ * `none` in the variable is about the network, so it doesn't open this member to local users.
+ */
 export function accessOrDrawn(options: AccessOptions): Access {
   const { tls, secret = [] } = accessIn(options);
-  return tls === undefined ? { secret: [randomBytes(32).toString("hex"), ...secret] } : { tls };
+  if (tls !== undefined) return { tls };
+  const given = secret.filter((one) => one !== NO_SECRET || options.secret !== undefined);
+  return { secret: [randomBytes(32).toString("hex"), ...given] };
 }
 
 /** Replaces `secret` and `tls` in the options with `access`, which then needs no defaults. */
@@ -111,6 +114,13 @@ export function certifiedFor(name: string, access: Access): Access {
 /** Whether callers can prove anything. A list like `none,SECRET` counts too. */
 export function isClosed({ tls, secret = [] }: Access): boolean {
   return tls !== undefined || secret.some((one) => one !== NO_SECRET);
+}
+
+/** Adds the list in the variable to files that have none. Anything else gets its error later. */
+function withRevocations(tls: TlsOptions): TlsOptions {
+  const crlFile = variableIn(process.env, TLS_CRL);
+  if (crlFile === undefined || typeof tls !== "object" || tls.crlFile !== undefined) return tls;
+  return { ...tls, crlFile: trimmed(crlFile) };
 }
 
 function secretsIn(field: string, given: unknown): readonly string[] {

@@ -1,6 +1,6 @@
 /** Reads addresses and lists of members from options, flags, variables and files. */
 
-import { addressFlaw, bareAddress } from "@holdfast/member";
+import { addressFlaw, bareAddress, withoutSecret } from "@holdfast/member";
 import { NUMBER_LIMIT } from "@holdfast/replica";
 import { itemsIn, shown, trimmed } from "../basics/written.ts";
 
@@ -13,7 +13,7 @@ const QUOTE = /["'“”‘’]/;
 export function addressIn(text: string, refuse: Refuse): string {
   const address = bareAddress(text);
   if (addressFlaw(address) === undefined && !QUOTE.test(address)) return address;
-  throw refuse(`must be host:port, got ${shown(trimmed(text))}${hintAt(address)}`);
+  throw refuse(`must be host:port, got ${shown(withoutSecret(trimmed(text)))}${hintAt(address)}`);
 }
 
 /** `host:port` of an HTTP or HTTPS URL with a port and no path, as etcd wants; else undefined. */
@@ -42,7 +42,7 @@ function memberIn(item: string, place: number, refuse: Refuse): readonly [number
   const id = Number(digits ?? place);
   if (id >= NUMBER_LIMIT) throw refuse(`has ids up to ${NUMBER_LIMIT - 1}, got ${digits}`);
   if (id === 0 || (digits === undefined && !item.includes(":"))) {
-    throw refuse(`must be like 1=host:port,2=host:port, got ${shown(item)}`);
+    throw refuse(`must be like 1=host:port,2=host:port, got ${shown(withoutSecret(item))}`);
   }
   return [id, addressIn(address, refuse)];
 }

@@ -160,6 +160,8 @@ function checkAddress(field: string, address: string): void {
 }
 
 export function checkTls(tls: TlsOptions): void {
+  // The text may be a secret, so it isn't shown.
+  if (typeof tls === "string") throw new NodeConfigError("tls", "must be an object, got text");
   const { sharedName, ...given } = tls ?? {};
   const names = [...TLS_FILES, ...TLS_CLIENT_FILES, ...TLS_LISTS, ...TLS_VERSIONS];
   checkObject(sharedName === undefined ? tls : given, names, "tls");

@@ -30,9 +30,9 @@ export interface Reply {
 /** Why a directory gets no place by itself, and what to do about it (identity-18). */
 export function unprovenText(number: NodeId): string {
   return (
-    "gets no place by itself, because auth is enabled and the members use neither a secret nor " +
-    `TLS: give all of them the same HOLDFAST_SECRET, or have root remove any old member ${number} ` +
-    "and add the new one"
+    "gets no place by itself, because auth is enabled and the members connect by plain TCP: " +
+    "give all of them a HOLDFAST_SECRET that doesn't begin with none, or have root remove any " +
+    `old member ${number} and add the new one`
   );
 }
 
