@@ -30,7 +30,8 @@ const [dir = "", resultFile = ""] = process.argv.slice(2);
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const log = { debug() {}, info() {}, warn() {}, error: console.error };
-const options = { members: ADDRESSES, machine: machine(COUNTER), log };
+// The virtual sockets carry no TLS, and the counts are about Holdfast's own code.
+const options = { members: ADDRESSES, machine: machine(COUNTER), log, secret: "none" };
 const members = await Promise.all(
   [1, 2, 3].map((id) => open({ id, dir: join(dir, String(id)), ...options })),
 );

@@ -28,12 +28,14 @@ test("application-21 an operator goes back, activates, and follows the advice fo
   const warn = (_: object, text: string) => void warnings.push(text);
   const log = { debug() {}, info() {}, warn, error() {} };
   const dir = tmpDir(t);
-  const holdfast = (...words: string[]) => runHere([...words, `--members=${address}`]);
+  // Whoever has the secret counts as root, so the command is a plain caller.
+  const secret = "none";
+  const holdfast = (...words: string[]) => runHere([...words, `--dir=${dir}`]);
   let running: { close(): Promise<void> } | undefined;
   t.after(() => running?.close());
   const deploy = async <S extends object, C extends object>(code: Machine<S, C, object>) => {
     await running?.close();
-    const member = await open({ dir, members: { 1: address }, machine: code, log });
+    const member = await open({ dir, members: { 1: address }, machine: code, log, secret });
     running = member;
     return member;
   };

@@ -11,6 +11,7 @@ import {
   freeAddresses,
   freePorts,
   startCli,
+  TEST_SECRET,
   tmpDir,
 } from "@holdfast/testkit";
 import { open, share } from "holdfast";
@@ -114,11 +115,14 @@ test("a directory never leads to another cluster, and looking changes nothing", 
   await using other = await open({ dir: tmpDir(t), log });
   // The port of a member in a container may be another program's outside.
   const own = (await findMember(dir, 60_000)) ?? assert.fail();
-  const notice = () => ({ ...own, address: other.status().address });
-  RunningMember.partsOf(member)?.announcer.announce({ notice, metrics: () => "" });
-  assert.match(await outputOf("put", "a", "b", "--dir", dir), /another cluster answers/);
+  // Both members also accept the secret of the tests, so only their cluster ids tell them apart.
+  for (const secret of [own.secret, [TEST_SECRET]]) {
+    const notice = () => ({ ...own, address: other.status().address, secret });
+    RunningMember.partsOf(member)?.announcer.announce({ notice, metrics: () => "" });
+    assert.match(await outputOf("put", "a", "b", "--dir", dir), /another cluster answers/);
+  }
   await using worker = await share({ dir, log });
-  await assert.rejects(worker.kv.put("a", "b", { timeoutMs: 100 }), /another cluster/);
+  await assert.rejects(worker.kv.put("a", "b", { timeoutMs: 100 }), { detail: /another cluster/ });
   assert.equal(await other.kv.get("a"), undefined);
 
   await worker.close();

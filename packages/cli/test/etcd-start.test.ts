@@ -159,7 +159,7 @@ test("identity-18 with auth and no secret, an empty server joins only once root 
   wipe();
 
   const empty = await start("c", "abc");
-  const remedy = /gets no place by itself.*HOLDFAST_SECRET, or have root remove any old member 3/;
+  const remedy = /gets no place by itself.*HOLDFAST_SECRET.*, or have root remove any old member 3/;
   await eventually("it says why", () => remedy.test(empty.status().trouble ?? ""));
   await sleep(4000);
   assert.equal(empty.status().clusterId, 0);

@@ -59,6 +59,8 @@ export class JournalCluster implements AsyncDisposable {
       machine: journal,
       timing: this.#timing,
       log: NO_LOG,
+      // The faulty paths read the lane in each handshake.
+      secret: "none",
       observe: (event) => this.observe?.(id, event),
     });
     this.#nodes.set(id, node);

@@ -109,7 +109,10 @@ async function assertRefused(t: TestContext, address: string, message: RegExp, t
   const client = await connect(options);
   t.after(() => client.close());
   await eventually("the reason", () => message.test(client.status().trouble ?? ""));
-  await assert.rejects(client.with({ timeoutMs: 20 }).do.add(1), { code: "NOT_DONE", message });
+  await assert.rejects(client.with({ timeoutMs: 20 }).do.add(1), {
+    code: "NOT_DONE",
+    detail: message,
+  });
 }
 
 /** A resumed session would skip the check of a certificate that has expired since. */

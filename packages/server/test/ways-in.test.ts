@@ -189,14 +189,21 @@ const RULES: Record<string, Rule> = {
   },
 };
 
-async function start(t: TestContext, { members: count = 1, quotaBytes }: Rule): Promise<Target[]> {
+async function start(t: TestContext, rule: Rule): Promise<Target[]> {
+  const { members: count = 1, quotaBytes, isGuarded } = rule;
+  // Whoever has the secret counts as root, so only plain callers can lose their permission.
+  const before = process.env;
+  if (isGuarded) process.env = { ...before, HOLDFAST_SECRET: "none" };
+  t.after(() => {
+    process.env = before;
+  });
   const members = await freeMembers(count);
   // Alone and with an address, it would first listen for members that may know it.
   const own = (id: string) => (count > 1 ? { id: Number(id), members } : {});
   return await Promise.all(
     Object.keys(members).map(async (id) => {
       const options = { dir: tmpDir(t), log: SILENT, ...(quotaBytes && { quotaBytes }) };
-      const member = await open({ ...options, ...own(id) });
+      const member = await open({ ...options, ...own(id), secret: process.env["HOLDFAST_SECRET"] });
       const clients: Target["clients"] = [];
       t.after(async () => {
         for (const one of [...clients, member]) await one.close({ graceMs: 0 });
