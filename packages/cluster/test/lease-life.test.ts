@@ -228,7 +228,7 @@ test("when the member fails, signals fire and waits end with the reason", () =>
     const waiting = recipes.lock("order");
     await scene.sleep(10);
     recipes.fail(new Error("The disk is gone"));
-    assert.match(String(held.signal.reason), /The disk is gone/);
+    assert.equal(Object(held.signal.reason).detail, "The disk is gone");
     await assert.rejects(waiting, { name: "NotDone", reason: "failed" });
     assert.equal(clock.timers, 0);
   }));

@@ -62,7 +62,7 @@ test("application-22 such a copy also stops on data of format 5, unless it has r
       return (await stage.start(1, declared)).cluster.do.add(0);
     };
     const copy = { ...v2, version: 3, previous: undefined };
-    await assert.rejects(moneyWith(copy), /inherited upgrade/);
+    await assert.rejects(moneyWith(copy), { detail: /inherited upgrade/ });
     await stage.kill(1);
     const again = await stage.start(1, v2);
     assert.equal(await again.cluster.do.add(0), 2000);

@@ -15,7 +15,8 @@ import {
 } from "./discovery-scene.ts";
 
 const list = { 1: at(1), 2: at(2), 3: at(3) };
-const REMEDY = /gets no place by itself.* HOLDFAST_SECRET, or have root remove any old member \d/;
+const REMEDY =
+  /gets no place by itself.* HOLDFAST_SECRET .*, or have root remove any old member \d/;
 
 /** Only the first member gets the options `first`. */
 async function withAuth(scene: DiscoveryScene, all: StartOptions, first: StartOptions = {}) {

@@ -128,7 +128,7 @@ test("a member that fails says so on standard error, and its loops end with the 
   const watching = (async () => {
     for await (const n of member.watch.n()) assert.equal(n, 0);
   })();
-  const failed = assert.rejects(watching, { code: "MACHINE_FAILED" });
+  const failed = assert.rejects(watching, { code: "NOT_DONE", detail: /Division by zero/ });
   await assert.rejects(member.do.divide(0n), { name: "Unknown" });
   await failed;
   const printed = mock.calls.map(({ arguments: [text] }) => String(text)).join("");

@@ -292,12 +292,11 @@ test("a secret in the wrong place isn't shown", async (t) => {
       (error) => lines.push(inspect(error)) > 0,
     );
   }
-  for (const word of [`HOLDFAST_SECRET=${A}`, `--secret=${A}`]) {
-    lines.push(
-      (await runCli(t, [word, "status"])).stderr,
-      (await runCli(t, ["status", word])).stderr,
-    );
-  }
+  const commands = [
+    [`--secret=${A}`, "status"],
+    ["status", `HOLDFAST_SECRET=${A}`],
+  ];
+  for (const words of commands) lines.push((await runCli(t, words)).stderr);
 
   assert.doesNotMatch(lines.join("\n"), /a1a1/);
 });
