@@ -132,6 +132,7 @@ test("a member with nothing but the store gets no command and no snapshot of a m
 
   const old = await openOld();
   t.after(() => old.close());
+  t.after(() => old.close());
   await assert.rejects(client.with({ timeoutMs: 1000 }).do.add(1), {
     reason: "old-members",
     message: /waits until all members have the machine: update, start or remove member 3/,
