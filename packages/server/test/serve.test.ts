@@ -115,9 +115,9 @@ test("a member with nothing but the store gets no command and no snapshot of a m
   const store = new StoreMachine({ hashSeed: 1, pause: async () => {} });
   const openOld = () => openNode({ ...last, machine: combineMachines({ store }) });
   const openNew = (options: typeof last) =>
-    openServer({ ...options, client: "127.0.0.1:0", machine: counter });
+    openServer({ ...options, client: "127.0.0.1:0", machine: counter, requestTimeoutMs: 60_000 });
   const [founder, ...servers] = await Promise.all([openOld(), openNew(node(1)), openNew(node(2))]);
-  t.after(() => Promise.all(servers.map((server) => server.close())));
+  t.after(() => Promise.all([founder, ...servers].map((one) => one.close())));
   const client = await connect({ members: [one, two], machine: counter, log: QUIET });
   t.after(() => client.close());
   // Member 3 can't decode the short form in which the library logs a put, so these go over HTTP.
