@@ -44,6 +44,10 @@ const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 /** The scenes mostly wait for timers. */
 const TOGETHER = { concurrency: 4 };
 
+// A dozen servers share this process and keep restarting, so it saves the CPU time of their TLS
+// handshakes. The replicas, which have processes of their own, use a secret.
+process.env["HOLDFAST_SECRET"] = "none";
+
 describe("recovery.md", TOGETHER, () => {
   test("a command that never returns is dropped, and what came before is kept", async (t) => {
     const says = recovery.section("A command never returns");
@@ -211,7 +215,7 @@ describe("recovery.md", TOGETHER, () => {
       await using member = await open({ dir: at("first"), log });
       await member.kv.put("images/logo", logo);
       for (let nth = 0; nth < 68; nth++) await member.kv.put(`${nth}`, "x".repeat(1_000_000));
-      await holdfast("snapshot save", at("all.snap"), "--peer", member.status().address);
+      await holdfast("snapshot save", at("all.snap"), "--dir", at("first"));
     }
     // The log of a restored member has no copy of the value.
     await holdfast("snapshot restore", at("all.snap"), dir);
