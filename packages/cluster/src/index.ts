@@ -89,6 +89,7 @@ export {
   encodeInput,
 } from "./machine/call-bytes.ts";
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
+export { ATOMIC_FORMAT } from "./machine/command-context.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
 export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
 export type { Proposal } from "./machine/ledger.ts";

@@ -65,5 +65,9 @@ test("application-21 the status names no skipped version as waiting for its acti
     await stage.clock.sleep(3000);
 
     for (const { port } of members)
-      assert.deepEqual(port.application.versions, { running: 1, members: { 1: 2, 2: 2, 3: 3 } });
+      assert.deepEqual(port.application.versions, {
+        running: 1,
+        isAtomic: true,
+        members: { 1: 2, 2: 2, 3: 3 },
+      });
   }));

@@ -95,12 +95,12 @@ function versionLines(statuses: readonly EndpointStatus[]): readonly string[] {
   const pages = statuses.flatMap(({ status: page }) => (page?.versions?.running ? page : []));
   const versions = pages.sort((a, b) => b.applied - a.applied)[0]?.versions;
   if (versions === undefined) return [];
-  const { running, members, waiting } = versions;
+  const { running, isAtomic, members, waiting } = versions;
   const ids = Object.keys(members).map(Number);
   const groups = [...new Set(Object.values(members))].map(
     (version) => `version ${version} on ${listed(ids.filter((id) => members[id] === version))}`,
   );
-  const line = `machine: version ${running} runs; the code has ${groups.join(", ")}`;
+  const line = `machine: version ${running} runs, ${isAtomic ? "" : "not "}atomic; the code has ${groups.join(", ")}`;
   if (waiting === undefined) return [line];
   return [line, `version ${waiting} waits for \`holdfast activate ${waiting}\``];
 }

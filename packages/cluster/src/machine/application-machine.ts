@@ -11,6 +11,7 @@ import type { Holder } from "../port.ts";
 import { decodeChunks } from "../values/value-codec.ts";
 import { encodeAnswer, encodeNotDone, encodeRefusal } from "./answer-bytes.ts";
 import type { ApplicationMachineOptions } from "./application-options.ts";
+import { AtomicWarnings } from "./atomic/warnings.ts";
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
@@ -23,6 +24,7 @@ import {
   encodeLedger,
   type LedgerNote,
   type Proposal,
+  rulesAfter,
   type SavedLedger,
 } from "./ledger.ts";
 import { beginCheck, OutcomeReporter } from "./outcome-checks.ts";
@@ -76,6 +78,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   current: GuardedState;
   readonly #options: ApplicationMachineOptions;
   readonly #outcomes: OutcomeReporter;
+  readonly #warnings: AtomicWarnings;
   #builtIns = new BuiltIns();
   /** What `running` was at the last look. */
   #lastRunning = 0;
@@ -85,6 +88,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     checkMachine(declared);
     this.#options = options;
     this.#outcomes = new OutcomeReporter(options);
+    this.#warnings = new AtomicWarnings(options);
     this.newest = new Version(declared);
     this.release = releaseOf(this.newest);
     this.current = new GuardedState(this.newest, this.newest.firstState());
@@ -130,6 +134,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return this.logVersion < this.current.version.number ? this.current.mistake : undefined;
   }
 
+  /** Whether a command that throws or refuses changes nothing, in the version that runs. */
+  get isAtomic(): boolean {
+    return this.agreed?.isAtomic === true && this.current.version.isPlain;
+  }
+
   get deadline(): number {
     return this.timers.deadline;
   }
@@ -138,14 +147,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   agree(proposal: Proposal, at: Moment): void {
     const { version, commands, isRetry = false, date } = proposal;
     const { agreed } = this;
-    const format = proposal.format === undefined ? {} : { format: proposal.format };
+    const { format, atomic } = rulesAfter(proposal, agreed, this.logVersion);
     const { observe = () => {} } = this.#options;
     if (agreed !== undefined && version === agreed.version) {
       this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]), ...format };
     }
     if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
     const { number, commands: known } = this.current.version;
-    const entry = this.#entryAt(at, date);
+    const entry = this.#entryAt(at, date, format.format);
     let { failure } = proposal;
     // Commands may have changed the state since the trial.
     if (proposal.format) failure ??= repeatedUpgrade(this.newest, this, version, entry);
@@ -153,15 +162,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const isReached =
       failure === undefined && (version === 0 || this.#reach(version, entry, proposal));
     this.agreed = isReached
-      ? { version, commands, ...format }
+      ? { version, commands, ...format, ...atomic }
       : { version: number, commands: new Set(known.keys()), ...agreed, failed: version, ...format };
     this.#reportSwitch();
     if (isReached) reportOrphans(this.timers, proposal, observe);
   }
 
   /** What `upgrade` would throw at such an entry. Undefined if the state can't be copied. */
-  try({ version, date }: Proposal, at: Moment): Pick<Proposal, "failure"> | undefined {
-    return trial(this.newest, this, version, this.#entryAt(at, date));
+  try({ version, date, format }: Proposal, at: Moment): Pick<Proposal, "failure"> | undefined {
+    return trial(this.newest, this, version, this.#entryAt(at, date, format));
   }
 
   /** `date` is as for `expire`. */
@@ -190,7 +199,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       const call = timer && this.#decode(timer.call);
       if (timer === undefined || call === undefined) continue;
       if (this.agreed?.commands.has(call.name) === false) this.#dropped(timer.key, call.name);
-      else this.#run({ ...call, date: firingDate(call.date, date) }, at, nth);
+      else this.#run({ ...call, date: firingDate(call.date, date) }, at, nth, timer.key);
       yield;
     }
   }
@@ -205,16 +214,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { current } = this;
     const query = current.version.queries.get(name);
     if (query === undefined) throw this.missing("query", name);
-    return current.guard(name, () => {
-      try {
-        const result = query(current.value, input);
-        if (isPromise(result)) throw new TypeError(`Query ${shown(name)} returned a promise`);
-        return encodeAnswer(result);
-      } catch (error) {
-        if (!isRefused(error)) throw error;
-        return encodeRefusal(error);
-      }
-    });
+    try {
+      const result = current.query(name, (state) => query(state, input), this.#options.checksScans);
+      if (isPromise(result)) throw new TypeError(`Query ${shown(name)} returned a promise`);
+      return encodeAnswer(result);
+    } catch (error) {
+      if (!isRefused(error)) throw error;
+      return encodeRefusal(error);
+    }
   }
 
   /** The error for a name that the version which runs doesn't have. */
@@ -296,7 +303,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   follow({ agreed, indexOffset }: ApplicationMachine, at: Moment, date: number): void {
     const { version = 0 } = agreed ?? {};
     Object.assign(this, { agreed, indexOffset });
-    if (version > 0 && !this.#reach(version, this.#entryAt(at, date)))
+    if (version > 0 && !this.#reach(version, this.#entryAt(at, date, agreed?.format)))
       throw new Error(`upgrade to version ${version} fails`);
   }
 
@@ -309,8 +316,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.#options.observe?.({ kind: "upgraded", subject: String(running), text });
   }
 
-  #entryAt(moment: Moment, date: number | undefined): UpgradeEntry | undefined {
-    return date === undefined ? undefined : { moment, indexOffset: this.indexOffset, date };
+  #entryAt(moment: Moment, date?: number, format?: number): UpgradeEntry | undefined {
+    return date === undefined ? undefined : { moment, indexOffset: this.indexOffset, date, format };
   }
 
   #decode(bytes: Uint8Array): Call | undefined {
@@ -340,7 +347,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return isReached;
   }
 
-  #run(call: Call, moment: Moment, nth: number): Uint8Array {
+  #run(call: Call, moment: Moment, nth: number, timerKey?: string): Uint8Array {
     const { agreed, timers, indexOffset } = this;
     const { name, date, holder } = call;
     if (agreed !== undefined && !agreed.commands.has(name)) return notAgreed(name);
@@ -355,10 +362,23 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { isChecked = false, onRunning, onInput, onOutcome } = this.#options;
     this.isUnused = false;
     const check = isChecked ? beginCheck(name, this.current, timers) : undefined;
-    const occasion = { moment, indexOffset, date, version, nth, agreed, timers, isRunning: true };
+    const occasion = {
+      moment,
+      indexOffset,
+      date,
+      version,
+      nth,
+      agreed,
+      timers,
+      timerKey,
+      isRunning: true,
+    };
+    const { current, isAtomic } = this;
     onInput?.(call.input);
     onRunning?.(name, moment.index);
-    const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
+    this.#warnings.begin(current.version, isAtomic);
+    const outcome = runCommand(command, current, call, occasion, this.#builtIns);
+    if (isAtomic) this.#warnings.end(name);
     onRunning?.(undefined, moment.index);
     if (check !== undefined) check(outcome);
     else this.#outcomes.report(name, outcome, this.current, moment.index);

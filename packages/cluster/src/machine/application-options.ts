@@ -12,7 +12,11 @@ export interface ApplicationMachineOptions {
    * changes the state before it refuses, or leaves it unstorable. Slow. Default false.
    */
   readonly isChecked?: boolean;
+  /** Checks that a query changes nothing even if it scans a large state. Default false. */
+  readonly checksScans?: boolean | undefined;
   readonly observe?: Observe;
+  /** A monotonic clock in ms, to find slow commands. */
+  readonly now?: () => number;
   /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
   readonly pause?: () => Promise<void>;
   /** The memory that a snapshot may use for that now. Default 64 MiB. */

@@ -19,6 +19,7 @@ export const FIELDS: readonly string[] = Object.keys({
   queries: true,
   inputs: true,
   onThrow: true,
+  atomic: true,
   version: true,
   previous: true,
   activation: true,
@@ -50,6 +51,7 @@ export function checkMachine(declared: AnyMachine): void {
     wrong(missing, "is needed: snapshot and restore belong together", undefined);
   }
   checkInputs(declared);
+  checkAtomic(declared);
   checkActivation(declared);
   checkChanges(declared);
 }
@@ -65,6 +67,13 @@ function checkInputs({ commands, queries = {}, inputs = {} }: AnyMachine): void 
     if (!Object.hasOwn(commands, name) && !Object.hasOwn(queries, name)) {
       throw new ConfigError(`machine.inputs.${name}`, "must have the name of a command or query");
     }
+  }
+}
+
+function checkAtomic({ atomic = false, snapshot }: AnyMachine): void {
+  if (typeof atomic !== "boolean") wrong("atomic", "must be true or false", atomic);
+  if (atomic && snapshot !== undefined) {
+    wrong("atomic", "must be false if the machine has its own snapshot", atomic);
   }
 }
 

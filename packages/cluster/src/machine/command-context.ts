@@ -6,15 +6,20 @@ import { decodeCall, encodeCall } from "./call-bytes.ts";
 import type { At, TimerOptions, UpgradeAt } from "./machine.ts";
 import { fractionOf, oldWords, uuidOf, type Words, wordsAt } from "./random.ts";
 import type { Release } from "./release.ts";
-import type { Timers } from "./timers.ts";
+import type { Scheduled, Timers } from "./timers.ts";
+
+/** The cluster format from which on commands have the entry's clock, and versions can be atomic. */
+export const ATOMIC_FORMAT = 7;
 
 /** A release as the ledger has it. */
 export interface LoggedRelease extends Release {
   /**
-   * Set from cluster format 6 on. Members then refuse an inherited `upgrade`, and don't compare the
-   * texts of errors. Earlier entries replay under the rules that they ran with.
+   * The cluster format whose rules commands follow, if it is 6 or higher. From 6 on, members don't
+   * compare the texts of errors. Earlier entries replay under the rules that they ran with.
    */
   readonly format?: number | undefined;
+  /** A command that throws or refuses changes nothing. It is decided when the version begins. */
+  readonly isAtomic?: true;
 }
 
 /** Where and as what a command runs. */
@@ -29,6 +34,13 @@ export interface Occasion {
   /** What all members know. Undefined before the ledger begins. */
   readonly agreed: LoggedRelease | undefined;
   readonly timers: Timers;
+  /** The key of the timer that runs this command, if any. */
+  readonly timerKey?: string | undefined;
+  /**
+   * What an atomic command has asked of the timers, by key and in the order of its calls. An
+   * undefined value cancels the timer. These changes take effect when the command has ended.
+   */
+  changedTimers?: Map<string, Scheduled | undefined> | undefined;
   /** False once the command has returned. */
   isRunning: boolean;
 }
@@ -55,8 +67,24 @@ export function contextOf(occasion: Occasion): At {
       return uuidOf(strong);
     },
     schedule: (key, timer) => schedule(occasion, key, timer),
-    cancel: (key) => timersOf(occasion, key).cancel(key),
+    cancel: (key) => {
+      checkTimerKey(occasion, key);
+      return changeTimer(occasion, key, undefined);
+    },
   };
+}
+
+/**
+ * Carries out what an atomic command has asked of the timers. If the command has failed, only its
+ * own timer is set again, so that one failure doesn't end a repeating timer (application-24).
+ */
+export function commitTimers({ changedTimers, timers, timerKey }: Occasion, isDone: boolean): void {
+  if (changedTimers === undefined) return;
+  for (const [key, timer] of changedTimers) {
+    if (!isDone && key !== timerKey) continue;
+    if (timer === undefined) timers.cancel(key);
+    else timers.set(timer);
+  }
 }
 
 export function upgradeContextOf(occasion: Occasion): UpgradeAt {
@@ -75,7 +103,7 @@ export function pendingIn(timers: Timers, time: number): Map<string, TimerOption
 
 function schedule(occasion: Occasion, key: string, options: TimerOptions): void {
   const { moment, date, version, agreed } = occasion;
-  const timers = timersOf(occasion, key);
+  checkTimerKey(occasion, key);
   if (agreed === undefined) {
     throw new Error("Timers need this release of Holdfast on all members: update the others");
   }
@@ -91,11 +119,27 @@ function schedule(occasion: Occasion, key: string, options: TimerOptions): void 
   const delayMs = Math.max(1, Math.ceil(afterMs));
   // A copy, as the timer may outlive the bytes that share its memory.
   const call = encodeCall({ name, input, date: date + delayMs, version }).slice();
-  timers.set({ key, dueAt: moment.time + delayMs, call });
+  changeTimer(occasion, key, { key, dueAt: moment.time + delayMs, call });
 }
 
-function timersOf({ timers, isRunning }: Occasion, key: string): Timers {
+/** Sets or cancels a timer. Returns whether there was one with this key. */
+function changeTimer(occasion: Occasion, key: string, timer: Scheduled | undefined): boolean {
+  const { timers, agreed } = occasion;
+  if (agreed?.isAtomic !== true) {
+    const existed = timers.cancel(key);
+    if (timer !== undefined) timers.set(timer);
+    return existed;
+  }
+  occasion.changedTimers ??= new Map();
+  const changed = occasion.changedTimers;
+  const existed = changed.has(key) ? changed.get(key) !== undefined : timers.has(key);
+  changed.delete(key);
+  changed.set(key, timer);
+  return existed;
+}
+
+function checkTimerKey({ isRunning }: Occasion, key: string): void {
   if (!isRunning) throw new Error("Timers can be changed only while their command runs");
-  if (typeof key === "string") return timers;
+  if (typeof key === "string") return;
   throw new TypeError(`The key of a timer must be text, got ${String(key)}`);
 }

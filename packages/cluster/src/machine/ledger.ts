@@ -5,12 +5,11 @@
 
 import { encodeChunks } from "../values/value-codec.ts";
 import type { LoggedRelease } from "./command-context.ts";
-import type { Release } from "./release.ts";
 import type { Scheduled, Timers } from "./timers.ts";
 import type { Founding } from "./upgrade.ts";
 
 /** What a member has found that all members have. */
-export interface Proposal extends Release, Founding {
+export interface Proposal extends LoggedRelease, Founding {
   /** Runs an `upgrade` although it has failed before. */
   readonly isRetry?: boolean;
   /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
@@ -46,6 +45,23 @@ interface Ledger {
   readonly timers: Timers;
   readonly indexOffset: number;
   readonly isUnused: boolean;
+}
+
+/**
+ * The fields of `Agreed` that say how commands run after a proposal. `atomic` is only for a version
+ * that begins there. `logVersion` is the last version that has run.
+ */
+export function rulesAfter(
+  { format, isAtomic, version }: Proposal,
+  agreed: Agreed | undefined,
+  logVersion: number,
+): { readonly format: Pick<Agreed, "format">; readonly atomic: Pick<Agreed, "isAtomic"> } {
+  return {
+    // The format never goes back, even if the proposal was made before a newer format began.
+    format: format === undefined ? {} : { format: Math.max(format, agreed?.format ?? 0) },
+    // A version that has run commands before the ledger began keeps its behavior (application-24).
+    atomic: isAtomic && version > logVersion ? { isAtomic } : {},
+  };
 }
 
 /** Encodes the ledger and the member's note as a `SavedLedger`. */

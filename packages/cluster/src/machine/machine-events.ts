@@ -3,6 +3,8 @@
 export interface MachineEvent {
   readonly kind:
     | "command-failed"
+    | "slow-command"
+    | "atomic-ignored"
     | "unstorable"
     | "first-state"
     | "lost-validator"

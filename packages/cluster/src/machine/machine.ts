@@ -105,6 +105,12 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
   readonly inputs?: Schemas | undefined;
   /** What follows if a command throws: its call fails (default), or every member stops. */
   readonly onThrow?: "fail" | "stop" | undefined;
+  /**
+   * By default, a command that throws or refuses changes neither the state nor the timers. With
+   * `false`, its changes stay, and a command that scans a large state is much faster. A machine with
+   * its own `snapshot` is never atomic. To change this, pass it to `nextVersion`.
+   */
+  readonly atomic?: boolean | undefined;
   /** Default 1. When the state or a command changes, raise it with `nextVersion`. */
   readonly version?: number | undefined;
   /**

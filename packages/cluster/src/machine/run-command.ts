@@ -1,10 +1,13 @@
 /** Runs one command. Whatever it does, that ends in an answer (application-1). */
 
 import { isRefused } from "../errors.ts";
+import { withAmbient } from "./ambient.ts";
 import { encodeFailure, encodeRefusal, encodeResult } from "./answer-bytes.ts";
+import { UndoJournal } from "./atomic/undo-journal.ts";
 import type { BuiltIns } from "./built-ins.ts";
 import type { Call } from "./call-bytes.ts";
-import { contextOf, type Occasion } from "./command-context.ts";
+import { commitTimers, contextOf, type Occasion } from "./command-context.ts";
+import type { GuardedState } from "./guarded-state.ts";
 import { isPromise } from "./is-promise.ts";
 
 /**
@@ -20,19 +23,37 @@ type Command = (...all: unknown[]) => unknown;
 const POLLUTED =
   "It wrote to Object.prototype or another built-in: keep names from inputs in a Map";
 
+/** In an atomic version, a command that throws or refuses is undone (application-24). */
 export function runCommand(
   command: Command,
-  state: object,
+  { value, version, orders }: GuardedState,
   call: Call,
   at: Occasion,
   builtIns: BuiltIns,
 ): Outcome {
+  const run = (state: object): unknown =>
+    withAmbient(at, () => command(state, call.input, contextOf(at)));
+  const isAtomic = at.agreed?.isAtomic === true && version.isPlain;
+  const journal = isAtomic ? new UndoJournal(orders) : undefined;
+  const outcome = outcomeOf(
+    () => (journal ? journal.run(value, run) : run(value)),
+    call,
+    at,
+    builtIns,
+  );
+  const isDone = outcome.kind === "done";
+  journal?.end(isDone);
+  commitTimers(at, isDone);
+  return outcome;
+}
+
+function outcomeOf(run: () => unknown, call: Call, at: Occasion, builtIns: BuiltIns): Outcome {
   const hasOpaqueErrors = at.agreed?.format !== undefined;
   try {
     let result: unknown;
     builtIns.note();
     try {
-      result = command(state, call.input, contextOf(at));
+      result = run();
     } finally {
       end(at, builtIns);
     }

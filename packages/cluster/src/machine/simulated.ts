@@ -7,6 +7,7 @@ import { decodeValue, encodeValue } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { ApplicationMachine } from "./application-machine.ts";
 import { encodeCall } from "./call-bytes.ts";
+import { ATOMIC_FORMAT } from "./command-context.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
 
@@ -43,9 +44,13 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 export function simulated<S extends object, C extends object, Q extends object>(
   declared: Machine<S, C, Q>,
 ): SimulatedMachine<S, C> {
-  const application = new ApplicationMachine(declared, { isChecked: true });
+  const application = new ApplicationMachine(declared, { isChecked: true, checksScans: true });
   const { number: version, commands, inputs } = application.newest;
-  application.agree({ version, commands: new Set(commands.keys()) }, START);
+  const rules = {
+    format: ATOMIC_FORMAT,
+    ...(application.newest.wantsAtomic && { isAtomic: true as const }),
+  };
+  application.agree({ version, commands: new Set(commands.keys()), ...rules }, START);
   const whole = combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
   return {
     machine: {

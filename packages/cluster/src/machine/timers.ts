@@ -47,6 +47,10 @@ export class Timers {
     return this.#byKey.size;
   }
 
+  has(key: string): boolean {
+    return this.#byKey.has(key);
+  }
+
   /** The timers that are due first, in order: `count`, or fewer among very many canceled ones. */
   soonest(count: number): Scheduled[] {
     const found: Scheduled[] = [];

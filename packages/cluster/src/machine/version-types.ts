@@ -82,7 +82,7 @@ export type Changes<
   readonly version?: number | undefined;
 } & Pick<
     Machine<Fixed<NewState<Old, S, U>>, C, Q>,
-    "onThrow" | "activation" | "snapshot" | "restore"
+    "onThrow" | "atomic" | "activation" | "snapshot" | "restore"
   > &
   ([Old] extends [NewState<Old, S, Old>] ? unknown : { readonly upgrade: unknown }) &
   Demand<"commands", Misfits<NewState<Old, S, U>, Omit<OldC, CName>, I>> &

@@ -2,8 +2,9 @@
 
 import { decodeChunks, encodeAhead, encodeChunks } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
+import { withAmbient } from "./ambient.ts";
 import { type AnyMachine, checkState } from "./check-machine.ts";
-import { type Occasion, upgradeContextOf } from "./command-context.ts";
+import { type LoggedRelease, type Occasion, upgradeContextOf } from "./command-context.ts";
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
 import { ORIGINS } from "./origins.ts";
@@ -21,7 +22,8 @@ export const OLD_STATE: Purpose = {
 export const STATE: Purpose = { ...OLD_STATE, isState: true };
 
 /** The entry at which `upgrade` runs. Without one it gets no `at`, as in version 0.3. */
-export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date">;
+export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date"> &
+  Pick<LoggedRelease, "format">;
 /** Stands for an entry where `upgrade` runs outside the log. */
 export const START: UpgradeEntry = {
   moment: { index: 0, term: 0, time: 0 },
@@ -54,6 +56,11 @@ export class Version {
     this.inputs = new Map(Object.entries(declared.inputs ?? {}));
     this.isPlain = declared.snapshot === undefined;
     this.previous = declared.previous && new Version(declared.previous);
+  }
+
+  /** Whether this version becomes atomic if it begins now. Once it runs, the ledger decides. */
+  get wantsAtomic(): boolean {
+    return this.isPlain && this.declared.atomic !== false;
   }
 
   /** The names of the commands in this version and in those before. */
@@ -129,10 +136,14 @@ export class Version {
   /** Gives `run` the third argument of `upgrade`, which works only until `run` returns. */
   during<T>(entry: UpgradeEntry | undefined, timers: Timers, run: (at?: UpgradeAt) => T): T {
     const { number } = this;
-    const agreed = { version: number, commands: new Set(this.commands.keys()) };
+    const agreed = {
+      version: number,
+      commands: new Set(this.commands.keys()),
+      format: entry?.format,
+    };
     const at = entry && { ...entry, version: number, nth: number, agreed, timers, isRunning: true };
     try {
-      return run(at && upgradeContextOf(at));
+      return at === undefined ? run() : withAmbient(at, () => run(upgradeContextOf(at)));
     } finally {
       if (at !== undefined) at.isRunning = false;
     }

@@ -22,6 +22,8 @@ import { listed } from "@holdfast/replica";
 export interface Versions {
   /** The version that runs, as far as this member has applied the log; 0 before the first. */
   readonly running: number;
+  /** Whether a command of that version changes nothing if it throws or refuses. */
+  readonly isAtomic: boolean;
   /** The version in each member's code when it last connected, if it ever did. */
   readonly members: Readonly<Record<number, number>>;
   /** The newer version that all members have, and that waits for `activate`. */

@@ -19,6 +19,7 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly hashSeed: number;
   readonly observe?: Observe;
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
+  readonly checksScans?: ApplicationMachineOptions["checksScans"];
   readonly aheadBytes?: ApplicationMachineOptions["aheadBytes"];
   /** Default: a state that is replaced is not kept. */
   readonly folder?: CopyFolder | undefined;

@@ -88,7 +88,9 @@ export async function testCluster<
     openReplica: (own) =>
       openReplica({ ...inMemory(clock, random.fork("replica")), ...own, onFailure }),
   };
-  const port = await contexts.detach(() => createMember(host, { declared, observe }));
+  const port = await contexts.detach(() =>
+    createMember(host, { declared, observe, checksScans: true }),
+  );
   const drawLeaseId = (): bigint => (BigInt(random.word()) << 30n) + BigInt(random.word()) + 1n;
   const platform = {
     clock,

@@ -1,0 +1,174 @@
+/**
+ * The proxies through which a call sees the plain objects and arrays of the state.
+ *
+ * The target of each proxy is an empty shell, and not the real object. A proxy must return exactly
+ * what a frozen target has, so it couldn't return the faces of a frozen object's values.
+ */
+
+import { ARRAY_METHODS, keepTail } from "./array-methods.ts";
+import type { Keyed } from "./key-orders.ts";
+import { faceOf, ORIGINAL, type Original, realOf, running, soughtOf, storedOf } from "./running.ts";
+
+type Fields = Record<PropertyKey, unknown>;
+
+/** `console.log` looks at the target of a proxy, and calls this method if the target has it. */
+const INSPECT = Symbol.for("nodejs.util.inspect.custom");
+const PLAIN = { writable: true, configurable: true };
+
+const PROPERTIES: Keyed<Fields> = {
+  keys: (object) => Reflect.ownKeys(object).filter(hasOrder),
+  moveToEnd(object, key) {
+    const property = Reflect.getOwnPropertyDescriptor(object, key as string);
+    if (property && Reflect.deleteProperty(object, key as string)) {
+      Reflect.defineProperty(object, key as string, property);
+    }
+  },
+};
+
+class Shell {}
+class ArrayShell extends Array {}
+for (const { prototype } of [Shell, ArrayShell]) {
+  (prototype as Fields)[INSPECT] = function (this: object) {
+    return realOf(this);
+  };
+}
+
+/** Makes a proxy for a plain object or an array. */
+export function viewOf(real: object): object {
+  return new View(real as Fields).proxy;
+}
+
+class View implements ProxyHandler<object>, Original {
+  readonly real: Fields;
+  readonly proxy: object;
+  /** The call has frozen or sealed the proxy. Its shell then has the same properties. */
+  isLocked = false;
+  readonly #isArray: boolean;
+
+  constructor(real: Fields) {
+    this.real = real;
+    this.#isArray = Array.isArray(real);
+    this.proxy = new Proxy(this.#isArray ? new ArrayShell() : new Shell(), this);
+  }
+
+  get(shell: object, key: PropertyKey, receiver: unknown): unknown {
+    if (key === ORIGINAL) return receiver === this.proxy ? this : undefined;
+    if (this.isLocked) return Reflect.get(shell, key);
+    const value = this.real[key];
+    if (!this.#isArray) return faceOf(value);
+    if (typeof value === "function") return ARRAY_METHODS.get(value) ?? value;
+    if (key !== "length") running?.reading(this.real["length"] as number, 1);
+    return faceOf(value);
+  }
+
+  set(shell: object, key: PropertyKey, given: unknown, receiver: object): boolean {
+    const { real } = this;
+    // The proxy is only the prototype of the object that gets the property.
+    if (receiver !== this.proxy) return Reflect.set(real, key, given, receiver);
+    if (this.isLocked && !Reflect.set(shell, key, given)) return false;
+    const isOwn = Object.hasOwn(real, key);
+    if (isOwn && Object.is(real[key], soughtOf(given))) return true;
+    if (!isOwn && key === "__proto__" && key in real) {
+      return typeof given !== "object" || this.setPrototypeOf(shell, given);
+    }
+    this.#writing(key, isOwn, given);
+    return Reflect.set(real, key, storedOf(given));
+  }
+
+  defineProperty(shell: object, key: PropertyKey, property: PropertyDescriptor): boolean {
+    const { real } = this;
+    if (this.isLocked) {
+      if (!Reflect.defineProperty(shell, key, property)) return false;
+      if (!("value" in property)) return true;
+    } else if (property.configurable === false) {
+      // Such a property couldn't be taken back. The proxy throws a `TypeError`.
+      return false;
+    }
+    const old = Reflect.getOwnPropertyDescriptor(real, key);
+    this.#writing(key, old !== undefined, property.value);
+    if (this.#isArray && key === "length") return Reflect.set(real, key, property.value);
+    if (old !== undefined) running?.changing(() => Reflect.defineProperty(real, key, old));
+    const isAccessor = "get" in property || "set" in property;
+    const own = "value" in property ? { ...property, value: storedOf(property.value) } : property;
+    return Reflect.defineProperty(real, key, {
+      ...own,
+      ...(isAccessor ? { configurable: true } : PLAIN),
+    });
+  }
+
+  deleteProperty(shell: object, key: PropertyKey): boolean {
+    const { real } = this;
+    if (this.isLocked && !Reflect.deleteProperty(shell, key)) return false;
+    const old = Reflect.getOwnPropertyDescriptor(real, key);
+    if (running && old?.configurable) {
+      if (hasOrder(key)) running.deleting(real, PROPERTIES);
+      running.changing(() => Reflect.defineProperty(real, key, old));
+    }
+    return Reflect.deleteProperty(real, key);
+  }
+
+  has(_shell: object, key: PropertyKey): boolean {
+    return key in this.real;
+  }
+
+  ownKeys(): (string | symbol)[] {
+    const keys = Reflect.ownKeys(this.real);
+    running?.reading(keys.length, keys.length);
+    return keys;
+  }
+
+  getOwnPropertyDescriptor(shell: object, key: PropertyKey): PropertyDescriptor | undefined {
+    if (this.isLocked) return Reflect.getOwnPropertyDescriptor(shell, key);
+    const property = Reflect.getOwnPropertyDescriptor(this.real, key);
+    if (property === undefined) return undefined;
+    if ("value" in property) {
+      property.value = faceOf(property.value);
+      property.writable = true;
+    }
+    // It must fit the shell, which has no property but the length of an array.
+    property.configurable = !this.#isArray || key !== "length";
+    return property;
+  }
+
+  getPrototypeOf(): object | null {
+    return faceOf(Reflect.getPrototypeOf(this.real));
+  }
+
+  setPrototypeOf(_shell: object, prototype: object | null): boolean {
+    const old = Reflect.getPrototypeOf(this.real);
+    running?.changing(() => Reflect.setPrototypeOf(this.real, old));
+    return Reflect.setPrototypeOf(this.real, storedOf(prototype) as object | null);
+  }
+
+  /** This lasts only for the call. It couldn't be undone, and wouldn't outlast a snapshot either. */
+  preventExtensions(shell: object): boolean {
+    if (this.isLocked) return true;
+    Object.defineProperties(shell, Object.getOwnPropertyDescriptors(this.proxy));
+    Object.setPrototypeOf(shell, this.getPrototypeOf());
+    this.isLocked = true;
+    return Reflect.preventExtensions(shell);
+  }
+
+  /** Tells the journal that `key` is about to get `value`. */
+  #writing(key: PropertyKey, isOwn: boolean, value: unknown): void {
+    const { real } = this;
+    if (running === undefined) return;
+    if (this.#isArray && key === "length") {
+      const array = real as unknown as unknown[];
+      keepTail(array, Math.min(array.length, Math.max(0, Math.trunc(Number(value)) || 0)));
+    } else if (isOwn) {
+      const old = real[key];
+      running.changing(() => Reflect.set(real, key, old));
+    } else {
+      const { length } = real;
+      if (hasOrder(key)) running.adding(real, key);
+      if (this.#isArray) running.changing(() => Reflect.set(real, "length", length));
+      running.changing(() => Reflect.deleteProperty(real, key));
+    }
+  }
+}
+
+/** Whether the place of a key depends on when it was added. Indexes are always in ascending order. */
+function hasOrder(key: PropertyKey): boolean {
+  return typeof key !== "string" || !/^(0|[1-9]\d{0,8})$/.test(key);
+}
