@@ -57,8 +57,8 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/machine/command-context.js",
-        find: "timersOf(occasion, key).cancel(key)",
-        put: "timersOf(occasion, key).all().some((timer) => timer.key === key)",
+        find: "return changeTimer(occasion, key, undefined);",
+        put: "return occasion.timers.has(key);",
       },
     ],
     ...inLibrary("machine", ["at.schedule:"]),

@@ -151,7 +151,7 @@ async function fail(scene: Scene, program: Program): Promise<void> {
   const ending = await command(scene, program, id, spec, call);
   if (ending.kind !== "threw") return;
   const { code } = ending.error as { code?: string };
-  const isRight = code === "COMMAND_FAILED" && scene.truth.placeOf(id) > 0 === (input !== null);
+  const isRight = code === "COMMAND_FAILED" && scene.truth.placeOf(id) === 0;
   const check = "do: a command that throws fails only its call";
   scene.judge.expect(check, isRight, program, () => `${id}: ${ending.error}`);
 }
