@@ -77,7 +77,13 @@ export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
 export { answerOf, oversizedError } from "./keyspace/store-answer.ts";
 export { checkNames, checkSignal, isRecord, knownArguments, shown } from "./known-options.ts";
-export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
+export {
+  encodeAnswer,
+  encodeRefusal,
+  encodeUnvalidated,
+  readAnswer,
+  textOf,
+} from "./machine/answer-bytes.ts";
 export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
 export type { ApplicationMachineOptions } from "./machine/application-options.ts";
 export {
@@ -91,7 +97,7 @@ export {
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
 export { ATOMIC_FORMAT } from "./machine/command-context.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
-export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
+export { reporting, type Valid, validated, validatedNow } from "./machine/inputs.ts";
 export type { Proposal } from "./machine/ledger.ts";
 export {
   type At,

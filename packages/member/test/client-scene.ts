@@ -1,8 +1,14 @@
 /** Clients of simulated members, over connections that break, stall and can't be made. */
 
 import assert from "node:assert/strict";
-import type { Machine } from "@holdfast/cluster";
-import { ClientPort, type Line, type LineEvents, type LinkEvent } from "@holdfast/cluster";
+import type { Machine, MachineEvent } from "@holdfast/cluster";
+import {
+  ClientPort,
+  ClusterHandle,
+  type Line,
+  type LineEvents,
+  type LinkEvent,
+} from "@holdfast/cluster";
 import { hostPump, Random, Scheduler } from "@holdfast/virtual";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 
@@ -117,6 +123,8 @@ export class ClientScene extends MemberScene {
   readonly dialed: string[] = [];
   /** What the clients have reported. */
   readonly linkEvents: LinkEvent["kind"][] = [];
+  /** What the handles of clients have logged. */
+  readonly clientEvents: MachineEvent[] = [];
   /** Sees each packet that a client sends. */
   onSend: (packet: Uint8Array) => void = () => {};
   readonly #scheduler: Scheduler;
@@ -172,6 +180,23 @@ export class ClientScene extends MemberScene {
     });
     this.#clients.add(client);
     return client;
+  }
+
+  /** The handle of a new client. */
+  handle<S, C extends object, Q extends object>(
+    machine: Machine<S, C, Q>,
+    members: readonly string[] = ADDRESSES,
+  ): ClusterHandle<S, C, Q> {
+    const port = this.connect(members);
+    const platform = {
+      clock: this.clock,
+      date: () => this.clock.now(),
+      createController: () => new AbortController(),
+      drawLeaseId: () => BigInt(this.random.word()) + 1n,
+      holder: "client",
+      observe: (event: MachineEvent) => void this.clientEvents.push(event),
+    };
+    return new ClusterHandle({ port, platform, machine, close: (waitMs) => port.close(waitMs) });
   }
 
   override async closeAll(): Promise<void> {

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, readAnswer } from "@holdfast/cluster";
+import { machine, Refused, readAnswer } from "@holdfast/cluster";
 import { type } from "arktype";
 import * as v from "valibot";
 import { z } from "zod";
-import { withClients } from "./client-scene.ts";
+import { ADDRESSES, withClients } from "./client-scene.ts";
 
 const seats = machine({
   state: () => ({ held: [] as string[], notes: [] as unknown[] }),
@@ -118,6 +118,78 @@ test("a query that throws something without a text fails only its call", () =>
     };
     await stage.startAll({ ...seats, inputs: {}, queries: { odd, one: () => 1 } });
     const { application } = stage.connect();
-    await assert.rejects(application.ask("odd", undefined, {}), /not an error/);
+    await assert.rejects(application.ask("odd", undefined, {}), { detail: /not an error/ });
     assert.equal(readAnswer(await application.ask("one", undefined, {})), 1);
+  }));
+
+const OUTAGE = new Error("connect ECONNREFUSED guests-db.internal:5432");
+
+class NoSuchGuest extends Refused {
+  override readonly code = "NO_SUCH_GUEST";
+  override readonly statusCode = 404;
+}
+
+function lookUp(guest: unknown): { value: string } {
+  if (guest === "eve") throw new NoSuchGuest("There is no such guest");
+  if (guest !== "ann") throw OUTAGE;
+  return { value: guest };
+}
+
+const VALIDATORS = {
+  throws: { "~standard": { validate: lookUp } },
+  rejects: { "~standard": { validate: async (guest: unknown) => lookUp(guest) } },
+  "throws in zod": z.string().refine(lookUp),
+  "rejects in zod": z.string().refine(async (guest) => lookUp(guest)),
+};
+
+function guestsWith(schema: (typeof VALIDATORS)[keyof typeof VALIDATORS]) {
+  return machine({
+    state: () => ({ booked: [] as unknown[] }),
+    inputs: { book: schema, has: schema },
+    commands: { book: ({ booked }, guest) => booked.push(guest) },
+    queries: { has: ({ booked }, guest) => booked.includes(guest) },
+  });
+}
+
+for (const [verb, schema] of Object.entries(VALIDATORS)) {
+  test(`application-31 a validator that ${verb} fails its call, and only the log says why`, () =>
+    withClients(1, async (stage) => {
+      const guests = guestsWith(schema);
+      const [one] = await stage.startAll(guests);
+      const client = stage.handle(guests, ADDRESSES.slice(0, 1));
+      const failed = (name: string): object => ({
+        name: "CommandFailed",
+        code: "COMMAND_FAILED",
+        statusCode: 500,
+        message: `The validator of "${name}" has failed, so nothing was done: see the log`,
+      });
+      const refused = { code: "NO_SUCH_GUEST", statusCode: 404, message: "There is no such guest" };
+
+      for (const { do: run, ask, watch } of [one.cluster, client]) {
+        const first = (guest: string) => watch.has(guest)[Symbol.asyncIterator]().next();
+        await assert.rejects(run.book("bob"), failed("book"));
+        await assert.rejects(ask.has("bob"), failed("has"));
+        await assert.rejects(first("bob"), failed("has"));
+        await assert.rejects(run.book("eve"), refused);
+        await assert.rejects(ask.has("eve"), refused);
+        await assert.rejects(first("eve"), refused);
+      }
+
+      assert.equal(await client.do.book("ann"), 1);
+      assert.deepEqual(
+        one.events.map(({ kind, subject, thrown }) => [kind, subject, thrown]),
+        ["book", "has", "has", "book", "has", "has"].map((name) => [
+          "command-failed",
+          name,
+          OUTAGE,
+        ]),
+      );
+    }));
+}
+
+test("peek of a validator that rejects leaves no unhandled rejection", () =>
+  withClients(1, async (stage) => {
+    const [{ parts }] = await stage.startAll(guestsWith(VALIDATORS.rejects));
+    assert.throws(() => parts.peek("has", "bob"), /can't wait for a validator/);
+    await stage.clock.sleep(100);
   }));

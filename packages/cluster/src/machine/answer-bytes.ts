@@ -3,7 +3,7 @@
  * clients don't look, so that they still tell a failure from a result.
  */
 
-import { CommandFailed, NotDone, Refused } from "../errors.ts";
+import { CommandFailed, isRefused, NotDone, Refused, ValidatorFailed } from "../errors.ts";
 import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueError } from "../values/value-errors.ts";
 import { ANSWER_DEPTH_MAX } from "../values/value-format.ts";
@@ -39,6 +39,8 @@ interface Details {
   readonly notDone?: string;
   /** The name of the command that has thrown, and its message. */
   readonly failed?: readonly [command: string, message: string];
+  /** With `failed`: the validator has thrown, and the command or query hasn't run. */
+  readonly isValidator?: true;
 }
 
 /** The answer to a query, whatever its size. Throws `ValueError`. */
@@ -82,13 +84,28 @@ export function encodeFailure(command: string, thrown: unknown): Uint8Array {
 }
 
 /**
+ * The answer to a call that its validator has stopped. Throws any other error. Clients of 0.10 read
+ * the failure of a validator as that of a command.
+ */
+export function encodeUnvalidated(error: unknown): Uint8Array {
+  if (isRefused(error)) return encodeRefusal(error);
+  if (!(error instanceof ValidatorFailed)) throw error;
+  const { command, message } = error;
+  const details: Details = { failed: [command, message], isValidator: true };
+  return encodeValue([[`Command ${command} failed`, message], UNUSABLE, details], RESULT);
+}
+
+/**
  * Returns a copy of the result. Throws `Refused`, `CommandFailed`, `NotDone`, or `ValueError` if it
  * can't be returned.
  */
 export function readAnswer(bytes: Uint8Array): unknown {
   const [content, problem, details] = decodeValue(bytes) as [unknown, string?, Details?];
   if (problem === undefined) return content;
-  if (details?.failed !== undefined) throw new CommandFailed(...details.failed);
+  if (details?.failed !== undefined) {
+    const [name, message] = details.failed;
+    throw details.isValidator ? new ValidatorFailed(name) : new CommandFailed(name, message);
+  }
   if (details?.notDone !== undefined) throw new NotDone(details.notDone, content as string);
   if (problem === REFUSED) {
     throw Object.assign(new Refused(content as string), Object.fromEntries(details?.fields ?? []));

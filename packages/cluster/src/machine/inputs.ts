@@ -1,33 +1,20 @@
 /** Checks inputs with validators that implement Standard Schema (standardschema.dev). */
 
-import { Refused } from "../errors.ts";
+import { isRefused, Refused, ValidatorFailed } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import { propertyPath } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
 import { copyInput, encodeInput } from "./call-bytes.ts";
 import { isPromise } from "./is-promise.ts";
+import type { Observe } from "./machine-events.ts";
+import { type Issue, type Schema, type Verdict, verdictOf } from "./standard-schema.ts";
 
-/** The part of a Standard Schema that is used here. */
-export interface Schema {
-  readonly "~standard": {
-    readonly validate: (value: unknown) => Verdict | Promise<Verdict>;
-    readonly types?: { readonly input: unknown; readonly output: unknown } | undefined;
-  };
-}
+export type { Schema };
 
 export type Schemas = Readonly<Record<string, Schema>>;
 export type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 export type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
-
-interface Verdict {
-  readonly value?: unknown;
-  readonly issues?: readonly Issue[] | undefined;
-}
-
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: unknown })[] | undefined;
-}
 
 /** Wrapped, so that an input is never mistaken for a promise. */
 export interface Valid {
@@ -57,28 +44,60 @@ class InvalidInput extends Refused {
   }
 }
 
+/** Takes what a validator has thrown, and throws the error for its caller. */
+export type Rethrow = (thrown: unknown) => never;
+
 /**
  * The input as the validator returns it, in a promise if the validator is asynchronous. Throws or
- * rejects with `Refused`, also if the validator throws: it can't make sense of the input either.
+ * rejects with `Refused` if the input is invalid, and like `rethrow` if the validator throws.
  */
-export function validated(schema: Schema, input: unknown): Valid | Promise<Valid> {
-  let verdict: Verdict | Promise<Verdict>;
+export function validated(
+  schema: Schema,
+  input: unknown,
+  rethrow: Rethrow,
+): Valid | Promise<Valid> {
   try {
-    verdict = schema["~standard"].validate(input);
-  } catch (error) {
-    refuse(error);
+    const verdict = verdictOf(schema, input);
+    if ("then" in verdict) return Promise.resolve(verdict).then(valueIn).catch(rethrow);
+    return valueIn(verdict);
+  } catch (thrown) {
+    return rethrow(thrown);
   }
-  return "then" in verdict ? Promise.resolve(verdict).then(valueIn, refuse) : valueIn(verdict);
 }
 
-/** Like `validated`, for callers that can't wait. Throws `TypeError` if they would have to. */
-export function validatedNow(schema: Schema | undefined, input: unknown): unknown {
-  const valid = schema === undefined ? { input } : validated(schema, input);
+/**
+ * Like `validated`, for callers that can't wait. Throws `TypeError` if they would have to. By
+ * default, an error of the validator stays as it is.
+ */
+export function validatedNow(
+  schema: Schema | undefined,
+  input: unknown,
+  rethrow: Rethrow = unchanged,
+): unknown {
+  const valid = schema === undefined ? { input } : validated(schema, input, rethrow);
   if (!isPromise(valid)) return (valid as Valid).input;
+  // An unhandled rejection would end the process.
+  Promise.resolve(valid).catch(() => {});
   throw new TypeError("peek and simulate can't wait for a validator: use a synchronous one");
 }
 
-/** Whether this validator would have put the same input into the log as an older one has. */
+/**
+ * Passes a `Refused` on. Any other error says nothing about the input, and may name an internal
+ * address. So that error goes to the log, and the caller gets `ValidatorFailed` (application-31).
+ */
+export function reporting(name: string, observe: Observe | undefined): Rethrow {
+  return (thrown) => {
+    if (isRefused(thrown)) throw thrown;
+    const text = `ran the validator of ${shown(name)}, which threw: ${textOf(thrown)}`;
+    observe?.({ kind: "command-failed", subject: name, text, thrown });
+    throw new ValidatorFailed(name);
+  };
+}
+
+/**
+ * Whether this validator would have put the same input into the log as an older one has. Members
+ * ask while they apply an entry, so a change of the answer needs a new format (application-23).
+ */
 export function isStillValid(schema: Schema, input: unknown): boolean {
   try {
     return areEqual(encodeInput(input), encodeInput(validatedNow(schema, copyInput(input))));
@@ -92,8 +111,8 @@ function valueIn({ value, issues }: Verdict): Valid {
   return { input: value };
 }
 
-function refuse(thrown: unknown): never {
-  throw new InvalidInput([{ message: textOf(thrown) }]);
+function unchanged(thrown: unknown): never {
+  throw thrown;
 }
 
 function stepOf(step: PropertyKey | { readonly key: unknown }): string {

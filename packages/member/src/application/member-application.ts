@@ -8,11 +8,10 @@ import {
   copyInput,
   type Deadline,
   encodeCallAround,
-  encodeRefusal,
+  encodeUnvalidated,
   firesWithin,
   type Holder,
   inputIn,
-  isRefused,
   type JoinedSignal,
   NotDone,
   noTimeout,
@@ -20,6 +19,7 @@ import {
   type PortCallOptions,
   Refused,
   readFrom,
+  reporting,
   settles,
   shown,
   upgradeFailed,
@@ -162,7 +162,7 @@ export class MemberApplication implements ApplicationPort {
 
   /**
    * The entry for a client's command, whose input is encoded. Throws or rejects with `NotDone`
-   * unless every member knows the command, and with `Refused` if the input is invalid.
+   * unless every member knows the command, and like `validated` if it has a validator.
    */
   entryOf(
     name: string,
@@ -218,8 +218,7 @@ export class MemberApplication implements ApplicationPort {
       const checked = await this.#queryInput(name, copy, options, deadline);
       return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), deadline);
     } catch (error) {
-      if (isRefused(error)) return encodeRefusal(error);
-      throw error;
+      return encodeUnvalidated(error);
     }
   }
 
@@ -234,8 +233,7 @@ export class MemberApplication implements ApplicationPort {
     try {
       checked = await this.#queryInput(name, input, caller, noTimeout(signal));
     } catch (error) {
-      if (isRefused(error)) yield encodeRefusal(error);
-      else if (!hasFired(signal)) throw error;
+      if (!hasFired(signal)) yield encodeUnvalidated(error);
       return;
     }
     yield* this.#watches.follow(name, checked.input, signal, () => caller.wasBusy ?? true);
@@ -292,7 +290,7 @@ export class MemberApplication implements ApplicationPort {
     return await this.#validated(name, input, caller, options);
   }
 
-  /** Throws or rejects with `Refused` or `NotDone`. */
+  /** Throws or rejects with `Refused`, `CommandFailed` or `NotDone`. */
   #validated(
     name: string,
     input: unknown,
@@ -301,7 +299,9 @@ export class MemberApplication implements ApplicationPort {
   ): Valid | Promise<Valid> {
     const schema = this.#machine.application.current.version.inputs.get(name);
     if (schema === undefined) return { input };
-    const checked = inContext?.(() => validated(schema, input)) ?? validated(schema, input);
+    const check = (): Valid | Promise<Valid> =>
+      validated(schema, input, reporting(name, this.#machine.observe));
+    const checked = inContext?.(check) ?? check();
     return checked instanceof Promise ? this.#inTime(name, checked, options) : checked;
   }
 

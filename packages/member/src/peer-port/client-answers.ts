@@ -3,11 +3,10 @@
 import {
   CLIENT_MIN,
   EXPIRED,
-  encodeRefusal,
+  encodeUnvalidated,
   type Holder,
   inputIn,
   isBusy,
-  isRefused,
   LOST,
   malformed,
   NotDone,
@@ -211,13 +210,13 @@ export class ClientAnswers {
     );
   }
 
-  /** A member with another validator may have accepted an earlier copy, so this one is settled. */
+  /** The validator of another member may have accepted an earlier copy, so this one is settled. */
   async #refuse(place: Place, invalid: unknown, signal: Signal): Promise<unknown> {
-    if (!isRefused(invalid)) throw invalid;
+    const answer = encodeUnvalidated(invalid);
     try {
       return await this.#propose(place, undefined, signal);
     } catch (error) {
-      if (error instanceof NotDone && error.reason === SETTLED) return encodeRefusal(invalid);
+      if (error instanceof NotDone && error.reason === SETTLED) return answer;
       throw error;
     }
   }

@@ -18,7 +18,7 @@ const BAD_CALLS: readonly (readonly [error: string | RegExp, path: string, ...un
   ["lease", "with", { lease: {} }],
   ["put", "do.put", "k", "v"],
   [/^INVALID_INPUT input\[1\]: not a number/, "do.remind", ["k", "soon"]],
-  [/^INVALID_INPUT input: /, "do.remind", null],
+  [/^COMMAND_FAILED The validator of "remind" has failed/, "do.remind", null],
   [/^REFUSED Private/, "ask.refuse", "Private"],
   [/returned a promise/, "ask.wait"],
   [/changes the state/, "ask.change", "k"],
