@@ -22,6 +22,10 @@ export interface ClusterPort {
  * if the machine has refused. Calls throw or reject with `ValueError` if an input can't be sent.
  */
 export interface ApplicationPort {
+  /** The cluster runs this version of the machine, or a higher one. 0 while none is known. */
+  readonly runningVersion?: number;
+  /** Brings `runningVersion` up to date. Rejects with `NotDone`. */
+  askVersion?(options: CallOptions): Promise<void>;
   /**
    * Runs a command once, however often the connection breaks. Rejects with `NotDone` or `Unknown`.
    */

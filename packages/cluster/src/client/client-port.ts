@@ -14,13 +14,13 @@ import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { EventsRequest, RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
-import type { CallOptions } from "../waiting/deadline.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
 import { Calls, type CallsOptions } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import { Pacing } from "./pacing.ts";
 import { watchQuery } from "./query-watch.ts";
-import { CallEnded } from "./waiting-call.ts";
+import { type Call, CallEnded } from "./waiting-call.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 /** A member sends many events in several parts, which have an `offset`. */
@@ -89,6 +89,7 @@ export class ClientPort implements ClusterPort {
 }
 
 class ClientApplication implements ApplicationPort {
+  runningVersion = 0;
   readonly #calls: Calls;
   readonly #pacing: Pacing;
   readonly #session: ClientSession;
@@ -101,7 +102,21 @@ class ClientApplication implements ApplicationPort {
 
   run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const args = callArgs(name, input, options);
-    return this.#session.run("run", args, options) as Promise<Uint8Array>;
+    // The command may reach a member that is behind the one that has named this version.
+    const { runningVersion } = this;
+    const all = runningVersion > 1 ? [name, args[1], args[2], args[3], runningVersion] : args;
+    return this.#session.run("run", all, options) as Promise<Uint8Array>;
+  }
+
+  async askVersion(options: CallOptions): Promise<void> {
+    const deadline = new Deadline(this.#calls.clock, options);
+    const ask = (...call: Call): Promise<unknown> => this.#calls.call(() => call, deadline, true);
+    const version = await ask("version").catch(async (error: unknown) => {
+      if (!(error instanceof CallEnded) || error.reason !== "unknown-call") throw error;
+      // A member of 0.10 names the version only in its status.
+      return Object(await ask("operate", { call: "status" })).versions?.running ?? 0;
+    });
+    this.runningVersion = Math.max(this.runningVersion, Number(version));
   }
 
   /** It needs no session, because a second activation of the same version has no effect. */

@@ -7,7 +7,9 @@ import { FailedCalls } from "../failed-calls.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
+import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
 import type { Machine } from "../machine/machine.ts";
+import { Version } from "../machine/version.ts";
 import type { SharedMap } from "../maps/shared-map.ts";
 import type { Platform } from "../platform.ts";
 import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
@@ -22,6 +24,7 @@ import { heldLease } from "./kv-requests.ts";
 import { type OpenChannel, Publisher } from "./publisher.ts";
 import { GRACE_MS, type NameHolder, Recipes } from "./recipes.ts";
 import { Schedules } from "./schedules.ts";
+import { UpgradeGate } from "./upgrade-gate.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
 export interface HandlePlatform extends Omit<Platform, "store" | "detach" | "failures"> {
@@ -53,6 +56,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   readonly #recipes: Recipes;
   readonly #publisher: Publisher;
   readonly #contexts: Contexts;
+  readonly #gate: UpgradeGate;
   readonly #validatedNames: ReadonlySet<string>;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
@@ -66,7 +70,9 @@ export class ClusterHandle<S, C extends object, Q extends object>
     this.#end = platform.createController();
     this.#endOfWatches = new JoinedSignal(this.#end.signal);
     this.#contexts = platform.contexts ?? NO_CONTEXTS;
-    this.#validatedNames = new Set(validatedNamesOf(options.machine));
+    const newest = new Version((options.machine as AnyMachine | undefined) ?? NO_MACHINE);
+    this.#validatedNames = new Set(validatedNamesOf(newest));
+    this.#gate = new UpgradeGate(port, platform, newest);
     const failures = new FailedCalls(platform.clock, port.failedCalls);
     const withStore = { ...platform, failures, store: port.store, detach: this.#contexts.detach };
     this.#recipes = new Recipes(withStore);
@@ -92,7 +98,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const calls = {
       do: byName(commands, (name, given) =>
         this.#call("do", name, (caller) => {
-          const answer = application.run(name, inputOf(name, given), portOptions(caller));
+          const answer = this.#gate.run(name, inputOf(name, given), portOptions(caller));
           return readFrom(answer, readAnswer);
         }),
       ),
@@ -198,6 +204,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   /** The port has stopped for good. Loops over changes reject like calls, with this cause. */
   fail(cause: Error): void {
     this.#end.abort(stoppedBy(cause));
+    this.#gate.end(() => stoppedBy(cause));
     this.#recipes.fail(cause);
   }
 
@@ -221,8 +228,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const released = this.#recipes.close(graceMs);
     // At the same time, so that both fit into one grace period.
     const handedOver = this.#options.port.handOver?.(graceMs ?? GRACE_MS);
+    const passed = this.#gate.close();
     this.#end.abort(null);
     const waitMs = await released;
+    if (passed !== undefined) await passed;
     if (handedOver !== undefined) await handedOver;
     await this.#options.close(waitMs);
   }
@@ -301,11 +310,8 @@ export function graceOf(options: CloseOptions | undefined): number | undefined {
 }
 
 /** Includes the earlier versions, because one of them runs until the cluster has switched. */
-function validatedNamesOf(
-  machine: Pick<Machine<object, object, object>, "inputs" | "previous"> | undefined,
-): readonly string[] {
-  if (machine === undefined) return [];
-  return [...Object.keys(machine.inputs ?? {}), ...validatedNamesOf(machine.previous)];
+function validatedNamesOf({ inputs, previous }: Version): readonly string[] {
+  return [...inputs.keys(), ...(previous === undefined ? [] : validatedNamesOf(previous))];
 }
 
 type Call<R> = (name: string, args: readonly unknown[]) => R;

@@ -121,6 +121,15 @@ export class MemberApplication implements ApplicationPort {
     return (await answer) as Uint8Array;
   }
 
+  get runningVersion(): number {
+    return this.#machine.application.running;
+  }
+
+  /** A member that has just started catches up first, and a switch that is due takes place. */
+  askVersion(options: CallOptions): Promise<void> {
+    return this.#releases.settle("command", options);
+  }
+
   get rollout(): string | undefined {
     return this.#releases.rollout;
   }

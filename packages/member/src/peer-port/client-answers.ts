@@ -84,6 +84,8 @@ export class ClientAnswers {
         );
       case "watch":
         return application.watch(text(args[0]), inputIn(bytes(args[1])), signal, call);
+      case "version":
+        return application.askVersion(noTimeout(signal)).then(() => application.runningVersion);
       case "activate":
         return application.tryToActivate(count(args[0]), noTimeout(signal), () => this.#check());
       case "range": {
@@ -154,7 +156,7 @@ export class ClientAnswers {
     this.#order ??= application.newOrder();
     const canPropose =
       this.#sessions.get(place.session) === true && !calls.replica.clients.overload;
-    if (canPropose && application.isReady(name, this.#order))
+    if (canPropose && application.isReady(name, this.#order) && !this.#isBehind(call))
       return this.#run(place, call.args, call);
     // A call that can never run must not wait.
     inputIn(bytes(call.args[5]));
@@ -176,6 +178,7 @@ export class ClientAnswers {
     const ticket = this.#deferred.get(call.id) ?? order.enter(name);
     this.#deferred.delete(call.id);
     try {
+      if (this.#isBehind(call)) await calls.read(() => {}, noTimeout(call));
       await application.checkKnown(name, noTimeout(call));
       await this.#isOwn(place.client, place.session);
       if (clients.overload === undefined) await order.turn(ticket, noTimeout(call));
@@ -189,6 +192,14 @@ export class ClientAnswers {
     }
     order.leave(ticket);
     return await this.#run(place, call.args, call);
+  }
+
+  /**
+   * Whether the client has seen a version that this member has yet to reach. The older validator
+   * could drop a field of the input (application-30).
+   */
+  #isBehind({ args }: OpenCall): boolean {
+    return args[8] !== undefined && count(args[8]) > this.#cluster.application.runningVersion;
   }
 
   /** Without a validator that waits, the command is proposed before the next packet is read. */
