@@ -19,6 +19,8 @@ import { systemClock } from "../src/system/clock.ts";
 import { useMockedTimers } from "./mock-timers.ts";
 
 const REQUEST = { call: "any" };
+/** The servers of these tests have no secret, whatever the environment says. */
+const PLAIN = { secret: "none" };
 const CHUNK = new Uint8Array(256 << 10).fill(7);
 
 /** A member that answers each request with `operate`. Timers only move when the test says so. */
@@ -94,7 +96,7 @@ test("a client that takes no more of a stream costs a few chunks of memory", asy
   }
   const at = await serve(t, async () => endless());
 
-  const stream = streamAt(formatAddress(at), REQUEST);
+  const stream = streamAt(formatAddress(at), REQUEST, PLAIN);
   for (let taken = 0; taken < 20; taken++) await stream.next();
   for (let turns = 0; turns < 1000; turns++) await turn();
   assert.ok(chunks <= 30, `${chunks} chunks were read`);
@@ -147,7 +149,7 @@ test("a member that works on an answer for minutes is alive, and the client wait
       let finish: (value: unknown) => void = () => {};
       const at = await serve(t, () => new Promise((resolve) => (finish = resolve)));
       const asked = isStream
-        ? lengthOf(streamAt(formatAddress(at), REQUEST))
+        ? lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN))
         : callNode(PLAIN_TCP, formatAddress(at), REQUEST);
       const written = (): number => at.sockets[0]?.bytesWritten ?? 0;
       while (written() === 0) await turn();
@@ -175,7 +177,7 @@ test("CALL_REFUSED, NOT_REACHED: a stream that fails or is cut never looks compl
   let stream = failing;
   const at = await serve(t, async () => stream());
   const refused = { code: "CALL_REFUSED", message: "the disk is gone" };
-  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST)), refused);
+  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN)), refused);
   stream = cut;
-  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST)), { code: "NOT_REACHED" });
+  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN)), { code: "NOT_REACHED" });
 });
