@@ -1,7 +1,13 @@
 /** A declared machine without a cluster around it. */
 
 import type { Machine } from "@holdfast/cluster";
-import { ApplicationMachine, encodeCall, type MachineEvent, readAnswer } from "@holdfast/cluster";
+import {
+  ApplicationMachine,
+  ATOMIC_FORMAT,
+  encodeCall,
+  type MachineEvent,
+  readAnswer,
+} from "@holdfast/cluster";
 import type { Moment } from "@holdfast/replica";
 
 export const DATE = 1_700_000_000_000;
@@ -27,6 +33,14 @@ export class Member<S extends object, C extends object, Q extends object> {
   /** All members have this machine, and the log says so. */
   agreed(): this {
     this.machine.agree(this.machine.release, { index: this.index, term: 1, time: this.time });
+    return this;
+  }
+
+  /** The log begins as that of a new cluster does. */
+  founded(): this {
+    const { release, newest } = this.machine;
+    const atomic = newest.wantsAtomic ? { isAtomic: true as const } : {};
+    this.machine.agree({ ...release, format: ATOMIC_FORMAT, date: DATE, ...atomic }, this.next());
     return this;
   }
 

@@ -7,6 +7,9 @@ import { realOf } from "./running.ts";
 type Fields = Record<PropertyKey, unknown>;
 type Collection = Map<unknown, unknown> & Set<unknown>;
 
+/** An input may have given an array a property that hides this. */
+const { includes: INCLUDES } = Array.prototype;
+
 /** Whether it is a plain object or an array, whose face is a proxy. */
 export function isRecord(object: object): boolean {
   const tag = format.tagOf(object);
@@ -16,7 +19,8 @@ export function isRecord(object: object): boolean {
 
 /** Copies a plain object or an array, but not its values. */
 export function shallowCopy(record: object): object {
-  if (Array.isArray(record)) return Array.prototype.slice.call(record);
+  if (isRegularArray(record)) return [...record];
+  if (Array.isArray(record)) return Object.assign(new Array(record.length), record);
   return Object.setPrototypeOf({ ...record }, Object.getPrototypeOf(record));
 }
 
@@ -57,16 +61,17 @@ function containerLike(real: object): object | undefined {
 }
 
 function replaceInProperties(holder: Fields, change: (inner: object) => object): void {
-  for (const name of Array.isArray(holder) ? namesIn(holder) : Object.keys(holder)) {
+  for (const name of isRegularArray(holder) ? holder.keys() : Object.keys(holder)) {
     const value = holder[name];
     const changed = isEntered(value) ? change(value) : realOf(value);
     if (!Object.is(changed, value)) Reflect.set(holder, name, changed);
   }
 }
 
-/** Listing the indexes as text is slow, so that is only for an array with holes or names. */
-function namesIn(array: unknown[]): Iterable<PropertyKey> {
-  return Object.values(array).length === array.length ? array.keys() : Object.keys(array);
+/** Whether it is an array without holes or named properties. Its indexes needn't become text. */
+function isRegularArray(object: object): object is unknown[] {
+  if (!Array.isArray(object) || Object.getPrototypeOf(object) !== Array.prototype) return false;
+  return Object.values(object).length === object.length && !INCLUDES.call(object, undefined);
 }
 
 function replaceInCollection(
