@@ -9,6 +9,7 @@ import {
   type UpgradeAt,
 } from "@holdfast/cluster";
 import { hasDisasters, type LibraryPlan } from "./plan.ts";
+import { newStock, restock, type Stock } from "./stock.ts";
 
 export interface State {
   /** The commands that have taken effect, in order. */
@@ -26,6 +27,10 @@ export interface State {
   edited: number[];
   /** After an upgrade with `previous`: the number of lines at that entry. */
   legacy?: number;
+  /** The first command that changes the stock adds it. */
+  stock?: Stock;
+  /** The commands that have changed the stock and succeeded, in order. */
+  restocked?: number[];
   /** See `LibraryPlan.ballastBytes`. */
   ballast?: string;
 }
@@ -107,6 +112,23 @@ const armFor =
     return write(of, input);
   };
 
+function changeStock(of: State, id: number): void {
+  of.stock ??= newStock();
+  restock(of.stock, id);
+}
+
+/** Changes the state and the timers before `command` throws. Nothing of that may remain. */
+const halfway =
+  (command: Command<Line>): Command<Line> =>
+  (of, line, at) => {
+    write(of, line);
+    changeStock(of, line.id);
+    of.armed.clear();
+    at.cancel("a");
+    at.schedule("b", { afterMs: 1, command: "write", input: line });
+    return command(of, line, at);
+  };
+
 const COMMANDS: Omit<Commands, "note" | "stamp" | "report"> = {
   write,
   checked: (of, id) => write(of, { id: Number(id) }),
@@ -118,7 +140,10 @@ const COMMANDS: Omit<Commands, "note" | "stamp" | "report"> = {
     throw new TypeError(`Mistake in ${line.id}`);
   },
   keep(of, input, at) {
-    of.kept[input.name] = { value: input.value, uuid: at.uuid(), random: at.random() };
+    const globals = { dateMs: Date.now(), luck: Math.random() };
+    of.kept[input.name] = { value: input.value, uuid: at.uuid(), random: at.random(), globals };
+    changeStock(of, input.id);
+    of.restocked = [...(of.restocked ?? []), input.id];
     return write(of, input);
   },
   arm: armFor("ring"),
@@ -174,6 +199,7 @@ export function applicationOf(
   const commands = {
     ...COMMANDS,
     write: writeHere,
+    ...(!plan.isNotAtomic && { refuse: halfway(COMMANDS.refuse), fail: halfway(COMMANDS.fail) }),
     ...(hasDisasters(plan) && { stamp }),
     ...(plan.script === "minority" && { report }),
   };
@@ -189,6 +215,7 @@ export function applicationOf(
     commands,
     queries,
     inputs: { checked: DIGITS },
+    atomic: !plan.isNotAtomic,
   });
   const second: object =
     version > 1 && plan.upgrade === "previous"

@@ -92,6 +92,8 @@ export interface LibraryPlan {
   readonly differences?: number;
   /** How the second version of the application is declared; `none`: it isn't rolled out. */
   readonly upgrade: "none" | "previous" | "alone";
+  /** The machine has `atomic: false`, so a command that throws keeps its changes. */
+  readonly isNotAtomic?: true;
   /** Each ends an era, after its phase with faults. Default: none. */
   readonly disasters?: readonly Disaster[];
   /** Of all members. Default: no quota. */
@@ -178,6 +180,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   restarts: { families: ["locks"], features: ["patient"], faults: ["crash"] },
   closes: { families: ["locks", "jobs"], faults: ["close"], clients: 3 },
   replays: { families: ["machine", "maps"], features: ["mistakes"], faults: ["close", "crash"] },
+  halfway: { families: ["machine"], features: ["mistakes"], calls: 80 },
   overlap: { families: FAMILIES, features: ["overlap"] },
   large: { families: ["maps", "keys"], features: ["overlap", "large"] },
   lagging: {
@@ -407,6 +410,7 @@ function drawOperations(root: Dice): Partial<LibraryPlan> {
     ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
     ...(schedules.chance(15) && { schedules: 1 }),
     ...(backups.chance(12) && { backupEveryMs: backups.spreadWhole(1000, 5000) }),
+    ...(root.fork("atomic").chance(15) && { isNotAtomic: true }),
     ...(crowd.chance(20) && { crowd: crowd.spreadWhole(4, 48) }),
   };
 }

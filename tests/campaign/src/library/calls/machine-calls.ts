@@ -94,25 +94,11 @@ async function note(scene: Scene, program: Program): Promise<void> {
 /** Sets a timer, replaces it, or cancels it. */
 async function arm(scene: Scene, program: Program): Promise<void> {
   const { dice } = program;
-  const { world, truth, judge } = scene;
-  const isUnmet = (): boolean =>
-    !truth.hasLedger &&
-    world.members.some(({ member }) =>
-      [...(member.parts?.replica.releases.values() ?? [])].includes(undefined),
-    );
-  const wasUnmet = isUnmet();
   const id = scene.nextId();
   const afterMs = dice.chance(20) ? undefined : dice.pick([0, 10, 500, 2000, 4000]);
   const input = { id, key: dice.pick(["a", "b", "c"]), afterMs };
-  const spec = {
-    text: `do.arm ${id} ${input.key} ${afterMs}`,
-    fails: [...FAILS.slice(1), "threw"] as const,
-  };
-  const ending = await command(scene, program, id, spec, () => program.cluster.do.arm(input));
-  if (ending.kind !== "threw") return;
-  const isEarly = ending.error.message.includes("Timers need") && (wasUnmet || isUnmet());
-  const isKept = judge.excuses("unmet-founder", isEarly);
-  judge.expect("call: fails only as promised", isKept, program, () => `${id}: ${ending.error}`);
+  const spec = { text: `do.arm ${id} ${input.key} ${afterMs}`, fails: FAILS.slice(1) };
+  await command(scene, program, id, spec, () => program.cluster.do.arm(input));
 }
 
 async function checked(scene: Scene, program: Program): Promise<void> {
@@ -130,6 +116,7 @@ async function refuse(scene: Scene, program: Program): Promise<void> {
   const id = scene.nextId();
   const spec = { text: `do.refuse ${id}`, fails: FAILS };
   const ending = await command(scene, program, id, spec, () => program.cluster.do.refuse({ id }));
+  expectNoLine(scene, program, id);
   if (ending.kind !== "refused") return;
   const { code, seat } = ending.error as Error & { code?: string; seat?: number };
   const expected = id % 2 === 0 ? `SEAT_TAKEN ${id}` : "REFUSED undefined";
@@ -149,11 +136,19 @@ async function fail(scene: Scene, program: Program): Promise<void> {
   const spec = { text: `do.fail ${input?.id}`, fails: ["threw", "not-done", "unknown"] as const };
   const call = (): Promise<number> => program.cluster.do.fail(input as { id: number });
   const ending = await command(scene, program, id, spec, call);
+  const keepsLine = scene.world.plan.isNotAtomic === true && input !== null;
+  if (!keepsLine) expectNoLine(scene, program, id);
   if (ending.kind !== "threw") return;
   const { code } = ending.error as { code?: string };
-  const isRight = code === "COMMAND_FAILED" && scene.truth.placeOf(id) === 0;
+  const isRight = code === "COMMAND_FAILED" && scene.truth.placeOf(id) > 0 === keepsLine;
   const check = "do: a command that throws fails only its call";
   scene.judge.expect(check, isRight, program, () => `${id}: ${ending.error}`);
+}
+
+/** Also if the caller has got no answer, the command must never add its line. */
+function expectNoLine({ truth, judge, finally: atEnd }: Scene, program: Program, id: number): void {
+  const check = "do: nothing remains of a command that throws or refuses";
+  atEnd.push(() => judge.expect(check, truth.placeOf(id) === 0, program, () => `line ${id}`));
 }
 
 /** Keeps an input with an odd name, or one that is nested about as deep as inputs may be. */

@@ -7,6 +7,7 @@ export const CHECKS = [
   "do: commands that wait for an upgrade keep their order",
   "do: NotDone and Refused change nothing",
   "do: a command that throws fails only its call",
+  "do: nothing remains of a command that throws or refuses",
   "do: a refusal keeps its code and fields",
   "do: refused unless the lease is held",
   "do: invalid input is refused",

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { MachineEvent } from "@holdfast/cluster";
+import { describeStock, newStock, restock } from "../stock.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Running, World } from "../world/world.ts";
@@ -59,6 +60,7 @@ export class MachineState {
 
   tick(): void {
     this.#checkTimers();
+    this.#checkStocks();
     const members = this.#world.members;
     const [first] = members;
     const isDue = this.#world.scheduler.now > this.strayedAt + NOTICE_MS;
@@ -133,6 +135,18 @@ export class MachineState {
       !this.#world.retired.has(program.node);
     this.#judge.expect("members: a replay reports no old failure", !isOld, program, () => text);
     this.#reporters.set(report, program);
+  }
+
+  #checkStocks(): void {
+    for (const { program, member } of this.#world.members) {
+      const { stock, restocked = [] } = member.state;
+      if (stock === undefined) continue;
+      const model = newStock();
+      for (const id of restocked) restock(model, id);
+      const [got, wanted] = [describeStock(stock), describeStock(model)];
+      const check = "do: nothing remains of a command that throws or refuses";
+      this.#judge.expect(check, got === wanted, program, () => `${got}, not ${wanted}`);
+    }
   }
 
   #checkTimers(): void {

@@ -75,11 +75,6 @@ export class Truth {
     return { lines: this.lines.length, revision: this.revision };
   }
 
-  /** All members have met, so they have timers and compare their states. */
-  get hasLedger(): boolean {
-    return this.front?.machine.application.agreed !== undefined;
-  }
-
   get isCompacted(): boolean {
     if (this.front === undefined) return this.#steps.get(this.index)?.isCompacted === true;
     return this.front.store.compactedRevision > 0;
