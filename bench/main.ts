@@ -10,7 +10,7 @@ import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
 /** The benchmarks by folder, in the order in which they run. */
 const FOLDERS: Readonly<Record<string, readonly string[]>> = {
-  parts: ["core", "values", "wal"],
+  parts: ["core", "values", "atomic", "wal"],
   replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
   cost: ["cost"],
