@@ -36,7 +36,7 @@ const CLOSED = "it has closed the connection";
 const REFUSED = `${CLOSED}: it is still starting, or its log says why it refuses this certificate`;
 /** Why the other end can't be a member for this client, by the words of errors. */
 const MISFITS: Readonly<Record<string, string>> = {
-  // On Bun and Deno, a member with a secret gives this answer too.
+  // On Bun, a member with a secret gives this answer too.
   tls: "it uses TLS, so the option tls is needed here, too, or the members' HOLDFAST_SECRET",
   "uses-tls": "it uses TLS, so the option tls is needed here, too",
   "no-tls": "it doesn't use TLS, so the option tls must be left out here, too",

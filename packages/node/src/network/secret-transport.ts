@@ -66,12 +66,15 @@ export class SecretTransport implements Transport {
   accept(socket: Socket, caller: Acceptance): void {
     // The directory tells the secret to whoever can use it.
     if (caller.hasDirectory) caller.ready(socket, HAS_SECRET);
-    // A peek slows down large writes, so only a port that takes both kinds of callers peeks.
-    else if (!this.#acceptsPlain) this.#secure(socket, caller);
+    // A peek slows down large writes, so it is only for a port that takes both kinds of callers.
+    // Deno needs it too, as it would hang up on a plain caller before that is told the reason.
+    else if (!this.#acceptsPlain && !("deno" in process.versions)) this.#secure(socket, caller);
     else {
-      peek(socket, (first) =>
-        isTls(first) ? this.#secure(socket, caller) : caller.ready(socket.resume()),
-      );
+      peek(socket, (first) => {
+        if (isTls(first)) this.#secure(socket, caller);
+        else if (this.#acceptsPlain) caller.ready(socket.resume());
+        else refusePlain(socket, caller);
+      });
     }
   }
 
@@ -108,13 +111,15 @@ export class SecretTransport implements Transport {
 
 /** Reports a failed handshake, unless the caller has only gone away. */
 function refuse(socket: Socket, caller: Acceptance, error: NodeJS.ErrnoException): void {
-  const { code = "", message } = error;
+  const { code = "" } = error;
   if (!code.startsWith("ERR_SSL_")) return;
   if (code === "ERR_SSL_HTTP_REQUEST") caller.refuse("not-a-peer");
-  // Deno has other words than Node and Bun for bytes that aren't TLS.
-  else if (code === "ERR_SSL_WRONG_VERSION_NUMBER" || message.includes("InvalidContentType")) {
-    // Node closes the connection only after this event, and sends no alert of its own.
-    socket.write(ALERTS.needsSecret);
-    caller.refuse("no-secret", `it has no secret: ${REMEDY}`);
-  } else caller.refuse("other-secret", `it has another secret, or a certificate: ${REMEDY}`);
+  // Node closes the connection only after this event, and sends no alert of its own.
+  else if (code === "ERR_SSL_WRONG_VERSION_NUMBER") refusePlain(socket, caller);
+  else caller.refuse("other-secret", `it has another secret, or a certificate: ${REMEDY}`);
+}
+
+function refusePlain(socket: Socket, caller: Acceptance): void {
+  socket.write(ALERTS.needsSecret);
+  caller.refuse("no-secret", `it has no secret: ${REMEDY}`);
 }
