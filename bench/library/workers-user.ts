@@ -6,9 +6,11 @@ import type * as Holdfast from "holdfast";
 import { median } from "../harness/statistics.ts";
 import { type CallName, type Calls, holdfastCalls, redisCalls } from "./everyday-calls.ts";
 
+type Role = "open" | "share" | "connect" | "redis";
+
 export type Request =
-  /** `place` is a directory or an address. The time includes the first call. */
-  | { readonly role: "open" | "share" | "connect" | "redis"; readonly place: string }
+  /** `place` is a directory, or the address of Redis. The time includes the first call. */
+  | { readonly role: Role; readonly place: string }
   /** The time lasts from the kill to the answer to the next call. */
   | { readonly kill: number }
   /** The time is the median. */
@@ -16,23 +18,18 @@ export type Request =
 
 export interface Reply {
   readonly ms: number;
-  /** Only a worker knows the member's address. */
-  readonly address: string | undefined;
 }
 
 const [, , holdfastFile = "", redisFile = ""] = process.argv;
 const { connect, open, share }: typeof Holdfast = await import(pathToFileURL(holdfastFile).href);
-let worker: Awaited<ReturnType<typeof share>> | undefined;
 let calls: Calls;
 
 /** All calls use the same few keys, so that the store doesn't grow. */
 const KEYS = 100;
 
-async function callsFor(role: string, place: string): Promise<Calls> {
+async function callsFor(role: Role, place: string): Promise<Calls> {
   if (role === "redis") return redisCalls(redisFile, place, { hasReplica: false });
-  if (role === "share") worker = await share({ dir: place });
-  const cluster =
-    worker ?? (await (role === "open" ? open({ dir: place }) : connect({ members: [place] })));
+  const cluster = await { open, share, connect }[role]({ dir: place });
   // It has no machine, so this benchmark leaves out `do`.
   return holdfastCalls(cluster as never);
 }
@@ -54,6 +51,6 @@ async function measure(request: Request): Promise<number> {
 
 process.on("message", async (request: Request) => {
   const ms = await measure(request);
-  process.send?.({ ms, address: worker?.status().member } satisfies Reply);
+  process.send?.({ ms } satisfies Reply);
 });
 process.on("disconnect", () => process.exit());

@@ -142,7 +142,7 @@ await inScratchDirectory(async (dir) => {
   console.log("workers: processes that share one directory");
   await measurePause(current, release);
   const [host, worker] = [await current.start("share"), await current.start("share")];
-  const connect = await current.start("connect", String(host.address));
+  const connect = await current.start("connect");
   await measureWaiting({ worker, connect, host });
   const databases = new ProgramGroup();
   const url = REDIS && (await startRedis(databases, dir, { hasReplica: false }));
