@@ -212,6 +212,19 @@ test("names from inputs reach what they would without the journal, and are undon
   assert.equal(member.machine.current.flaw(), undefined);
 });
 
+test("a result that can't be read is reported with its path, and its command is done", () => {
+  const { run, state } = scripted(() => ({ runs: 0 }));
+  const endless = (): object => ({
+    get next() {
+      return endless();
+    },
+  });
+  for (const odd of [new Proxy(new Map(), {}), endless()]) {
+    assert.throws(() => run((own) => [own.runs++, odd]), /result\[1\].*was carried out/);
+  }
+  assert.equal(state.runs, 2);
+});
+
 test("many items can be spliced in and out, and undone", () => {
   const many = Array.from({ length: 50_000 }, (_, nth) => nth);
   const { undo, state } = scripted(() => ({ list: [-1, -2] }));

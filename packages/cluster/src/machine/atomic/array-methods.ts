@@ -16,7 +16,7 @@ const SCANS = "every filter find findIndex findLast findLastIndex forEach map so
 const SEARCHES = ["includes", "indexOf", "lastIndexOf"];
 
 /** An input may have given an array a property that hides these, and an undo must not fail. */
-const { splice: SPLICE, unshift: UNSHIFT } = Array.prototype;
+const { slice: SLICE, splice: SPLICE, unshift: UNSHIFT } = Array.prototype;
 
 const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
   push(array, items) {
@@ -77,7 +77,7 @@ export const ARRAY_METHODS: ReadonlyMap<unknown, Method> = new Map(
 
 /** Call it before the items from `start` on change in any way. */
 export function keepTail(array: unknown[], start: number): void {
-  const tail = array.slice(start);
+  const tail = SLICE.call(array, start);
   running?.changing(() => overwrite(array, start, tail));
 }
 

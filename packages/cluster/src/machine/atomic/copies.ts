@@ -61,8 +61,10 @@ function containerLike(real: object): object | undefined {
 }
 
 function replaceInProperties(holder: Fields, change: (inner: object) => object): void {
-  for (const name of isRegularArray(holder) ? holder.keys() : Object.keys(holder)) {
-    const value = holder[name];
+  const isRegular = isRegularArray(holder);
+  for (const name of isRegular ? holder.keys() : Object.keys(holder)) {
+    // A getter isn't called, as it could make new objects without end.
+    const value = isRegular ? holder[name] : Object.getOwnPropertyDescriptor(holder, name)?.value;
     const changed = isEntered(value) ? change(value) : realOf(value);
     if (!Object.is(changed, value)) Reflect.set(holder, name, changed);
   }

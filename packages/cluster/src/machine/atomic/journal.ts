@@ -107,6 +107,12 @@ export abstract class Journal implements Watcher {
       if (seen.size < seen.add(own).size) open.push(own);
       return own;
     };
-    for (let one = open.pop(); one; one = open.pop()) replaceIn(one, plain);
+    for (let one = open.pop(); one; one = open.pop()) {
+      try {
+        replaceIn(one, plain);
+      } catch {
+        // An object that can't be read can't be stored either. The codec reports it with its path.
+      }
+    }
   }
 }
