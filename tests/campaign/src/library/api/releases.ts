@@ -67,7 +67,8 @@ async function stopAll(cluster: ScriptedCluster): Promise<void> {
   const loops = [handle.kv.watch("k"), (await handle.map("flags")).changes()];
   const waits = [handle.lock("held"), ...loops.map((one) => one[Symbol.asyncIterator]().next())];
   const errors: string[] = [];
-  for (const wait of waits) void errorOf(() => wait).then((error) => errors.push(error));
+  // The member's error may name a path, so callers get it as the cause.
+  for (const wait of waits) void wait.catch((error) => errors.push(`${error} ${error.cause}`));
   cluster.stops = [];
   await errorOf(() => handle.do.err("typo"));
   const hasLearned = (): boolean => errors.filter((one) => one.includes("got pt")).length === 3;
