@@ -8,7 +8,7 @@ exports.useRealCluster = async (holdfast, { serve }, afterOpen = () => {}) => {
   const machine = diaryOf(holdfast);
   const dir = `${mkdtempSync("data-")}/new`;
   const member = await holdfast.open({ dir, machine });
-  const client = await holdfast.connect({ members: [member.status().address], machine });
+  const client = await holdfast.connect({ dir, machine });
   await serve(member, { listen: "127.0.0.1:0" });
   afterOpen();
   try {
@@ -45,9 +45,14 @@ function diaryOf({ machine, Refused }) {
     state: () => new Map(),
     commands: {
       write(entries, entry) {
-        if (entries.has(entry.name)) throw new Refused("Written already");
+        const old = entries.get(entry.name);
+        old?.tags.add("undone");
         // Under Jest, the clone belongs to another realm.
         entries.set(entry.name, structuredClone(entry));
+        if (old !== undefined) throw new Refused("Written already");
+      },
+      clock(_entries, _input, at) {
+        return new Date() instanceof Date && [Date.now() - at.date, new Date() - at.date];
       },
     },
     queries: { all: (entries) => entries },
@@ -57,11 +62,12 @@ function diaryOf({ machine, Refused }) {
 async function use({ Refused }, cluster, name) {
   const entry = { name, date: new Date(5), tags: new Set(["a"]), bytes: Uint8Array.of(1) };
   await cluster.do.write(entry);
-  assert.deepEqual(await cluster.ask.all().then((all) => all.get(name)), entry);
   await assert.rejects(
-    cluster.do.write(entry),
+    cluster.do.write({ name }),
     (one) => one instanceof Refused && one instanceof Error,
   );
+  assert.deepEqual(await cluster.ask.all().then((all) => all.get(name)), entry);
+  assert.deepEqual(await cluster.do.clock(), [0, 0]);
   await cluster.kv.put(name, Buffer.from("text"));
   assert.equal((await cluster.kv.get(name)).value, "text");
 }

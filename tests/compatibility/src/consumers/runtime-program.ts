@@ -11,8 +11,23 @@ import { serve } from "holdfast/server";
 
 const PATIENT = { timeoutMs: 100_000 };
 const visits = machine({
-  state: () => ({ total: 0 }),
-  commands: { add: (state) => ++state.total },
+  state: () => ({
+    total: 0,
+    days: new Map([
+      ["monday", [1]],
+      ["friday", [2]],
+    ]),
+  }),
+  commands: {
+    add: (state) => ++state.total,
+    look: ({ days }, _input, at) => [JSON.stringify([...days]), Date.now() - at.date],
+    fail(state) {
+      state.total++;
+      for (const counts of state.days.values()) counts.push(3);
+      state.days.delete("monday");
+      return crypto.randomUUID();
+    },
+  },
 });
 
 await (process.env["HOLDFAST_ID"] === undefined ? runClient() : runMember());
@@ -36,7 +51,10 @@ async function runMember(): Promise<void> {
   });
 
   const write = () => member.kv.put("large", new Uint8Array(100_000), PATIENT);
-  await member.with(PATIENT).do.add();
+  const calls = member.with(PATIENT).do;
+  await calls.add();
+  await assert.rejects(calls.fail(), /use at.uuid/);
+  assert.deepEqual(await calls.look(), ['[["monday",[1]],["friday",[2]]]', 0]);
   if (process.argv.includes("busy")) await whilePoolIsFull(write);
   console.log(`serves ${api.address}`);
 }
