@@ -2,6 +2,7 @@
 
 export {
   type BoundMachine,
+  type CallFailure,
   type CommandOf,
   FAULT_KINDS,
   type Failure,

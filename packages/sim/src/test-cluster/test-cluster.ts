@@ -1,29 +1,19 @@
 /** `testCluster`: the production code of one member, in memory and with a clock to move. */
 
 import type {
-  CloseOptions,
+  AnyMachine,
   Cluster,
-  ClusterStatus,
   Input,
   Machine,
   NoCalls,
   Output,
+  QueriesOf,
 } from "@holdfast/cluster";
-import {
-  ClusterHandle,
-  type ClusterHandleOptions,
-  checkNames,
-  knownArguments,
-  type MachineEvent,
-  type QueriesOf,
-} from "@holdfast/cluster";
-import { createMember, type MemberHost, troubleIn } from "@holdfast/member";
-import { ConfigError, makeConfig, membersOf } from "@holdfast/raft";
-import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
-import { Random, SimDisk } from "@holdfast/virtual";
-import { contexts, createController, tracingChannel } from "./host-controller.ts";
-import { ManualClock } from "./manual-clock.ts";
-import { TestProcess } from "./test-process.ts";
+import { checkMachine, checkNames, knownArguments } from "@holdfast/cluster";
+import { ConfigError } from "@holdfast/raft";
+import type { CallFailure, RepeatableCall, WriteCall } from "./planned-failures.ts";
+import type { TestMember } from "./test-member.ts";
+import { TestWorld } from "./test-world.ts";
 
 /** The options of {@link testCluster}. */
 export interface TestClusterOptions<S, C, Q> {
@@ -45,6 +35,36 @@ export interface TestCluster<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q
   advance(ms: number): Promise<void>;
   /** The handle of another process. It is closed with the cluster. */
   connect(): TestClient<C, Q>;
+  /**
+   * Closes the member, and opens it again from what it has stored. That takes no time. All handles
+   * keep working, with their locks, watches and schedules. Rejects if the member can't start.
+   */
+  restart(): Promise<void>;
+  /**
+   * Restarts the member with another machine, which runs its `upgrade` unless its activation is
+   * manual. Resolves with this cluster, which then has the calls of that machine. Handles from an
+   * earlier `connect` remain clients of the old version. Rejects with `Refused` if `upgrade` fails,
+   * and with the member's error if it can't start. The old version then keeps running.
+   *
+   * @example
+   * ```ts
+   * const upgraded = await cluster.rollOut(counterV2);
+   * ```
+   */
+  rollOut<S extends object, NewC extends object, NewQ extends object>(
+    machine: Machine<S, NewC, NewQ>,
+  ): Promise<TestCluster<NewC, NewQ>>;
+  /**
+   * Makes the next use of this call fail, whichever handle makes it. Repeat it to make several uses
+   * fail. The `outcome()` of an `Unknown` ends as it would in production. Throws `ConfigError`.
+   *
+   * @example
+   * ```ts
+   * cluster.failNext("do.add", "unknown-done");
+   * ```
+   */
+  failNext(call: WriteCall<Cluster<C, Q>["do"]>, failure: CallFailure): void;
+  failNext(call: RepeatableCall<Q>, failure: "not-done"): void;
 }
 
 /** Another process that uses a {@link TestCluster}. */
@@ -57,8 +77,6 @@ export interface TestClient<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q>
 }
 
 const DATE = 1_893_456_000_000;
-/** Log time needs a step in each election timeout (log-time-3), so it is a long one. */
-const ELECTION_TIMEOUT_MS = 3_600_000;
 
 /**
  * Opens a cluster for unit tests, without files, sockets or real timers. Calls resolve by
@@ -72,124 +90,47 @@ export async function testCluster<
   checkNames(options, ["machine", "date"]);
   const { machine: declared, date: firstDate = DATE } = options;
   checkCount("date", firstDate);
-  const clock = new ManualClock();
-  const random = new Random(1);
-  const warnings: string[] = [];
-  const observe = ({ text }: MachineEvent): void => void warnings.push(`The member ${text}`);
-  const handles = new Set<TestHandle<S, C, Q>>();
-  const date = (): number => firstDate + clock.now();
-  const onFailure = (error: Error): void => {
-    for (const handle of handles) handle.fail(error);
-  };
-  const host: MemberHost = {
-    clock,
-    date,
-    random: () => random.word(),
-    openReplica: (own) =>
-      openReplica({ ...inMemory(clock, random.fork("replica")), ...own, onFailure }),
-  };
-  const port = await contexts.detach(() =>
-    createMember(host, { declared, observe, checksScans: true }),
-  );
-  const drawLeaseId = (): bigint => (BigInt(random.word()) << 30n) + BigInt(random.word()) + 1n;
-  const platform = {
-    clock,
-    date,
-    createController,
-    drawLeaseId,
-    observe,
-    tracingChannel,
-    contexts,
-    holder: "process 1",
-    whenSettled: (run: () => void) => clock.whenSettled(run),
-  };
-  const status = (): ClusterStatus => ({ trouble: troubleIn(port.health.conditions()) });
-  let processes = 1;
+  const world = new TestWorld(firstDate);
+  const { clock, member, failures, warnings, date } = world;
+  await member.start(declared);
+  const handle = world.open(declared, () => world.close());
 
-  const connect = (): TestClient<C, Q> => {
-    const own = new TestProcess(clock, port, observe);
-    const client = new TestHandle<S, C, Q>(clock, own, {
-      port: own.port,
-      platform: { ...platform, ...own.platform, holder: `process ${++processes}` },
-      machine: declared,
-      close: async () => {
-        own.close();
-        handles.delete(client);
-      },
-    });
-    handles.add(client);
-    return Object.assign(client, {
-      status: () => ({ trouble: own.trouble ?? status().trouble }),
-      kill: () => {
-        own.kill();
-        handles.delete(client);
-      },
-    });
-  };
-  const close = async (): Promise<void> => {
-    handles.delete(member);
-    await Promise.all(Array.from(handles, (client) => client.close()));
-    await port.close();
-    await port.replica.close();
-  };
-  const member = new TestHandle(clock, undefined, { port, platform, machine: declared, close });
-  handles.add(member);
-  // The member elects itself.
-  await clock.advance(0);
-
-  const peeks = Object.keys(declared?.queries ?? {}).map((name) => [
-    name,
-    (...args: unknown[]) => port.machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
-  ]);
   const advance = async (ms: number): Promise<void> => {
     checkCount("ms", typeof ms === "number" && ms >= 0 ? Math.ceil(ms) : ms);
     await clock.advance(ms);
   };
-  const peek = Object.fromEntries(peeks);
-  return Object.assign(member, { status, peek, warnings, now: date, advance, connect });
-}
-
-class TestHandle<S, C extends object, Q extends object> extends ClusterHandle<S, C, Q> {
-  readonly #clock: ManualClock;
-  /** Undefined for the member. */
-  readonly #process: TestProcess | undefined;
-
-  constructor(
-    clock: ManualClock,
-    own: TestProcess | undefined,
-    options: ClusterHandleOptions<S, C, Q>,
-  ) {
-    super(options);
-    this.#clock = clock;
-    this.#process = own;
-  }
-
-  /** Time passes while it waits, because a task that never ends must not make a test hang. */
-  override async close(options?: CloseOptions): Promise<void> {
-    const killed = this.#process === undefined ? [] : [this.#process.killed];
-    await this.#clock.during(Promise.race([...killed, super.close(options)]));
-  }
-}
-
-/** A cluster of one, whose disk takes no time. */
-function inMemory(clock: Clock, random: Random): Omit<ReplicaOptions<unknown>, "machine"> {
-  return {
-    config: makeConfig({
-      id: 1,
-      members: membersOf([1]),
-      electionTimeoutMs: ELECTION_TIMEOUT_MS,
-      electionTimeoutMaxMs: 2 * ELECTION_TIMEOUT_MS,
-    }),
-    disk: new SimDisk({ random: () => random.fraction(), clock }),
-    network: { start: () => {}, send: () => false, close: async () => {} },
-    clock,
-    random: () => random.word(),
-    preallocate: false,
-    // This disk doesn't rot, and a check each minute would slow down `advance`.
-    scrubEveryMs: 0,
-    // A call that is refused would wait for time to pass.
-    proposalsMax: Number.MAX_SAFE_INTEGER,
+  const restart = async (extra?: unknown): Promise<void> => {
+    if (extra !== undefined) {
+      throw new ConfigError("restart", "takes no argument: pass a new machine to rollOut");
+    }
+    await member.restart();
   };
+  const rollOut = async (next: AnyMachine): Promise<unknown> => {
+    checkMachine(next);
+    await member.restart(next);
+    // A handle has one machine, so another handle makes the calls of the new one.
+    const calls = world.open(next, async () => {});
+    const { ask, watch } = calls;
+    const peek = peeksOf(member);
+    return Object.assign(handle, { do: calls.do, ask, watch, with: calls.with.bind(calls), peek });
+  };
+  const cluster = Object.assign(handle, {
+    ...{ warnings, now: date, advance, restart, rollOut, peek: peeksOf(member) },
+    status: () => world.status(),
+    connect: () => world.connect(),
+    failNext: (call: string, failure: CallFailure) => failures.add(call, failure, member.declared),
+  });
+  // The names of the calls are those of the machine.
+  return cluster as unknown as TestCluster<C, Q>;
+}
+
+function peeksOf(member: TestMember): object {
+  const peeks = Object.keys(member.declared?.queries ?? {}).map((name) => [
+    name,
+    (...args: unknown[]) =>
+      member.current.machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
+  ]);
+  return Object.fromEntries(peeks);
 }
 
 function checkCount(field: string, value: number): void {
