@@ -129,7 +129,14 @@ export {
   undoAdvice,
 } from "./machine/release.ts";
 export type { Outcome } from "./machine/run-command.ts";
-export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
+export {
+  type NamedInput,
+  type Probe,
+  probeOf,
+  type SimulatedMachine,
+  SWITCH_VERSION,
+  simulated,
+} from "./machine/simulated.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";
 export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";

@@ -4,6 +4,8 @@ export {
   type BoundMachine,
   type CallFailure,
   type CommandOf,
+  type EarlierCall,
+  type EarlierCalls,
   FAULT_KINDS,
   type Failure,
   type FaultKind,

@@ -7,16 +7,24 @@ export const counter = machine({
   commands: { add: (state, n: number) => (state.total += n) },
 });
 
-// README: a clock in a command
-export const tickets = machine({
-  state: () => ({ next: 1 }),
+// README: a variable outside the state
+let next = 1;
+const tickets = machine({
+  state: () => ({ guests: [] as string[] }),
   commands: {
-    buy: (state, guest: string) => ({ ticket: state.next++, guest, at: Date.now() }),
+    buy({ guests }, guest: string) {
+      guests.push(guest);
+      return { ticket: next++, guest };
+    },
   },
 });
+
 // README: end
 
+export { tickets };
+
 export const stock = machine({
+  atomic: false,
   state: () => ({ left: 50 }),
   commands: {
     take(state, pieces: number) {

@@ -19,14 +19,11 @@ function shown(name: string): string {
   const [, code] = sources.split(`// README: ${name}\n`);
   assert.ok(code !== undefined, `no part "${name}"`);
   const end = code.indexOf("// README: end");
-  return code
-    .slice(0, end)
-    .trim()
-    .replace(/^export /, "");
+  return code.slice(0, end).trim();
 }
 
 test("README: the failing machine is the one tested here", () => {
-  assert.ok(readme.includes(`\n${shown("a clock in a command")}\n`));
+  assert.ok(readme.includes(`\n${shown("a variable outside the state")}\n`));
 });
 
 async function messageOf(run: Promise<unknown>): Promise<string> {
@@ -47,7 +44,7 @@ function messageIn(after: string): string {
 }
 
 /**
- * Masks what depends on the clock, and what simulation plans of later releases may change: values,
+ * Masks what depends on that variable, and what simulation plans of later releases may change: values,
  * which node was asked first, and how small the schedule became.
  */
 function masked(message: string): string {
@@ -58,10 +55,10 @@ function masked(message: string): string {
     .replaceAll(/\d+/g, "N");
 }
 
-test("README: a clock in a command gives the message shown, except for values", async () => {
+test("README: a variable outside the state gives the message shown, except for values", async () => {
   const message = await messageOf(
     simulate({
-      machine: () => simulated(tickets),
+      machine: tickets,
       workload: (random) => ({ buy: `guest ${random.below(100)}` }),
       seed: 1,
     }),

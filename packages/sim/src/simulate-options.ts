@@ -21,15 +21,34 @@ import { PlanError } from "./plan/plan-error.ts";
 import { checkPlan, planFromJson } from "./plan/plan-json.ts";
 import type { Knobs } from "./plan/settings.ts";
 import { SimulateOptionError } from "./simulate-errors.ts";
-import { type CommandOf, HeldMachine, type UserMachine } from "./user/user-machine.ts";
+import { Results } from "./user/calls.ts";
+import { type CodeOptions, codeOf } from "./user/user-code.ts";
+import type {
+  CommandOf,
+  DeclaredMachine,
+  EarlierOf,
+  SubjectOf,
+  UserMachine,
+} from "./user/user-machine.ts";
 import type { UserCode } from "./user/user-run.ts";
 
 /** What to simulate, and how. Wrong values are rejected with `SimulateOptionError`. */
-export interface SimulateOptions<M extends UserMachine> {
-  /** Creates a machine in its initial state. Called for each start of a node. */
-  readonly machine: () => M;
-  /** Returns the next command. `nth` counts from 0. Use no randomness except `random`. */
-  readonly workload: (random: Random, nth: number) => CommandOf<M>;
+export interface SimulateOptions<M extends UserMachine | DeclaredMachine> {
+  /**
+   * The machine, from `machine` or `nextVersion`. Or a function that creates a machine over bytes
+   * in its initial state, which is called for each start of a node.
+   */
+  readonly machine: M | (() => M);
+  /**
+   * Returns the next call, such as `{ add: 5 }`. `nth` counts from 0, and `earlier` has the calls
+   * that have succeeded so far. Use no randomness except `random`, and keep nothing between calls.
+   */
+  readonly workload: (random: Random, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
+  /**
+   * Workloads for earlier versions, by their numbers. They fill the state that `upgrade` gets.
+   * Default: a version gets those calls of the next version's workload that a rollout would run.
+   */
+  readonly oldWorkloads?: Readonly<Record<number, OldWorkload | undefined>> | undefined;
   /** Determines everything that the other options leave open. Needed unless `plan` is given. */
   readonly seed?: number | string | undefined;
   /** A plan to replay, or its JSON: see `SimulationFailedError`. Replaces `seed`. */
@@ -47,18 +66,25 @@ export interface SimulateOptions<M extends UserMachine> {
   readonly thinkMs?: number | undefined;
   /** Fixed options of the core and the replica. */
   readonly knobs?: { readonly [Name in keyof Knobs]?: Knobs[Name] | undefined } | undefined;
-  /** Called after each command. Throws if something is wrong with the machine. */
-  readonly invariant?: ((machine: M) => void) | undefined;
   /**
-   * The data by which replicas are compared and which a snapshot must restore. Default: the
-   * machine's `state()` if it has one, or the bytes of its snapshot.
+   * Gets the state after each command, timer and upgrade. Throws or returns false if something is
+   * wrong. If `machine` is a function, it gets what that has made, and must throw.
    */
-  readonly state?: ((machine: M) => unknown) | undefined;
+  readonly invariant?: ((subject: SubjectOf<M>) => void) | undefined;
+  /**
+   * The data by which replicas are compared and which a snapshot must restore. It gets the same as
+   * `invariant`. Default: the whole state, or the bytes of a snapshot for a machine over bytes.
+   */
+  readonly state?: ((subject: SubjectOf<M>) => unknown) | undefined;
   /** Maximum number of runs for shrinking a failing plan. Default 200; 0 turns it off. */
   readonly shrinkRuns?: number | undefined;
   /** Runs pending promise jobs between two events. Default: that of the host. */
   readonly pump?: Pump | undefined;
 }
+
+/** The type of a machine doesn't have its earlier versions, so their calls aren't checked. */
+// biome-ignore lint/suspicious/noExplicitAny: The workload of any machine must fit.
+type OldWorkload = (random: Random, nth: number, earlier: any) => object;
 
 /** Everything that is needed for a run. */
 export interface Setup {
@@ -73,6 +99,8 @@ const DURATION_MS = 10_000;
 const SHRINK_RUNS = 200;
 
 type Field = keyof SimulateOptions<UserMachine>;
+/** The options, for any machine. */
+export type AnyOptions = Omit<SimulateOptions<UserMachine>, keyof CodeOptions> & CodeOptions;
 
 const aFunction: Check = (value, field) =>
   need(typeof value === "function", field, "must be a function", value);
@@ -80,8 +108,9 @@ const anObject: Check = (value, field) =>
   need(typeof value === "object" && value !== null, field, "must be an object", value);
 
 const OPTIONS: Readonly<Record<Field, Check>> = {
-  machine: aFunction,
+  machine: either("must come from machine()", anObject, aFunction),
   workload: aFunction,
+  oldWorkloads: optional(anObject),
   seed: optional(either("must be a whole number or text", anyText, whole(-(2 ** 53) + 1))),
   plan: optional(either("must be a plan or its JSON", anyText, anObject)),
   nodes: optional(whole(1)),
@@ -112,25 +141,15 @@ const OF_PLAN: readonly Field[] = [
 ];
 
 /** Throws `SimulateOptionError` with the field and its value. */
-export function readOptions<M extends UserMachine>(options: SimulateOptions<M>): Setup {
+export function readOptions(options: AnyOptions): Setup {
   checkFields(options);
-  const { machine, invariant, state, shrinkRuns = SHRINK_RUNS, pump = hostPump } = options;
-  const make = (): HeldMachine =>
-    new HeldMachine(machine(), state as ((machine: never) => unknown) | undefined);
-  const first = checkMachine(make);
-  const ask = asking(options, first);
-  const code: UserCode = {
-    make,
-    ask,
-    // `made` came from the user's `machine` function, so it is an `M`.
-    invariant: invariant === undefined ? undefined : (held) => invariant(held.made as M),
-    pump,
-  };
-  const plan = planOf(options, sizeOf(ask));
+  const { shrinkRuns = SHRINK_RUNS, pump = hostPump } = options;
+  const code = codeOf(options, pump);
+  const plan = planOf(options, sizeOf(code.ask));
   return { plan, seed: options.seed ?? plan.seed, code, shrinkRuns };
 }
 
-function checkFields<M extends UserMachine>(options: SimulateOptions<M>): void {
+function checkFields(options: AnyOptions): void {
   try {
     shape(OPTIONS)(options, "plan");
   } catch (cause) {
@@ -144,35 +163,6 @@ function checkFields<M extends UserMachine>(options: SimulateOptions<M>): void {
   if (twice !== undefined) {
     throw new SimulateOptionError(twice, "can't be combined with plan", options[twice]);
   }
-}
-
-const PARTS = ["apply", "snapshot", "restore"] as const;
-
-function checkMachine(make: () => HeldMachine): HeldMachine {
-  let held: HeldMachine;
-  try {
-    held = make();
-  } catch (cause) {
-    throw threw("machine", "must make a machine", cause);
-  }
-  const missing = PARTS.find((part) => typeof held.machine?.[part] !== "function");
-  if (missing === undefined) return held;
-  throw new SimulateOptionError("machine", `must make a machine with ${missing}`, held.made);
-}
-
-/** Encodes the commands of the workload. */
-function asking<M extends UserMachine>(
-  { workload }: SimulateOptions<M>,
-  first: HeldMachine,
-): UserCode["ask"] {
-  const { made } = first;
-  const encode = "machine" in made ? made.encode.bind(made) : undefined;
-  return (random, nth) => {
-    const command: unknown = workload(random, nth);
-    const bytes: unknown = encode === undefined ? command : encode(command as never);
-    if (bytes instanceof Uint8Array) return { command, bytes };
-    throw new TypeError("a command must be a Uint8Array, or the machine must have encode");
-  };
 }
 
 function wrongOption(cause: PlanError): SimulateOptionError {
@@ -190,14 +180,16 @@ function sizeOf(ask: UserCode["ask"]): number {
   let most = 0;
   try {
     const random = new Random("size of commands");
-    for (let nth = 0; nth < SAMPLES; nth++) most = Math.max(most, ask(random, nth).bytes.length);
+    for (let nth = 0; nth < SAMPLES; nth++) {
+      most = Math.max(most, ask(random, nth, new Results()).bytes.length);
+    }
   } catch (cause) {
     throw threw("workload", "must give commands", cause);
   }
   return most;
 }
 
-function planOf<M extends UserMachine>(options: SimulateOptions<M>, valueBytes: number): Plan {
+function planOf(options: AnyOptions, valueBytes: number): Plan {
   const { plan, seed = "", nodes, faults, recipe, clients, thinkMs, knobs = {} } = options;
   const fixed = Object.entries(knobs).filter(([, value]) => value !== undefined);
   try {
@@ -240,7 +232,7 @@ function drawUserKnobs(seed: number | string): Knobs {
   };
 }
 
-function refused<M extends UserMachine>(options: SimulateOptions<M>, cause: unknown): unknown {
+function refused(options: AnyOptions, cause: unknown): unknown {
   if (!(cause instanceof PlanError || cause instanceof ConfigError)) return cause;
   const { field } = cause;
   const option = options.plan !== undefined ? "plan" : optionOf(field);

@@ -5,8 +5,15 @@ import { describePlan } from "./plan/describe.ts";
 import type { Plan } from "./plan/plan.ts";
 import { shrink } from "./shrink/shrink.ts";
 import { SimulationFailedError } from "./simulate-errors.ts";
-import { readOptions, type Setup, type SimulateOptions } from "./simulate-options.ts";
-import type { UserMachine } from "./user/user-machine.ts";
+import {
+  type AnyOptions,
+  readOptions,
+  type Setup,
+  type SimulateOptions,
+} from "./simulate-options.ts";
+import { reportUntested } from "./user/untested.ts";
+import { runUpgrades } from "./user/upgrade-run.ts";
+import type { DeclaredMachine, UserMachine } from "./user/user-machine.ts";
 import { runUserCode, type UserRun } from "./user/user-run.ts";
 
 /** What a successful run did. */
@@ -19,6 +26,11 @@ export interface SimulationReport {
   readonly commands: number;
   readonly snapshots: number;
   readonly restores: number;
+  /**
+   * The commands that never succeeded, and so weren't tested. One of an earlier version is named
+   * like `add (version 1)`. `simulate` also prints them, with the reasons.
+   */
+  readonly neverSucceeded: readonly string[];
 }
 
 /** Entries between comparisons of states. If they differ, the run is repeated with 1. */
@@ -27,21 +39,22 @@ const STATES_EVERY = 16;
 /**
  * Resolves if the machine is correct: all replicas return the same results and reach the same
  * states, snapshots restore the state, clients get true answers, and a healed majority makes
- * progress. Rejects with `SimulationFailedError` otherwise, and with `SimulateOptionError` for a
- * wrong option.
+ * progress. It also fires the timers that are pending at the end, and runs each `upgrade` on a state
+ * that the version before has filled. Rejects with `SimulationFailedError` if it finds a mistake,
+ * and with `SimulateOptionError` for a wrong option.
  *
  * @example
  *   await simulate({
- *     machine: () => simulated(counter),
+ *     machine: counter,
  *     workload: (random) => ({ add: random.below(10) }),
  *     seed: 1,
  *   });
  */
-export async function simulate<M extends UserMachine>(
+export async function simulate<M extends UserMachine | DeclaredMachine>(
   options: SimulateOptions<M>,
 ): Promise<SimulationReport> {
-  const setup = readOptions(options);
-  const { plan, code } = setup;
+  const setup = readOptions(options as unknown as AnyOptions);
+  const { plan, seed, code } = setup;
   let every = STATES_EVERY;
   let tried = await runUserCode(code, plan, every);
   if (tried.failure?.check === "machine: states differ") {
@@ -51,14 +64,20 @@ export async function simulate<M extends UserMachine>(
     if (closer.failure !== undefined) tried = closer;
   }
   if (tried.failure !== undefined) throw await failed(setup, tried, every);
-  const { outcome, record } = tried;
+  const { outcome, record, commands } = tried;
+  const { failure, thrown, missing } = await runUpgrades(code, plan.seed, record.successes);
+  if (failure !== undefined) {
+    const text = `Simulation failed: ${failure.check} (seed ${seed})\n\n${failure.message}`;
+    throw new SimulationFailedError(text, failure, plan, thrown);
+  }
   return {
     plan,
     hash: outcome.hash,
     figures: outcome.figures,
-    commands: record.commands.filter((one) => one !== undefined).length,
+    commands,
     snapshots: record.snapshots,
     restores: record.restores,
+    neverSucceeded: reportUntested(code, record.successes, missing),
   };
 }
 

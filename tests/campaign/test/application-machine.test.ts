@@ -48,7 +48,7 @@ test("a machine of Maps, Sets, dates and shared objects is the same on all nodes
   let [commands, restores] = [0, 0];
   for (const seed of [1, 2, 3, 4]) {
     const report = await simulate({
-      machine: () => simulated(bank),
+      machine: bank,
       workload: (random) => {
         const [from = "", to = ""] = [0, 0].map(() => NAMES[random.below(NAMES.length)]);
         const others = [{ open: from }, { gift: from }, { draw: undefined }, { forget: from }];
@@ -64,8 +64,9 @@ test("a machine of Maps, Sets, dates and shared objects is the same on all nodes
   assert.ok(commands > 200 && restores > 3, `${commands} commands, ${restores} restores`);
 });
 
-test("simulate finds a refused command that has changed the state", async () => {
+test("simulate finds a refused command that has changed a state that is not atomic", async () => {
   const shop = machine({
+    atomic: false,
     state: () => ({ stock: 3, sold: 0 }),
     commands: {
       buy(state, count: number) {
@@ -76,7 +77,7 @@ test("simulate finds a refused command that has changed the state", async () => 
     },
   });
   const run = simulate({
-    machine: () => simulated(shop),
+    machine: shop,
     workload: (random) => ({ buy: random.below(3) }),
     seed: 1,
     shrinkRuns: 0,

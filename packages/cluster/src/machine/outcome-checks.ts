@@ -1,7 +1,7 @@
 /**
  * Looks at the outcome of each command for mistakes in the user's code. A member reports a command
  * that throws, or leaves a state that can't be stored. A checked machine is for tests, so it throws
- * instead, and also finds a command that changes the state before it refuses.
+ * instead. Unless it is atomic, it also finds a command that changes the state before it refuses.
  */
 
 import { shown } from "../known-options.ts";
@@ -42,14 +42,17 @@ export class OutcomeReporter {
 
 /**
  * Call it before a command of a checked machine, as it encodes the whole state for a comparison.
- * The returned function takes the command's outcome, and throws at any mistake.
+ * An atomic command needs none, because it may change the state before it refuses. The returned
+ * function takes the command's outcome, and throws at any mistake.
  */
 export function beginCheck(
   name: string,
   state: GuardedState,
   timers: Timers,
 ): (outcome: Outcome) => void {
-  const before = state.bytes(Number.POSITIVE_INFINITY);
+  // A checked machine runs as in a new cluster, where each version is atomic if it wants to be.
+  const isAtomic = state.version.wantsAtomic;
+  const before = isAtomic ? undefined : state.bytes(Number.POSITIVE_INFINITY);
   const { digest } = timers;
   const isUnchanged = (): boolean =>
     digest === timers.digest &&
@@ -58,7 +61,7 @@ export function beginCheck(
     const flaw = state.flaw();
     if (flaw !== undefined) throw failure(name, flaw);
     if (outcome.kind === "done") return;
-    if (!isUnchanged()) {
+    if (!isAtomic && !isUnchanged()) {
       const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
       throw new Error(
         `Command ${shown(name)} ${how}, but had changed the state: check first, then change`,

@@ -1,15 +1,24 @@
 /** A declared machine in the form that `simulate` of `@holdfast/sim` tests. */
 
 import { EMPTY } from "@holdfast/raft";
-import { type Machine as BytesMachine, combineMachines, crc32 } from "@holdfast/replica";
+import {
+  type Machine as BytesMachine,
+  combineMachines,
+  crc32,
+  type Moment,
+} from "@holdfast/replica";
 import { isRefused } from "../errors.ts";
-import { decodeValue, encodeValue } from "../values/value-codec.ts";
+import { shown } from "../known-options.ts";
+import { decodeList, decodeValue, encodeValue } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
+import { textOf } from "./answer-bytes.ts";
 import { ApplicationMachine } from "./application-machine.ts";
 import { encodeCall } from "./call-bytes.ts";
+import type { AnyMachine } from "./check-machine.ts";
 import { ATOMIC_FORMAT } from "./command-context.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
+import type { MachineEvent } from "./machine-events.ts";
 
 /** A command with its input, such as `{ add: 5 }`. The input is undefined if it needs none. */
 export type NamedInput<C> = {
@@ -23,40 +32,33 @@ export interface SimulatedMachine<S, C> {
   state(): S;
 }
 
+/** The entry that upgrades a machine which has restored the snapshot of its previous version. */
+export const SWITCH_VERSION: Uint8Array = Uint8Array.of(0);
+
+/** Learns of a command at entry `index`. `problem` is undefined once the command has succeeded. */
+type Listener = (name: string, problem: string | undefined, index: number) => void;
+
+/** The key of a machine's probe. A spread copies it, and all copies of the package share it. */
+const PROBE = Symbol.for("holdfast.probe");
 const ANSWER: Purpose = { root: "answer", refusal: "", remedy: "" };
 const INVALID = ["The input is invalid", "refused"];
 const START = { index: 0, term: 0, time: 0 };
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /**
- * Lets `simulate` of `@holdfast/sim` run a machine on clusters with faults. Also reports
- * commands that throw, that change the state before they refuse, or that leave it unstorable.
- *
- * @example
- * ```ts
- * await simulate({
- *   machine: () => simulated(counter),
- *   workload: (random) => ({ add: random.below(10) }),
- *   seed: 1,
- * });
- * ```
+ * Makes a copy of a machine over bytes, as `simulate` of `holdfast/sim` does for each member. It
+ * throws if a command throws or leaves the state unstorable. Give `simulate` the machine itself,
+ * unless your test needs the copies: with a function that makes them, it can't test `upgrade`.
  */
 export function simulated<S extends object, C extends object, Q extends object>(
   declared: Machine<S, C, Q>,
 ): SimulatedMachine<S, C> {
-  const application = new ApplicationMachine(declared, { isChecked: true, checksScans: true });
-  const { number: version, commands, inputs } = application.newest;
-  const rules = {
-    format: ATOMIC_FORMAT,
-    ...(application.newest.wantsAtomic && { isAtomic: true as const }),
-  };
-  application.agree({ version, commands: new Set(commands.keys()), ...rules }, START);
+  const probe = new Probe(declared);
+  const { application } = probe;
   const whole = combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
-  return {
+  const copy: SimulatedMachine<S, C> = {
     machine: {
-      // Decoded, so that a failure shows the results.
-      apply: (command, at) =>
-        command.length === 0 ? INVALID : decodeValue(application.apply(command, at)),
+      apply: (command, at) => probe.apply(command, at),
       get deadline() {
         return application.deadline;
       },
@@ -65,19 +67,99 @@ export function simulated<S extends object, C extends object, Q extends object>(
       restore: (chunks, at) => whole.restore(chunks, at),
       results: { encode: (answer) => encodeValue(answer, ANSWER), decode: decodeValue },
     },
-    encode: (command) => {
-      const [[name, given] = ["", undefined]] = Object.entries(command);
-      if (!commands.has(name)) throw application.missing("command", name);
-      try {
-        const call = { name, input: validatedNow(inputs.get(name), given), version };
-        // Any date that follows from the call, as the run must be repeatable.
-        const date = crc32(encodeCall({ ...call, date: 0 })) % DAY_MS;
-        return encodeCall({ ...call, date });
-      } catch (error) {
-        if (isRefused(error)) return EMPTY;
-        throw error;
-      }
-    },
+    encode: (command) => probe.encode(command),
     state: () => application.state as S,
   };
+  return Object.assign(copy, { [PROBE]: probe });
+}
+
+/** Undefined unless the object comes from `simulated`. */
+export function probeOf(made: object): Probe | undefined {
+  return Reflect.get(made, PROBE);
+}
+
+/** Runs a declared machine as a new cluster does, and shows `simulate` what happens inside it. */
+export class Probe {
+  readonly declared: AnyMachine;
+  readonly application: ApplicationMachine;
+  #listener: Listener = () => {};
+  /** Why the validator has refused the input that was encoded last, if it has. */
+  inputProblem: string | undefined;
+  #failedUpgrade: MachineEvent | undefined;
+
+  constructor(declared: AnyMachine) {
+    this.declared = declared;
+    this.application = new ApplicationMachine(declared, {
+      isChecked: true,
+      checksScans: true,
+      observe: (event) => {
+        if (event.kind === "upgrade-failed") this.#failedUpgrade = event;
+      },
+      onRunning: (name, index) => {
+        if (name !== undefined) this.#listener(name, "threw", index);
+      },
+      onOutcome: (name, { kind, answer }, _input, index) => {
+        const refusal = kind === "done" ? undefined : `refused (${decodeList(answer)?.[0]})`;
+        this.#listener(name, refusal, index);
+      },
+    });
+    this.#beginNewest(START);
+  }
+
+  /** The listener gets each command before it runs, as one that threw, and then its outcome. */
+  listen(listener: Listener): void {
+    this.#listener = listener;
+  }
+
+  /** Returns the decoded answer, so that a failure can show it. */
+  apply(command: Uint8Array, at: Moment): unknown {
+    if (command.length === 0) return INVALID;
+    if (command.length > SWITCH_VERSION.length) {
+      return decodeValue(this.application.apply(command, at));
+    }
+    this.#beginNewest(at, at.time);
+    return [undefined];
+  }
+
+  /** An input that its validator refuses becomes an empty entry, which changes nothing. */
+  encode(command: object): Uint8Array {
+    const { number: version, commands, inputs } = this.application.newest;
+    const [[name, given] = ["", undefined]] = Object.entries(command);
+    if (!commands.has(name)) throw this.application.missing("command", name);
+    this.inputProblem = undefined;
+    try {
+      const call = { name, input: validatedNow(inputs.get(name), given), version };
+      // Any date that follows from the call, as the run must be repeatable.
+      const date = crc32(encodeCall({ ...call, date: 0 })) % DAY_MS;
+      return encodeCall({ ...call, date });
+    } catch (error) {
+      if (!isRefused(error)) throw error;
+      this.inputProblem = `refused (${error.message})`;
+      return EMPTY;
+    }
+  }
+
+  /**
+   * Asks each query without an input, and throws if one tries to change the state. Any other error
+   * may be due to the missing input, so it doesn't count.
+   */
+  checkQueries(): void {
+    for (const name of this.application.current.version.queries.keys()) {
+      try {
+        this.application.ask(name, undefined);
+      } catch (error) {
+        if (textOf(error).startsWith(`Query ${shown(name)} changes the state`)) throw error;
+      }
+    }
+  }
+
+  /** Applies the ledger's entry for the declared version. Throws if `upgrade` fails. */
+  #beginNewest(at: Moment, date?: number): void {
+    const { number: version, commands, wantsAtomic } = this.application.newest;
+    const release = { version, commands: new Set(commands.keys()), format: ATOMIC_FORMAT, date };
+    this.application.agree(wantsAtomic ? { ...release, isAtomic: true } : release, at);
+    if (this.#failedUpgrade === undefined) return;
+    const { thrown, text } = this.#failedUpgrade;
+    throw thrown ?? new Error(`The cluster ${text}`);
+  }
 }

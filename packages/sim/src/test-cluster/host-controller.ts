@@ -1,6 +1,6 @@
 /**
  * The host's `AbortController`, as users pass the signals of leases on to the host's functions, and
- * its diagnostics channels and asynchronous contexts.
+ * its diagnostics channels, asynchronous contexts and console.
  */
 
 import {
@@ -16,6 +16,7 @@ type Controller = ReturnType<Platform["createController"]>;
 
 interface Host {
   readonly AbortController: new () => Controller;
+  readonly console?: { warn(text: string): void };
   readonly process?: {
     getBuiltinModule?<Name extends keyof Modules>(name: Name): Modules[Name];
   };
@@ -36,6 +37,10 @@ export const tracingChannel: HandlePlatform["tracingChannel"] = host.process?.ge
 
 const hooks = host.process?.getBuiltinModule?.("node:async_hooks");
 export const contexts: Contexts = hooks ? contextsOf(hooks.AsyncResource) : NO_CONTEXTS;
+
+export function warn(text: string): void {
+  host.console?.warn(text);
+}
 
 export function createController(): Controller {
   const controller = new host.AbortController();

@@ -7,7 +7,7 @@ import type { Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { isError } from "@holdfast/replica";
 import { thrownText } from "../check-failed.ts";
-import type { Failure, Outcome } from "../outcome.ts";
+import type { Failure } from "../outcome.ts";
 import { canonical } from "./canonical.ts";
 import { commandLine, compared } from "./findings.ts";
 import type { Applied, Difference, Observed, RunRecord } from "./record.ts";
@@ -16,22 +16,23 @@ import { type HeldMachine, rechunked } from "./user-machine.ts";
 /** A finished run. */
 export interface FinishedRun {
   /** Creates a machine in its initial state. */
-  readonly make: () => HeldMachine;
+  readonly make: () => HeldMachine | Promise<HeldMachine>;
   readonly record: RunRecord;
-  readonly outcome: Outcome;
+  readonly failure: Failure | undefined;
+  /** The virtual time at which the run has ended, in ms. */
+  readonly endedAt: number;
   /** States were compared at indexes that are multiples of this. */
   readonly every: number;
 }
 
 /** The failure of the run, explained if possible, or one that only the replay has found. */
 export async function examine(run: FinishedRun): Promise<Failure | undefined> {
-  const { record, outcome } = run;
-  const { failure } = outcome;
+  const { record, failure } = run;
   const found = await findingOf(run);
   if (found === undefined) {
     return failure === undefined ? undefined : withCommand(run, failure);
   }
-  const { at, node } = failure ?? { at: outcome.figures.simulatedMs, node: 0 };
+  const { at, node } = failure ?? { at: run.endedAt, node: 0 };
   const stack = isError(record.thrown) ? (record.thrown.stack ?? "") : "";
   return { ...found, at, node, stack };
 }
@@ -49,7 +50,7 @@ function withCommand(run: FinishedRun, failure: Failure): Failure {
 }
 
 async function findingOf(run: FinishedRun): Promise<Finding | undefined> {
-  const { failure } = run.outcome;
+  const { failure } = run;
   const { difference } = run.record;
   if (difference !== undefined) return explain(run, difference);
   if (failure !== undefined) return undefined;
@@ -171,7 +172,7 @@ class Replay {
 
   /** The first difference from the run, or between machines with and without a snapshot. */
   async whole(): Promise<Finding | undefined> {
-    const plain: ReplayMachine = { held: this.#run.make(), from: 0 };
+    const plain: ReplayMachine = { held: await this.#run.make(), from: 0 };
     const machines = [plain];
     const points = this.#points();
     for (const applied of this.#commands) {
@@ -201,7 +202,7 @@ class Replay {
         await copy.give(one.command, one);
       }
     });
-    const fresh = this.#run.make();
+    const fresh = await this.#run.make();
     await fresh.machine.restore(rechunked([bytes]), applied);
     const one = { by: "the machine before", value, from: 0 };
     const other = { by: "the restored one", value: await fresh.view(), from: index };
@@ -211,7 +212,7 @@ class Replay {
 
   /** The value that differed, on a machine that restores the snapshot at `from`; 0 for none. */
   async textAt({ kind, index }: Difference, from: Index): Promise<string | undefined> {
-    let held = this.#run.make();
+    let held = await this.#run.make();
     try {
       for (const applied of this.#commands) {
         if (applied.index > index) break;
@@ -259,7 +260,7 @@ class Replay {
 
   async #restored(held: HeldMachine, { index, term, time }: Moment): Promise<HeldMachine> {
     const bytes = await held.snapshotBytes();
-    const fresh = this.#run.make();
+    const fresh = await this.#run.make();
     await fresh.machine.restore(rechunked([bytes]), { index, term, time });
     return fresh;
   }

@@ -10,9 +10,13 @@ const SHOWN_MAX = 160;
 const BEFORE = 40;
 
 /** `command 12 at index 14, term 2: {...}`. */
-export function commandLine({ commands, asked }: RunRecord, index: Index): string {
+export function commandLine({ commands, asked, ran }: RunRecord, index: Index): string {
   const applied = commands[index];
-  if (applied?.command === undefined) return `  up to index ${index}:`;
+  if (applied?.command === undefined) {
+    const timer = ran.get(index);
+    if (timer === undefined) return `  up to index ${index}:`;
+    return `  a timer, at index ${index}, with the command ${canonical(timer)}`;
+  }
   const number = commands.slice(0, index + 1).filter((one) => one?.command !== undefined).length;
   const key = latin(applied.command);
   const request = asked.find(({ bytes }) => latin(bytes) === key);

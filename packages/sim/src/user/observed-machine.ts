@@ -3,6 +3,7 @@
  * machine modifies, and promises that can't settle in a simulation.
  */
 
+import { SWITCH_VERSION } from "@holdfast/cluster";
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Machine, Moment, ResultCodec } from "@holdfast/replica";
 import type { Run } from "../application.ts";
@@ -12,8 +13,9 @@ import type { Difference, RunRecord } from "./record.ts";
 import { type HeldMachine, needBytes, rechunked } from "./user-machine.ts";
 
 export interface ObservedMachineOptions {
+  /** 0 for a machine outside the cluster. */
   readonly node: NodeId;
-  readonly run: Run;
+  readonly run: Pick<Run, "scheduler" | "fail">;
   readonly held: HeldMachine;
   readonly record: RunRecord;
   /** The state is compared at indexes that are multiples of this. */
@@ -36,13 +38,21 @@ export class ObservedMachine implements Machine<unknown> {
   /** As the machine offers it. */
   readonly results: ResultCodec<unknown> | undefined;
   readonly #options: ObservedMachineOptions;
+  /** The machine's name in messages. */
+  readonly #name: string;
   readonly #given: GivenCommand[] = [];
   #last: Index = 0;
   #from: Index = 0;
 
   constructor(options: ObservedMachineOptions) {
     this.#options = options;
-    this.results = options.held.machine.results;
+    const { node, held, record } = options;
+    this.#name = node === 0 ? "a lone node" : `node ${node}`;
+    this.results = held.machine.results;
+    held.probe?.listen((name, problem, index) => {
+      record.successes.note(name, problem);
+      record.ran.set(index, name);
+    });
   }
 
   /** Passes a copy to the machine, so that it can't damage the log of its replica. */
@@ -54,7 +64,7 @@ export class ObservedMachine implements Machine<unknown> {
     try {
       result = held.machine.apply(copy, { index, term, time });
     } catch (error) {
-      throw this.#threw("apply", index, error);
+      throw this.#threw(command === SWITCH_VERSION ? "upgrade" : "apply", index, error);
     }
     this.#given.push({ index, command, copy });
     if (this.#given.length > GIVEN_MAX) this.#given.shift();
@@ -70,7 +80,7 @@ export class ObservedMachine implements Machine<unknown> {
   }
 
   get deadline(): number {
-    return this.#options.held.machine.deadline ?? Number.POSITIVE_INFINITY;
+    return this.#options.held.deadline;
   }
 
   async expire({ index, term, time }: Moment): Promise<void> {
@@ -130,7 +140,7 @@ export class ObservedMachine implements Machine<unknown> {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, { index, term, time }: Moment): Promise<void> {
-    const { held, record, node } = this.#options;
+    const { held, record } = this.#options;
     // Read everything first: an error of the disk is not the machine's fault.
     const whole: Uint8Array[] = [];
     for await (const chunk of chunks) whole.push(chunk.slice());
@@ -147,7 +157,7 @@ export class ObservedMachine implements Machine<unknown> {
     this.#from = index;
     record.restores++;
     record.restored.add(index);
-    this.#compare("states", index, await held.view(), `node ${node}, restored from the snapshot`);
+    this.#compare("states", index, await held.view(), `${this.#name}, restored from the snapshot`);
   }
 
   /** Fails the run if the machine has modified one of the last `count` commands. */
@@ -157,7 +167,7 @@ export class ObservedMachine implements Machine<unknown> {
       this.#blame(
         index,
         "machine: a command was changed",
-        `The machine on node ${this.#options.node} modified the bytes of a command, as noticed ` +
+        `The machine on ${this.#name} modified the bytes of a command, as noticed ` +
           `after index ${this.#last}. The log holds the same bytes: copy what you want to change`,
       );
       return;
@@ -183,7 +193,7 @@ export class ObservedMachine implements Machine<unknown> {
       this.#blame(
         index,
         "machine: invariant broken",
-        `The invariant threw after a command on node ${this.#options.node}: ${thrownText(error)}`,
+        `The invariant threw after a command on ${this.#name}: ${thrownText(error)}`,
       );
     }
     if (index % every !== 0) return undefined;
@@ -198,12 +208,7 @@ export class ObservedMachine implements Machine<unknown> {
   }
 
   /** Differences are explained after the run, by `examine`. */
-  #compare(
-    kind: Difference["kind"],
-    index: Index,
-    value: string,
-    by: string = `node ${this.#options.node}`,
-  ): void {
+  #compare(kind: Difference["kind"], index: Index, value: string, by: string = this.#name): void {
     const difference = this.#options.record.compare(kind, index, { value, by, from: this.#from });
     if (difference === undefined) return;
     this.#fail(`machine: ${difference.kind} differ`, `At index ${difference.index}`);
@@ -215,9 +220,13 @@ export class ObservedMachine implements Machine<unknown> {
     run.fail(new CheckFailed(check, message, node));
   }
 
-  #threw(what: "apply" | "expire" | "snapshot" | "restore", index: Index, error: unknown): unknown {
+  #threw(
+    what: "apply" | "upgrade" | "expire" | "snapshot" | "restore",
+    index: Index,
+    error: unknown,
+  ): unknown {
     this.#options.record.thrown ??= error;
-    const where = `node ${this.#options.node} at index ${index}`;
+    const where = `${this.#name} at index ${index}`;
     const message = `${what} threw on ${where}: ${thrownText(error)}`;
     this.#blame(what === "apply" ? index : undefined, `machine: ${what} threw`, message);
     return error;

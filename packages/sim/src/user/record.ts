@@ -3,6 +3,7 @@
 import type { Index, Term } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { FirstSeen, type Seen } from "../clients/first-seen.ts";
+import { callIn, Results, Successes } from "./calls.ts";
 
 /** A value seen on one machine, as text. `by` names the machine, for example `node 2`. */
 export interface Observed extends Seen {
@@ -31,10 +32,16 @@ export interface Applied {
 export interface Asked {
   readonly command: unknown;
   readonly bytes: Uint8Array;
+  /** Why its validator has refused the input. */
+  readonly problem?: string | undefined;
 }
 
 export class RunRecord {
   readonly asked: Asked[] = [];
+  readonly earlier: Results;
+  readonly successes: Successes;
+  /** By index, the last command that has run there. It names the timer of an entry without a call. */
+  readonly ran: Map<Index, string> = new Map();
   /** Results in answers to clients, by index, converted to text on arrival. */
   readonly answers: Map<Index, string> = new Map();
   /** By index; undefined where the machine was given nothing. */
@@ -52,6 +59,16 @@ export class RunRecord {
   thrown: unknown;
   /** The command that caused the failure, if there is one. */
   blamed: Index | undefined;
+
+  constructor(earlier: Results = new Results(), successes: Successes = new Successes()) {
+    this.earlier = earlier;
+    this.successes = successes;
+  }
+
+  ask(asked: Asked): void {
+    this.asked.push(asked);
+    if (asked.problem !== undefined) this.successes.note(callIn(asked.command)[0], asked.problem);
+  }
 
   applied(command: Uint8Array | undefined, { index, term, time }: Moment): void {
     this.commands[index] ??= { index, term, time, command };

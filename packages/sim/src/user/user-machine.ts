@@ -1,8 +1,17 @@
 /** A user's state machine, in the forms that `simulate` accepts. */
 
+import {
+  type AnyMachine,
+  type NamedInput,
+  type Probe,
+  probeOf,
+  type SimulatedMachine,
+} from "@holdfast/cluster";
 import type { Machine, Moment } from "@holdfast/replica";
 import { concatBytes } from "@holdfast/replica";
+import type { EarlierCalls } from "./calls.ts";
 import { canonical, canonicalBytes } from "./canonical.ts";
+import type { Asked } from "./record.ts";
 
 /** A machine over bytes with its command encoding, as `simulated` of `holdfast` returns it. */
 export interface BoundMachine {
@@ -15,27 +24,69 @@ export interface BoundMachine {
 /** A machine over bytes, or one from `simulated`. */
 export type UserMachine = Machine<unknown> | BoundMachine;
 
-/** The type of a machine's commands: `Uint8Array`, unless it has `encode`. */
-export type CommandOf<M> = M extends {
-  readonly machine: Machine<unknown>;
-  encode(command: infer C): Uint8Array;
+/** What `machine` and `nextVersion` return, as far as the types of `simulate` need it. */
+export interface DeclaredMachine<S = unknown, C = object> {
+  state(): S;
+  readonly commands: C;
 }
-  ? C
-  : Uint8Array;
+
+/** The type of a machine's commands, such as `{ add: number }`. Without names, it is bytes. */
+export type CommandOf<M> =
+  M extends DeclaredMachine<unknown, infer C>
+    ? NamedInput<C>
+    : M extends { readonly machine: Machine<unknown>; encode(command: infer C): Uint8Array }
+      ? C
+      : Uint8Array;
+
+/** What the workload of a machine sees of earlier calls. For a machine over bytes, it is empty. */
+export type EarlierOf<M> =
+  M extends DeclaredMachine<unknown, infer C>
+    ? EarlierCalls<C>
+    : M extends SimulatedMachine<unknown, infer C>
+      ? EarlierCalls<C>
+      : object;
+
+/** What `invariant` gets: the state of a declared machine, or what the user's function has made. */
+export type SubjectOf<M> = M extends DeclaredMachine<infer S> ? S : M;
 
 /** An instance of the user's machine. */
 export class HeldMachine {
   /** What the user's function returned. */
   readonly made: UserMachine;
   readonly machine: Machine<unknown>;
+  /** Undefined unless the machine comes from `simulated`. */
+  readonly probe: Probe | undefined;
   readonly #state: (() => unknown) | undefined;
 
   /** `state` overrides what the machine is compared by. */
-  constructor(made: UserMachine, state: ((machine: never) => unknown) | undefined) {
+  constructor(made: UserMachine, state: ((made: UserMachine) => unknown) | undefined) {
     this.made = made;
     this.machine = "machine" in made ? made.machine : made;
-    if (state !== undefined) this.#state = () => state(made as never);
+    this.probe = probeOf(made);
+    if (state !== undefined) this.#state = () => state(made);
     else if ("machine" in made && made.state !== undefined) this.#state = () => made.state?.();
+  }
+
+  get declared(): AnyMachine | undefined {
+    return this.probe?.declared;
+  }
+
+  /** The log time at which the next timer is due. */
+  get deadline(): number {
+    return this.machine.deadline ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** The log times of the pending timers, in order. A machine over bytes shows only the first. */
+  dueTimes(): readonly number[] {
+    return this.probe?.application.timers.sorted().map(({ dueAt }) => dueAt) ?? [this.deadline];
+  }
+
+  /** Encodes a command of the workload. Throws if the machine can't take it. */
+  encode(command: unknown): Asked {
+    const { made, probe } = this;
+    const bytes: unknown = "machine" in made ? made.encode(command as never) : command;
+    if (bytes instanceof Uint8Array) return { command, bytes, problem: probe?.inputProblem };
+    throw new TypeError("a command must be a Uint8Array, or the machine must have encode");
   }
 
   /** Applies a command and returns its result, or lets expire what is due. */
