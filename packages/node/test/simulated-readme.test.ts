@@ -44,8 +44,8 @@ function messageIn(after: string): string {
 }
 
 /**
- * Masks what depends on that variable, and what simulation plans of later releases may change: values,
- * which node was asked first, and how small the schedule became.
+ * Masks what depends on the outside variable, and what simulation plans of later releases may
+ * change: values, which node was asked first, and how small the schedule became.
  */
 function masked(message: string): string {
   return message

@@ -39,9 +39,9 @@ const STATES_EVERY = 16;
 /**
  * Resolves if the machine is correct: all replicas return the same results and reach the same
  * states, snapshots restore the state, clients get true answers, and a healed majority makes
- * progress. It also fires the timers that are pending at the end, and runs each `upgrade` on a state
- * that the version before has filled. Rejects with `SimulationFailedError` if it finds a mistake,
- * and with `SimulateOptionError` for a wrong option.
+ * progress. It also fires the timers that are pending at the end, and runs each `upgrade` on a
+ * state that the version before has filled. Rejects with `SimulationFailedError` if it finds a
+ * mistake, and with `SimulateOptionError` for a wrong option.
  *
  * @example
  *   await simulate({

@@ -53,7 +53,7 @@ export class TestMember {
   #life!: Life;
   /** Resolves when the last restart that was asked for has ended. Undefined after that. */
   #restarting: Promise<unknown> | undefined;
-  /** Each continues a call that waits for the restarts to end. They are in the order of the calls. */
+  /** These continue the calls that wait for the restarts to end, in the order of those calls. */
   readonly #waiting: (() => void)[] = [];
   /** The report of an `upgrade` that has failed since the last start. */
   #failedUpgrade: MachineEvent | undefined;

@@ -1,4 +1,4 @@
-/** What became of the calls of a run: the results that a workload sees, and what never succeeded. */
+/** The outcomes of a run's calls: the results that a workload sees, and what never succeeded. */
 
 import type { AnyMachine, Input, Output } from "@holdfast/cluster";
 

@@ -40,7 +40,7 @@ export class RunRecord {
   readonly asked: Asked[] = [];
   readonly earlier: Results;
   readonly successes: Successes;
-  /** By index, the last command that has run there. It names the timer of an entry without a call. */
+  /** By index, the last command that has run there. Without a call, it is a timer's command. */
   readonly ran: Map<Index, string> = new Map();
   /** Results in answers to clients, by index, converted to text on arrival. */
   readonly answers: Map<Index, string> = new Map();

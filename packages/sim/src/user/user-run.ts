@@ -22,7 +22,7 @@ export interface UserCode {
   readonly make: () => HeldMachine;
   /** What `machine()` has returned. Undefined for a machine over bytes. */
   readonly declared: AnyMachine | undefined;
-  /** The versions whose upgrades are tested, oldest first. Empty if the user has given a function. */
+  /** The versions whose upgrades are tested, oldest first. Empty if `machine` is a function. */
   readonly versions: readonly AnyMachine[];
   /** By the number of their version. */
   readonly workloads: ReadonlyMap<number, UserWorkload>;
