@@ -15,7 +15,7 @@ import { textOf } from "./answer-bytes.ts";
 import { ApplicationMachine } from "./application-machine.ts";
 import { encodeCall } from "./call-bytes.ts";
 import type { AnyMachine } from "./check-machine.ts";
-import { ATOMIC_FORMAT } from "./command-context.ts";
+import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
 import type { MachineEvent } from "./machine-events.ts";
@@ -109,6 +109,12 @@ export class Probe {
   /** The listener gets each command before it runs, as one that threw, and then its outcome. */
   listen(listener: Listener): void {
     this.#listener = listener;
+  }
+
+  /** The commands that pending timers will run. */
+  pendingCommands(): ReadonlySet<string> {
+    const timers = pendingIn(this.application.timers, 0).values();
+    return new Set(Array.from(timers, ({ command }) => command));
   }
 
   /** Returns the decoded answer, so that a failure can show it. */

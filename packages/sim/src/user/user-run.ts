@@ -87,7 +87,8 @@ function asking(code: UserCode, random: Random, record: RunRecord): Operation {
 
 /**
  * Continues the log on a single machine, and fires the timers that are pending. Some seeds get only
- * a few calls through, so the workload first goes on while a command hasn't succeeded.
+ * a few calls through, so the workload first goes on while a command has neither succeeded nor a
+ * pending timer.
  */
 function goOn(code: UserCode, plan: Plan, record: RunRecord): Promise<Failure | undefined> {
   const lone = new LoneRun(record);
@@ -101,8 +102,10 @@ function goOn(code: UserCode, plan: Plan, record: RunRecord): Promise<Failure | 
       entries.at(-1) ?? { index: 0, term: 1, time: 0 },
       code.invariant,
     );
+    const pending = held.probe?.pendingCommands();
     for (let count = 0; count < LATE_CALLS_MAX; count++) {
-      if (record.successes.missingIn(code.declared).size === 0) break;
+      const missing = [...record.successes.missingIn(code.declared).keys()];
+      if (missing.every((name) => pending?.has(name))) break;
       await lone.call(log, () => code.ask(random, record.asked.length, record.earlier));
     }
     blaming("machine: a query changes the state", () => held.probe?.checkQueries());
