@@ -30,15 +30,23 @@ function usage(window: Window | undefined, date: number) {
   return isOpen ? { current: window.hits, ttl: window.endsAt - date } : { current: 0, ttl: 0 };
 }
 
+/**
+ * Drops the first two windows if they have ended, and otherwise moves them to the end. A hit adds
+ * at most one window, so this keeps up without a command that scans them all.
+ */
+function sweep(windows: Map<string, Window>, date: number): void {
+  const [first, second] = windows;
+  for (const [key, window] of [first, second].filter((entry) => entry !== undefined)) {
+    windows.delete(key);
+    if (window.endsAt > date) windows.set(key, window);
+  }
+}
+
 const limits = machine({
-  state: () => ({ windows: new Map<string, Window>(), sweepAtSize: 0 }),
+  state: () => ({ windows: new Map<string, Window>() }),
   commands: {
-    hit(state, { key, windowMs, max, penalty }: Hit, { date }) {
-      const { windows } = state;
-      if (windows.size >= state.sweepAtSize) {
-        for (const [old, { endsAt }] of windows) if (endsAt <= date) windows.delete(old);
-        state.sweepAtSize = 2 * windows.size + 100;
-      }
+    hit({ windows }, { key, windowMs, max, penalty }: Hit, { date }) {
+      sweep(windows, date);
       let window = windows.get(key);
       if (window === undefined || window.endsAt <= date) {
         window = { hits: 1, endsAt: date + windowMs };
