@@ -129,6 +129,27 @@ test("a version with manual activation can be rolled back until it is activated"
   assert.equal(await cluster.ask.total(), -1);
 });
 
+test("a call that only the new version can take waits for its activation", async () => {
+  const validate = (value: unknown) => ({ value });
+  const types = undefined as { input: string; output: string } | undefined;
+  const manual = nextVersion(bank, {
+    activation: "manual",
+    inputs: { add: { "~standard": { validate, types } } },
+    commands: { add: (state, text) => (state.total += text.length) },
+  });
+  await using cluster = await testCluster({ machine: bank });
+  await cluster.do.add(7);
+  const next = await cluster.rollOut(manual);
+
+  const calls = [next.do.add("a"), next.connect().do.add("b")];
+  await cluster.advance(1000);
+  assert.equal(cluster.peek.total(), 7);
+  await cluster.activate(2);
+  await cluster.advance(1000);
+
+  assert.deepEqual((await Promise.all(calls)).sort(), [8, 9]);
+});
+
 test("rollOut rejects if upgrade throws, and the old version keeps running", async () => {
   const broken = nextVersion(bank, {
     upgrade: (old) => (old.total > 0 ? assert.fail("Too rich") : old),

@@ -66,6 +66,10 @@ export class TestMember {
     const current = (): Member => this.current;
     this.port = {
       application: {
+        get runningVersion() {
+          return current().application.runningVersion;
+        },
+        askVersion: (...args) => this.#call(({ application }) => application.askVersion(...args)),
         run: (name, ...rest) =>
           failures.attempt(`do.${name}`, () =>
             this.#call(({ application }) => application.run(name, ...rest)),
@@ -122,7 +126,11 @@ export class TestMember {
     );
     // The member elects itself, and applies its log.
     await clock.advance(0);
-    if (this.#life !== undefined && declared !== undefined) await this.#settle(member, declared);
+    if (this.#life !== undefined) {
+      // After a restart, it switches to the version of its code, unless that waits for `activate`.
+      member.application.askVersion({}).catch(() => {});
+      await clock.advance(0);
+    }
     if (stoppedBy !== undefined) {
       await clock.during(closeMember(member));
       throw stoppedBy;
@@ -174,14 +182,6 @@ export class TestMember {
     const failed = this.#failedUpgrade;
     if (next === undefined || failed === undefined) return;
     throw new Refused(`The cluster ${failed.text}`);
-  }
-
-  /** Lets the member switch to the version of its code, unless that waits for `activate`. */
-  async #settle(member: Member, { commands }: AnyMachine): Promise<void> {
-    const [name = ""] = Object.keys(commands);
-    // Only the wait matters. The command itself may be one that the running version lacks.
-    member.application.checkKnown(name, {}).catch(() => {});
-    await this.#options.clock.advance(0);
   }
 
   #call<T>(call: (member: Member) => Promise<T>): Promise<T> {

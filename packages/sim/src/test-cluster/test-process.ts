@@ -44,6 +44,10 @@ export class TestProcess {
     this.platform = { clock: ownClock, whenSettled, openStandIn, observe };
     this.port = {
       application: {
+        get runningVersion() {
+          return application.runningVersion ?? 0;
+        },
+        askVersion: (...args) => this.#call(async () => await application.askVersion?.(...args)),
         run: (...args) => this.#call(() => application.run(...args)),
         activate: (...args) => this.#call(() => application.activate(...args)),
         ask: (...args) => this.#call(() => application.ask(...args)),
