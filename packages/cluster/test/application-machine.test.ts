@@ -337,21 +337,24 @@ test("a query that changes the state and then refuses fails, too", () => {
   assert.deepEqual(one.state, { asked: 0 });
 });
 
-test("a checked machine finds refused commands that change the state", () => {
-  const member = new Member(list, true);
+test("a checked machine finds refused commands that change a state without rollback", () => {
+  const member = new Member({ ...list, atomic: false }, true);
   member.do("add", "b");
   assert.throws(() => member.do("add", ""), { code: "REFUSED" });
   assert.throws(() => member.do("half"), /Command "half" refused, but had changed the state/);
   assert.throws(() => member.do("fail"), /Command "fail": x is undefined/);
   assert.throws(() => member.do("tag", "function"), /Command "tag": state.*can't be stored/);
   const late = (state: { n: number }, input: { n: number }) => state.n++ + input.n;
-  const other = new Member({ state: () => ({ n: 0 }), commands: { late } }, true);
+  const other = new Member({ state: () => ({ n: 0 }), commands: { late }, atomic: false }, true);
   assert.throws(() => other.do("late", null), /Command "late" threw .* but had changed the state/);
   const remind = (_state: object, _input: unknown, at: At) => {
     at.schedule("key", { afterMs: 5, command: "remind" });
     throw new Refused("No");
   };
-  const timed = new Member({ state: () => ({}), commands: { remind } }, true).agreed();
+  const timed = new Member(
+    { state: () => ({}), commands: { remind }, atomic: false },
+    true,
+  ).agreed();
   assert.throws(() => timed.do("remind"), /Command "remind" refused, but had changed the state/);
 });
 
