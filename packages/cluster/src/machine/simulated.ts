@@ -49,6 +49,15 @@ const DAY_MS = 24 * 60 * 60 * 1000;
  * Makes a copy of a machine over bytes, as `simulate` of `holdfast/sim` does for each member. It
  * throws if a command throws or leaves the state unstorable. Give `simulate` the machine itself,
  * unless your test needs the copies: with a function that makes them, it can't test `upgrade`.
+ *
+ * @example
+ * ```ts
+ * await simulate({
+ *   machine: () => simulated(counter),
+ *   workload: (random) => ({ add: random.below(10) }),
+ *   seed: 1,
+ * });
+ * ```
  */
 export function simulated<S extends object, C extends object, Q extends object>(
   declared: Machine<S, C, Q>,

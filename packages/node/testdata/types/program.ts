@@ -181,6 +181,13 @@ export async function call(cluster: Cluster<typeof guests>, other: Cluster<typeo
   const plain: Cluster = test;
   typeOf(await plain.lock("name", async () => 1 + 1)).is<number>();
   await simulate({
+    machine: guests,
+    workload: (_random, _nth, earlier) => ({ invite: earlier.invite[0]?.input ?? "Ann" }),
+    seed: 1,
+  });
+  test.failNext("do.set", "unknown-done");
+  await (await test.rollOut(guests)).do.invite("Ann");
+  await simulate({
     machine: () => simulated(guests),
     workload: () => ({ invite: "Ann" }),
     seed: 1,
