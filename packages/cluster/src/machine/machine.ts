@@ -5,14 +5,15 @@ import { noteOrigins } from "./origins.ts";
 
 /**
  * What a command may know besides the state and its input: the same on every member. `Name` is the
- * names of the machine's commands.
+ * names of the machine's commands. `Inputs` has their inputs by name, as far as they are known.
  */
-export interface At<Name extends string = string> {
+export interface At<Name extends string = string, Inputs = unknown> {
   /** The number of this command. Later ones are higher, with gaps, also after a restore. */
   readonly index: number;
   /**
    * When the command was called or its timer has fired, in ms since 1970, by the clock of a member.
    * A later command may have an earlier date, so measure durations with `time` or a timer.
+   * In a command, `Date.now()` and `new Date()` give this date too.
    */
   readonly date: number;
   /**
@@ -33,6 +34,10 @@ export interface At<Name extends string = string> {
    * Runs another command of this machine later, once, on every member. Replaces the timer that has
    * this key.
    *
+   * TypeScript checks `input` if the command has a validator, comes from the previous version, or
+   * is an arrow function with a type on every parameter. For other commands, name the inputs
+   * yourself, as in `at: At<"free", { free: string }>`.
+   *
    * @example
    * ```ts
    * const seats = machine({
@@ -49,7 +54,7 @@ export interface At<Name extends string = string> {
    */
   readonly schedule: <Given extends string>(
     key: string,
-    timer: TimerOptions<Known<Given, Name>>,
+    timer: TimerOptions<Known<Given, Name>> & TimerInput<Inputs, Given>,
   ) => void;
   /** Removes the timer that has this key. Returns whether there was one. */
   readonly cancel: (key: string) => boolean;
@@ -68,13 +73,29 @@ export interface UpgradeAt<Name extends string = string> extends At<Name> {
 type Known<Given extends string, Name extends string> =
   NoCalls extends Record<Given, 0> ? Given : Name;
 
+/**
+ * A timer that may name several commands passes if one of them takes its input. The compiler
+ * compares two `At` with `any` for `Given`, so each `At` can stand for every other.
+ */
+type TimerInput<Inputs, Given> = [keyof Inputs] extends [never]
+  ? unknown
+  : IsAny<Given> extends true
+    ? unknown
+    : [Given] extends [keyof Inputs]
+      ? WithInput<Inputs[Given]>
+      : unknown;
+/** The conditions come last, because the compiler can't decide them for a type parameter. */
+type WithInput<In> =
+  | { readonly input: In }
+  | ([In] extends [never] ? unknown : undefined extends In ? { readonly input?: In } : never);
+
 /** What `at.schedule` takes. */
 export interface TimerOptions<Name extends string = string> {
   /** The delay in ms of `at.time`. */
   readonly afterMs: number;
   /** The name of the command. Nobody gets its result. */
   readonly command: Name;
-  /** Its input, which is copied. It is not checked against `inputs`. */
+  /** Its input, which is copied. No validator runs on it, so pass what the function takes. */
   readonly input?: unknown;
 }
 
@@ -85,30 +106,35 @@ export interface TimerOptions<Name extends string = string> {
  * `upgrade`, which a program that calls it may leave out.
  */
 export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
-  /** Returns the state of a new cluster. The log keeps it, so later changes need `upgrade`. */
+  /**
+   * Returns the state of a new cluster, and gives the state its type. The log keeps that state, so
+   * later changes need `nextVersion`.
+   */
   state(): S;
   /**
    * Each changes the state in place and returns what its caller needs to know. To refuse, throw
-   * `Refused` before you change anything. A start runs old commands again, so with several members,
-   * remove, rename or change one only in a new `version`.
+   * `Refused`. If it throws anything else, its caller gets `CommandFailed`. Either way it changes
+   * nothing, unless the machine has `atomic: false` or its own `snapshot`.
    *
-   * A command may depend only on its arguments: no clock, no `Math.random`, no files, no variables
-   * outside. If it throws anything but `Refused`, its caller gets `CommandFailed`.
+   * A command may depend only on its arguments: no files, no network, no variables outside. In a
+   * command, `Date.now()`, `new Date()` and `Math.random()` are the same on every member. A start
+   * runs old commands again, so remove, rename or change one only in a new `version`.
    */
   readonly commands: C;
-  /** Each returns something about the state, and changes nothing. Callers get a copy. */
+  /** Each returns something about the state, and must not change it. Callers get a copy. */
   readonly queries?: Q;
   /**
    * Validators for the inputs of commands and queries, by their names: zod, valibot, arktype or any
    * other Standard Schema. Invalid input is `Refused` as `INVALID_INPUT` before it reaches the log.
+   * If a validator throws anything but `Refused`, the call fails with `CommandFailed`.
    */
   readonly inputs?: Schemas | undefined;
   /** What follows if a command throws: its call fails (default), or every member stops. */
   readonly onThrow?: "fail" | "stop" | undefined;
   /**
    * By default, a command that throws or refuses changes neither the state nor the timers. With
-   * `false`, its changes stay, and a command that scans a large state is much faster. A machine with
-   * its own `snapshot` is never atomic. To change this, pass it to `nextVersion`.
+   * `false`, its changes stay, and a command that scans a large state is much faster. A machine
+   * with its own `snapshot` is never atomic. To change this, pass it to `nextVersion`.
    */
   readonly atomic?: boolean | undefined;
   /** Default 1. When the state or a command changes, raise it with `nextVersion`. */
@@ -147,8 +173,8 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
 type Method<Args extends unknown[], Result> = { method(...args: Args): Result }["method"];
 
 /** Inputs are `never` here, as functions with any input can then be assigned. */
-export type Commands<S, Name extends string = string> = Readonly<
-  Record<string, (state: S, input: never, at: At<Name>) => unknown>
+export type Commands<S, Context = At> = Readonly<
+  Record<string, (state: S, input: never, at: Context) => unknown>
 >;
 export type Queries<S> = Readonly<Record<string, (state: S, input: never) => unknown>>;
 /** The calls of a machine without commands or queries. */
@@ -214,6 +240,38 @@ export type Checked<F, In, Out, Rest extends unknown[]> = F extends unknown
   : never;
 export type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : never;
 
+/** The input that the function itself takes, which is the output of its validator. */
+export type Taken<F> = "~validated" extends keyof F
+  ? NonNullable<F["~validated"]> extends [unknown, infer Out]
+    ? Out
+    : never
+  : F extends (state: never, input: infer In, at: never) => unknown
+    ? In
+    : never;
+
+/**
+ * Infers the functions `Typed` that have their types from the start; the others are `unknown`. The
+ * compiler gives a function its types only after it has settled the type of `at`. So `at` can't
+ * know the input of a function that has a parameter without a type.
+ */
+export type Preview<Typed> = { readonly [Name in keyof Typed]?: Typed[Name] };
+/** The inputs of the functions `Typed`. `Otherwise` has those that are known in another way. */
+export type InputsOf<Typed, Otherwise> = {
+  [Name in TypedNames<Typed> | keyof Otherwise]: Name extends TypedNames<Typed>
+    ? Taken<Typed[Name]>
+    : Otherwise[Name & keyof Otherwise];
+} extends infer Inputs
+  ? { [Name in keyof Inputs]: Inputs[Name] }
+  : never;
+type TypedNames<F> = keyof {
+  [Name in keyof F as F[Name] extends (...all: never[]) => unknown ? Name : never]: 0;
+} &
+  keyof F;
+/** The arguments of a command after its input. */
+type AfterInput<Name extends string, Typed, I> = [
+  at: At<Fixed<Name>, Fixed<InputsOf<Typed, { [Key in Validated<I>]: OutputOf<I[Key]> }>>>,
+];
+
 /** Shows common mistakes where the command is written. */
 export type Sound<C> = {
   readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R
@@ -260,28 +318,32 @@ type Problem<Result> = Result extends readonly [null | undefined]
  * ```
  */
 export function machine<
-  S extends object,
+  // biome-ignore lint/suspicious/noExplicitAny: TypeScript 5 infers `state() {}` late.
+  S extends object = any,
   // biome-ignore lint/suspicious/noExplicitAny: A definition that is `any` may have any command.
   C extends object = any,
   Q extends object = NoCalls,
   I extends Schemas = NoCalls,
   Old = unknown,
   Name extends string = string,
+  Typed = unknown,
 >(
-  definition: Machine<
-    S,
-    Typing<S, I, [at: At<Fixed<Name>>]> &
+  definition: { state(): S; readonly inputs?: I | undefined } & Machine<
+    Fixed<S>,
+    Typing<Fixed<S>, I, AfterInput<Name, Typed, I>> &
       OnceInferred<
         unknown extends C ? NoCalls : C,
         C &
           Sound<C> &
-          Taking<S, I, [at: At<Fixed<Name>>]> &
-          Commands<S, Fixed<Name>> & { readonly [Key in Name]?: unknown }
+          Preview<Typed> &
+          Taking<Fixed<S>, I, AfterInput<Name, Typed, I>> &
+          Commands<Fixed<S>, AfterInput<Name, Typed, I>[0]> & { readonly [Key in Name]?: unknown }
       >,
-    (Typing<S, I, []> & OnceInferred<Q, Q & Taking<S, I, []> & Queries<S>>) | undefined,
+    | (Typing<Fixed<S>, I, []> & OnceInferred<Q, Q & Taking<Fixed<S>, I, []> & Queries<Fixed<S>>>)
+    | undefined,
     Old,
     [at: UpgradeAt<Fixed<Name>>]
-  > & { readonly inputs?: I | undefined },
+  >,
 ): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
   noteOrigins(definition);
   return definition as never;

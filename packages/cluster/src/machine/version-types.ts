@@ -11,12 +11,15 @@ import type {
   At,
   Checked,
   Fixed,
+  InputsOf,
   IsAny,
   Machine,
   OnceInferred,
   Output,
+  Preview,
   Sound,
   StateOf,
+  Taken,
   Unannotated,
   UpgradeAt,
 } from "./machine.ts";
@@ -49,6 +52,7 @@ export type Changes<
   CName extends string,
   QName extends string,
   Field extends string,
+  Typed = unknown,
 > = { readonly [Name in Field]?: unknown } & {
   /** The state of a new cluster. Default: that of the previous version, after `upgrade`. */
   readonly state?: (() => S) | undefined;
@@ -60,14 +64,19 @@ export type Changes<
     | undefined;
   /** New and replaced commands. `null` removes a command. */
   readonly commands?:
-    | (OnceInferred<C, Sound<Fixed<C>>> &
+    | (OnceInferred<C, Sound<Fixed<C>> & Preview<Typed>> &
         Group<
           C,
           NewState<Old, S, U>,
           OldC,
           I,
           CName,
-          [at: At<Fixed<(keyof OldC & string) | CName>>]
+          [
+            at: At<
+              Fixed<(keyof OldC & string) | CName>,
+              Fixed<InputsOf<Typed, KnownInputs<OldC, I, CName>>>
+            >,
+          ]
         >)
     | Unchecked<S, U, Field>
     | undefined;
@@ -145,11 +154,12 @@ type Validated<Old, I, Name = keyof Old | keyof I> = Name extends string
     : never
   : never;
 
-/** The input that the function itself takes. */
-type Taken<F> = Valid<
-  ValidationOf<F>,
-  F extends (state: never, input: infer In, at: never) => unknown ? In : never
->;
+/** The inputs of the commands that are kept, and of the new commands that have a validator. */
+type KnownInputs<Old, I, New> = {
+  [Name in Exclude<keyof Old, New> | Validated<Old, I>]: Name extends Exclude<keyof Old, New>
+    ? Taken<Old[Name]>
+    : Valid<Validation<Old, I, Name>>;
+};
 type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] : [at: At];
 type Revalidated<F, V> = V extends [infer In, infer Out]
   ? Checked<F, In, Out, RestOf<F>>

@@ -8,7 +8,9 @@ import {
   type ClusterWorker,
   type Member,
   type NodeStatus,
+  machine,
   NotDone,
+  nextVersion,
   share,
 } from "holdfast";
 import type { HoldfastNode } from "holdfast/replica";
@@ -29,3 +31,12 @@ export const ofNamed = (worker: ClusterWorker) => [worker.status().host, worker.
 
 export const byCode: Record<NonNullable<NodeStatus["conditions"]>[number]["code"], number> = {};
 export const mock = (status: NodeStatus): Pick<Member, "status"> => ({ status: () => status });
+
+export const seats = machine({
+  state: () => new Set<string>(),
+  commands: {
+    hold: (_held, seat: string, at) => at.schedule(seat, { afterMs: 1, command: "free", input: seat }),
+    free: (held: Set<string>, seat: string) => held.delete(seat),
+  },
+});
+export const stamped = nextVersion(seats, { commands: { stamp: (_held, _none, at) => at.date } });

@@ -150,6 +150,77 @@ export const careless = machine({
 });
 export const add = (one: Cluster<typeof careless>) => one.do.add(1); // strict error: Expected 0
 
+type Shop = { users: Set<string>; euros: number };
+export const shop = machine({
+  state: (): Shop => ({ users: new Set(), euros: 0 }),
+  commands: {
+    join: (state: Pick<Shop, "users">, name: string) => state.users.add(name).size,
+    sell: (state, _euros: number) => typeOf(state).is<Shop>(),
+  },
+  queries: { count: (state: Pick<Shop, "users">) => state.users.size, euros: (state) => state.euros },
+  snapshot: (state: Pick<Shop, "euros">) => [Uint8Array.of(state.euros)],
+});
+export const inCents = nextVersion(shop, {
+  upgrade: ({ users, euros }) => ({ users, cents: euros * 100 }),
+  commands: { sell: (state, cents: number) => (state.cents += cents) },
+  queries: { euros: null },
+});
+export const stateLast = machine({
+  commands: { join: (state: Pick<Shop, "users">, name: string) => state.users.add(name).size },
+  state(): Shop {
+    return { users: new Set(), euros: 0 };
+  },
+});
+typeOf(stateLast.state()).is<Shop>();
+
+export const timed = machine({
+  state: () => new Set<string>(),
+  inputs: { expire: schema<string, number>() },
+  commands: {
+    hold(_held, seat: string, at) {
+      at.schedule(seat, { afterMs: 1, command: "expire", input: 1 });
+      at.schedule(seat, { afterMs: 1, command: "expire", input: seat }); // error: 'string' is not
+      at.schedule(seat, { afterMs: 1, command: "free", input: { seat, why: "late" } });
+      at.schedule(seat, { afterMs: 1, command: "free", input: { seat: 1 } }); // error: 'number' is not
+      at.schedule(seat, { afterMs: 1, command: "free" }); // strict error: 'input' is missing
+      at.schedule(seat, { afterMs: 1, command: "clear" });
+      at.schedule(seat, { afterMs: 1, command: "drop", input: seat });
+      at.schedule(seat, { afterMs: 1, command: seat ? "expire" : "drop", input: seat });
+      at.schedule(seat, { afterMs: 1, command: seat, input: seat });
+      guests.commands.register(new Set(), new InviteDto(), at);
+    },
+    named(_held, seat: string, at: At<"drop", { drop: string }>) {
+      at.schedule(seat, { afterMs: 1, command: "drop", input: 1 }); // error: 'number' is not
+    },
+    expire: (_held, nth) => nth,
+    free: (held: Set<string>, one: { seat: string; why?: "late" }) => held.delete(one.seat),
+    clear: (held: Set<string>) => held.clear(),
+    drop: (held, seat: string) => held.delete(seat),
+  },
+});
+export const timedAgain = nextVersion(timed, {
+  commands: {
+    again(held, seat: string, at) {
+      at.schedule(seat, { afterMs: 1, command: "drop", input: seat });
+      at.schedule(seat, { afterMs: 1, command: "drop", input: 1 }); // error: 'number' is not
+      at.schedule(seat, { afterMs: 1, command: "expire", input: seat }); // error: 'string' is not
+      at.schedule(seat, { afterMs: 1, command: "free", input: seat });
+      timed.commands.hold(held, seat, at);
+    },
+    expire: (_held, nth) => -nth,
+    free: (held, seat: string) => held.delete(seat),
+  },
+});
+export function genericTimer<T>() {
+  return machine({
+    state: () => [] as T[],
+    commands: {
+      add: (list: T[], item: T) => list.push(item),
+      later: (_list, item: T, at) => at.schedule("key", { afterMs: 1, command: "add", input: item }),
+    },
+  });
+}
+
 export const opening = open({ ...fromEnv(), machine: guests });
 export const connecting = connect({ machine: third });
 export const testing = testCluster({ machine: looser });
