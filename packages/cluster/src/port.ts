@@ -23,9 +23,9 @@ export interface ClusterPort {
  */
 export interface ApplicationPort {
   /** The cluster runs this version of the machine, or a higher one. 0 while none is known. */
-  readonly runningVersion?: number;
+  readonly runningVersion: number;
   /** Brings `runningVersion` up to date. Rejects with `NotDone`. */
-  askVersion?(options: CallOptions): Promise<void>;
+  askVersion(options: CallOptions): Promise<void>;
   /**
    * Runs a command once, however often the connection breaks. Rejects with `NotDone` or `Unknown`.
    */

@@ -85,9 +85,7 @@ export class UpgradeGate {
   /** Like `run` of the port. */
   run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { application, store } = this.#port;
-    const mayWait =
-      this.#names.has(name) &&
-      (application.runningVersion ?? Number.POSITIVE_INFINITY) < this.#newest.number;
+    const mayWait = this.#names.has(name) && application.runningVersion < this.#newest.number;
     if (!mayWait && this.#isEmpty) return application.run(name, input, options);
     const { clock } = this.#platform;
     const deadline = new Deadline(clock, options, store.timeoutMs ?? TIMEOUT_MS);
@@ -156,7 +154,7 @@ export class UpgradeGate {
   async #runRound(): Promise<void> {
     const lastDue = this.#count;
     if (!(await this.#ask())) return;
-    const { runningVersion = 0 } = this.#port.application;
+    const { runningVersion } = this.#port.application;
     const held = runningVersion === this.#running ? [] : [...this.#held];
     this.#running = runningVersion;
     const due = held.concat(this.#arrived.filter(({ number }) => number <= lastDue));
@@ -171,11 +169,11 @@ export class UpgradeGate {
   async #ask(): Promise<boolean> {
     const { application } = this.#port;
     const call = this.#arrived.first ?? this.#held.first;
-    if (call === undefined || (application.runningVersion ?? 0) >= this.#newest.number) return true;
+    if (call === undefined || application.runningVersion >= this.#newest.number) return true;
     this.#asker = this.#arrived.first;
     const timeoutMs = this.#asker?.deadline.timeoutMs ?? Number.POSITIVE_INFINITY;
     try {
-      await application.askVersion?.({ signal: call.left, timeoutMs });
+      await application.askVersion({ signal: call.left, timeoutMs });
       if (call.deadline.timeoutMs < 1) this.#fail(call, this.#whyLate(call));
       return true;
     } catch (error) {

@@ -45,9 +45,9 @@ export class TestProcess {
     this.port = {
       application: {
         get runningVersion() {
-          return application.runningVersion ?? 0;
+          return application.runningVersion;
         },
-        askVersion: (...args) => this.#call(async () => await application.askVersion?.(...args)),
+        askVersion: (...args) => this.#call(async () => await application.askVersion(...args)),
         run: (...args) => this.#call(() => application.run(...args)),
         activate: (...args) => this.#call(() => application.activate(...args)),
         ask: (...args) => this.#call(() => application.ask(...args)),
