@@ -202,3 +202,17 @@ test("a machine and its next version may be generic in their items", () => {
 
   assert.deepEqual(copy, [1]);
 });
+
+test("a timer may leave out only an input that its command doesn't need", () => {
+  const second = nextVersion(bank, {
+    commands: {
+      later(_state, _input, at) {
+        at.schedule("key", { afterMs: 1, command: "note" });
+        at.schedule("key", { afterMs: 1, command: "stamp" });
+        // @ts-expect-error This command needs an input.
+        at.schedule("key", { afterMs: 1, command: "pay" });
+      },
+    },
+  });
+  assert.equal(second.version, 2);
+});
