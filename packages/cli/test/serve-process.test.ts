@@ -333,7 +333,8 @@ test("the file of --machine may export it in several ways, and a mistake is name
     writeFileSync(join(dir, name), text);
     return loadMachine(join(dir, name));
   };
-  const versions = `export const a = ${COUNTER}, b = { ...a, version: 2, previous: a };`;
+  const imports = `import { nextVersion } from "${import.meta.resolve("@holdfast/node")}";`;
+  const versions = `${imports} export const a = ${COUNTER}, b = nextVersion(a, {});`;
   assert.equal((await load("versions.mjs", versions)).version, 2);
   assert.ok(await load("common.cjs", `Object.assign(module.exports, { counter: ${COUNTER} });`));
   assert.ok(await load("default.mjs", `export const a = ${COUNTER}; export default { ...a };`));

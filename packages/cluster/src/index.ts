@@ -94,6 +94,7 @@ export {
   encodeCall,
   encodeInput,
 } from "./machine/call-bytes.ts";
+export { addedField } from "./machine/check-code.ts";
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
 export { ATOMIC_FORMAT } from "./machine/command-context.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
@@ -138,6 +139,7 @@ export {
   simulated,
 } from "./machine/simulated.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";
+export { copyInTurns } from "./machine/upgrade.ts";
 export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
@@ -182,6 +184,7 @@ export type {
   StorePort,
 } from "./store-port.ts";
 export { Hash } from "./values/hash.ts";
+export { heapBytesOf } from "./values/heap-bytes.ts";
 export { areEqual, latin1Text } from "./values/value-bytes.ts";
 export {
   decodeChunks,

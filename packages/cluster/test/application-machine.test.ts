@@ -8,6 +8,7 @@ import {
   encodeCall,
   type Machine,
   machine,
+  nextVersion,
   Refused,
   readAnswer,
 } from "@holdfast/cluster";
@@ -402,20 +403,19 @@ test("a command that this node doesn't know is never ignored", () => {
   assert.deepEqual(old.machine.state, { n: 0 });
 });
 
-test("upgrade converts the state of an older version; without it the state stays as it is", async () => {
+test("after a placeholder, upgrade converts a state as it loads; without it the state stays", async () => {
   const commands = {};
   const old = new Member({ state: () => ({ users: ["ann"] }), commands });
   const chunks = [...(old.machine.snapshot(() => {}) as Iterable<Uint8Array>)];
   const seen: number[] = [];
-  const later = new Member({
-    version: 3,
-    state: () => ({ users: new Map([["bob", 1]]) }),
-    commands,
-    upgrade(before: { users: string[] }, version) {
-      seen.push(version);
-      return { users: new Map(before.users.map((name) => [name, 1])) };
-    },
-  });
+  const upgrade = (old: object, version: number) => {
+    const before = old as { users: string[] };
+    seen.push(version);
+    return { users: new Map(before.users.map((name) => [name, 1])) };
+  };
+  const placeholder = machine({ state: () => ({}), commands });
+  const state = () => ({ users: new Map([["bob", 1]]) });
+  const later = new Member(nextVersion(placeholder, { version: 3, state, upgrade }));
   const at = { index: 5, term: 1, time: 0 };
   await later.machine.restore(stream(chunks), at, 1);
   assert.deepEqual(later.machine.state, { users: new Map([["ann", 1]]) });
@@ -476,7 +476,8 @@ test("mistakes in the declaration are reported with the field", () => {
     [{ state, commands: {}, querys: {} }, /querys: unknown option/],
     [{ state, commands: {}, onThrow: "exit" }, /machine\.onThrow: must be "fail" or "stop"/],
     [{ state, commands: { add() {} }, inputs: { add: {} } }, /inputs\.add: must be a Standard/],
-    [{ state, commands: {}, previous: { state, commands: {} } }, /version: must be above 1/],
+    [{ state, commands: {}, previous: { state, commands: {} } }, /previous: .* from nextVersion/],
+    [{ state, commands: {}, version: 2, upgrade: state }, /upgrade: .* from nextVersion/],
     [{ state: () => undefined, commands: {} }, /machine\.state: must return an object/],
     [{ state: () => 0, commands: {} }, /machine\.state: must return an object.*, got 0/],
   ];
@@ -491,7 +492,7 @@ test("a call that an upgrade overtakes runs only if the new validator agrees wit
   const commands = { pay: echo, tip: echo };
   const previous = { state: () => ({}), inputs: { pay: z.number(), tip: z.number() }, commands };
   const inputs = { pay: z.object({ cents: z.number() }), tip: z.number() };
-  const member = new Member({ ...previous, version: 2, previous, inputs }).agreed();
+  const member = new Member(nextVersion(previous, { inputs })).agreed();
   assert.throws(() => member.do("pay", 5, 1), { name: "NotDone", message: /was upgraded/ });
   assert.deepEqual([member.do("tip", 5, 1), member.do("pay", { cents: 5 }, 2)], [5, { cents: 5 }]);
 });

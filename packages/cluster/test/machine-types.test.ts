@@ -60,7 +60,6 @@ const bank = machine({
     balance: (state, who: string) => state.accounts.get(who) ?? 0,
     all: (state) => state.accounts,
   },
-  upgrade: (old: { accounts: Map<string, number> }) => ({ ...old, last: 0 }),
 });
 
 test("callers see the inputs and results of commands and queries", async () => {
@@ -139,15 +138,12 @@ const seats = machine({
 });
 
 test("timers name a command of their own version", () => {
-  machine({
-    version: 2,
-    previous: seats,
-    state: seats.state,
+  nextVersion(seats, {
     upgrade(held, _version, at) {
       for (const [key, timer] of at.timers()) at.schedule(key, timer);
       at.schedule("a1", { afterMs: 1, command: "free" });
-      // @ts-expect-error Only the version before has it.
-      at.schedule("a1", { afterMs: 1, command: "expire" });
+      // @ts-expect-error No version has it.
+      at.schedule("a1", { afterMs: 1, command: "release" });
       return held;
     },
     commands: { free: (held, seat: string) => held.delete(seat) },
@@ -170,10 +166,7 @@ test("timers name a command of their own version", () => {
 
 test("computed names of timers, and functions that take any At, compile", () => {
   const later = (at: At, timer: TimerOptions): void => at.schedule("key", timer);
-  const second = machine({
-    version: 2,
-    previous: seats,
-    state: seats.state,
+  const second = nextVersion(seats, {
     upgrade: (old) => old,
     commands: {
       hold: seats.commands.hold,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, type UpgradeAt } from "@holdfast/cluster";
+import { machine, nextVersion, type UpgradeAt } from "@holdfast/cluster";
 import { Random } from "@holdfast/virtual";
 import { DATE, Member } from "./lone-machine.ts";
 
@@ -90,19 +90,16 @@ test("a timer with an unknown command leaves the one with its key as it is", () 
   assert.deepEqual(member.machine.state.rung, ["key"]);
 });
 
-const bells = machine({
-  version: 2,
-  previous: alarms,
-  state: alarms.state,
-  commands: { chime: ({ rung }, key: string) => rung.push(`${key}!`) },
-});
+const chime = ({ rung }: { rung: string[] }, key: string) => rung.push(`${key}!`);
+const removed = Object.fromEntries(Object.keys(alarms.commands).map((name) => [name, null]));
 
 /** Has set the timers a to e with version 1, and has then reached version 2. */
 function upgraded(
   upgrade: (state: never, version: number, at: UpgradeAt) => unknown,
   date?: number,
 ) {
-  const member = new Member({ ...bells, upgrade } as unknown as typeof alarms);
+  const changes = { state: alarms.state, upgrade, commands: { ...removed, chime } };
+  const member = new Member(nextVersion(alarms, changes as never) as unknown as typeof alarms);
   member.machine.agree(
     { version: 1, commands: new Set(Object.keys(alarms.commands)) },
     member.next(),
@@ -152,12 +149,8 @@ test("timers that an upgrade leaves without a command are reported then, and whe
   );
 });
 
-test("upgrade gets no timers where a member of version 0.3 may run it, or without previous", () => {
+test("upgrade gets no timers where a member of version 0.3 may run it", () => {
   const given: unknown[] = [];
   upgraded((state, _version, at) => given.push(at) && state);
   assert.deepEqual(given, [undefined, undefined]);
-  const upgrade = (state: never, _version: number, _at?: UpgradeAt) => state;
-  assert.throws(() => new Member({ ...alarms, version: 2, upgrade }), {
-    field: "machine.previous",
-  });
 });

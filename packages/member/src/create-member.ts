@@ -8,6 +8,7 @@ import type { Clock, ReplayHook, Replica, ReplicaHooks, ReplicaOptions } from "@
 import type { Administration } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";
+import { UpgradeCopies } from "./application/upgrade-copies.ts";
 import type { HostedBackups } from "./backups/backup-options.ts";
 import { Backups } from "./backups/backups.ts";
 import type { Restorer } from "./backups/restorer.ts";
@@ -107,7 +108,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   // These serve callers. A call waits while the state or store that it needs is in quarantine.
   const calls = new MemberCalls(replica, clock, timeouts);
   const stopped = new JoinedSignal();
-  const releases = new Releases(calls, machine, stopped);
+  const copies = new UpgradeCopies({ replica, machine, reports, clock, heap: options.heap });
+  const releases = new Releases(calls, machine, stopped, copies);
   const parts = { replica, machine, calls, releases, stopped, clock, date, random, budget };
   const application = new MemberApplication({ ...parts, calls: calls.behind(quarantine.state) });
   const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, exchange);

@@ -78,7 +78,10 @@ test("an activation reports an upgrade that fails on a state that can't be copie
       restore: () => ({ euros: -1 }),
     };
     await (await stage.startAll(opaque))[0].cluster.do.add(0);
-    const { cluster } = await deploy(stage, { ...v2, previous: opaque });
+    const { snapshot, restore } = opaque;
+    const upgrade = (): { euros: number } => assert.fail("oops");
+    const changes = { activation: "manual", state: v1.state, upgrade, snapshot, restore } as const;
+    const { cluster } = await deploy(stage, nextVersion(opaque, changes));
     for (const _ of [1, 2]) await assert.rejects(cluster.activate(2), /raise the version again/);
     assert.equal(await (await deploy(stage, opaque)).cluster.do.add(1), 0);
   }));

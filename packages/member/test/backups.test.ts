@@ -8,6 +8,7 @@ import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
 import { budgetFor } from "../src/basics/budget.ts";
 import { type MemberScene, type SimulatedMember, withMembers } from "./member-scene.ts";
+import { afterPlaceholder } from "./old-entries.ts";
 
 const EVERY_MS = 30_000;
 
@@ -21,11 +22,11 @@ const counter = machine({
 });
 
 /** Three members, which share a directory for backups. `ids` have the option. */
-async function backedUp(stage: MemberScene, ids = [1], keep = 2) {
+async function backedUp(stage: MemberScene, ids = [1], keep = 2, declared = counter) {
   const target = new SimDisk({ random: () => 0.5, clock: stage.clock });
   const pathOf = (name: string): string => `/backup/${name}`;
   for (const id of ids) stage.backups.set(id, { target, pathOf, keep, everyMs: EVERY_MS });
-  const [one, two, three] = await stage.startAll(counter);
+  const [one, two, three] = await stage.startAll(declared);
   const wait = (intervals = 1) => stage.clock.sleep(intervals * EVERY_MS);
   const change = async (times = 1): Promise<void> => {
     for (let nth = 0; nth < times; nth++) await two.cluster.do.add(1).then(() => wait());
@@ -447,11 +448,14 @@ test("two members of three go on with their backups, also after both have restar
 
 test("recovery-8 the last member of the old version goes on with its backups amid an upgrade", () =>
   withMembers(async (stage) => {
-    const { one, wait } = await backedUp(stage);
+    const { one, wait } = await backedUp(stage, [1], 2, { ...counter, atomic: false });
     const before = lastOf(one);
     for (const id of [2, 3]) {
       await stage.crash(id);
-      await stage.start(id, { ...counter, version: 2, upgrade: ({ total }) => ({ total }) });
+      await stage.start(
+        id,
+        afterPlaceholder(counter, ({ total }) => ({ total })),
+      );
     }
     await one.cluster.kv.put("a", "1");
     await wait();

@@ -2,7 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientPort, machine, NotDone, Recipes, readAnswer, Unknown } from "@holdfast/cluster";
+import {
+  type ClientPort,
+  machine,
+  NotDone,
+  nextVersion,
+  Recipes,
+  readAnswer,
+  Unknown,
+} from "@holdfast/cluster";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({
@@ -208,12 +216,7 @@ test("sessions-4 a command that waits for an upgrade holds up no others", () =>
 
 test("overload-1 queries that wait for an upgrade hold up no other reads", () =>
   withClients(27, async (stage) => {
-    const later = machine({
-      ...counter,
-      version: 2,
-      previous: counter,
-      queries: { ...counter.queries, double: (state) => 2 * state.total },
-    });
+    const later = nextVersion(counter, { queries: { double: (state) => 2 * state.total } });
     await stage.start(1, counter);
     for (const id of [2, 3]) await stage.start(id, later);
     const client = stage.connect(ADDRESSES.slice(1, 2));

@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine } from "@holdfast/cluster";
+import { type At, machine, nextVersion } from "@holdfast/cluster";
 import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
+import { afterPlaceholder } from "./old-entries.ts";
 
 const shopAt = (price: number) =>
   machine({
@@ -298,7 +299,7 @@ test("application-9 with a version and previous, a changed command replays after
     await killedAfter(stage, shop, "sell");
     const old = shopAt(10);
     const commands = { ...old.commands, sell: shopAt(12).commands.sell };
-    const next = await stage.start(1, machine({ ...old, version: 2, previous: old, commands }));
+    const next = await stage.start(1, nextVersion(old, { commands }));
     assert.equal(await next.cluster.do.sell(), 52);
   }));
 
@@ -464,7 +465,7 @@ test("application-20 after a power failure, the reports in the log rule out an o
 
 test("application-20 a rollout that was given up leaves no saved state of its version", () =>
   withMembers(async (stage) => {
-    const old = shopAt(10);
+    const old = { ...shopAt(10), atomic: false };
     const upgrade = (state: unknown) => ({
       ...(state as ReturnType<typeof old.state>),
       stock: "new",
@@ -472,12 +473,12 @@ test("application-20 a rollout that was given up leaves no saved state of its ve
     const [one] = await stage.startAll(old);
     await one.cluster.do.sell();
     await stage.close(3);
-    const first = await stage.start(3, machine({ ...old, version: 2, upgrade }));
+    const first = await stage.start(3, afterPlaceholder(old, upgrade));
     await first.cluster.do.sell();
     await stage.close(3);
 
     // With `previous`, the second attempt has the state of version 1 until all members are ready.
-    const second = await stage.start(3, machine({ ...old, version: 2, previous: old, upgrade }));
+    const second = await stage.start(3, nextVersion(old, { upgrade }));
 
     assert.equal(await second.cluster.ask.takings(), 20);
     assert.deepEqual(second.events, []);

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { decodeState, encodeValue, machine, STATE } from "@holdfast/cluster";
 import { digestSlice } from "../src/consistency/state-digest.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
+import { afterPlaceholder } from "./old-entries.ts";
 
 /** `zone` stands for anything that is local to a process. */
 const shopIn = (zone: string, step = 1) =>
@@ -234,7 +235,7 @@ test("a higher version alone doesn't hide that changed code replays old entries"
 
 test("an upgrade that depends on when it runs makes one member unready, but never all", () =>
   withMembers(async (stage) => {
-    const all = await shops(stage, "aaa");
+    const all = await stage.startAll({ ...shopIn("a"), atomic: false });
     for (const { cluster, replica } of all) {
       await cluster.do.visit();
       await replica.snapshot();
@@ -243,7 +244,7 @@ test("an upgrade that depends on when it runs makes one member unready, but neve
     const later: Shop[] = [];
     for (const id of [1, 2]) {
       await stage.crash(id);
-      later.push(await stage.start(id, { ...shopIn("a"), version: 2, upgrade }));
+      later.push(await stage.start(id, afterPlaceholder(shopIn("a"), upgrade)));
       await stage.clock.sleep(5000);
     }
     const troubles = later.map(({ parts }) => parts.problems.map(({ isTrouble }) => isTrouble));

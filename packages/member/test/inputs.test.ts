@@ -193,3 +193,10 @@ test("peek of a validator that rejects leaves no unhandled rejection", () =>
     assert.throws(() => parts.peek("has", "bob"), /can't wait for a validator/);
     await stage.clock.sleep(100);
   }));
+
+test("application-31 peek fails in the same way if its validator throws", () =>
+  withClients(1, async (stage) => {
+    const [{ parts, events }] = await stage.startAll(guestsWith(VALIDATORS["throws in zod"]));
+    assert.throws(() => parts.peek("has", "bob"), { statusCode: 500, message: /^The validator/ });
+    assert.equal(events.at(-1)?.thrown, OUTAGE);
+  }));

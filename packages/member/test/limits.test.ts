@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, machine } from "@holdfast/cluster";
+import { bytesOf, nextVersion } from "@holdfast/cluster";
 import { budgetFor } from "../src/index.ts";
 import { KEYS, withCached } from "./cache-scene.ts";
 import { withClients } from "./client-scene.ts";
@@ -216,8 +216,7 @@ test("puts that copy over 32 MB of stored values at once are refused as overload
 test("a timer whose command an upgrade has removed is dropped with a warning", () =>
   withMembers(async (stage) => {
     await (await startThree(stage)).follower.cluster.do.later(20_000);
-    const { take: _, ...commands } = counter.commands;
-    const next = machine({ ...counter, version: 2, previous: counter, commands });
+    const next = nextVersion(counter, { commands: { take: null } });
     await Promise.all(stage.voters.map((id) => stage.close(id)));
     const all = await stage.startAll(next);
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine } from "@holdfast/cluster";
+import { type At, machine, nextVersion } from "@holdfast/cluster";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 /** `rate` stands for a change of the code. */
@@ -310,7 +310,7 @@ test("application-16 a file from before an upgrade is converted, and a store's r
     await stage.clock.sleep(20_000);
     const upgrade = (old: Bank["state"]) => ({ ...old, euros: old.euros * 100 });
     for (const id of [1, 2, 3]) await stage.crash(id);
-    const all = await stage.startAll({ ...bankAt(), version: 2, previous: bankAt(), upgrade });
+    const all = await stage.startAll(nextVersion(bankAt(), { upgrade }));
     await all[0].cluster.kv.put("late", "2");
     await stage.clock.sleep(5000);
     const before = all[0].parts.store.store.revision;

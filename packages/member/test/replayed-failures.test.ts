@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MachineEvent } from "@holdfast/cluster";
-import { machine } from "@holdfast/cluster";
+import { machine, nextVersion } from "@holdfast/cluster";
 import { withMembers } from "./member-scene.ts";
 
 const faulty = machine({
@@ -59,7 +59,7 @@ test("after a restart, a failed upgrade shows in the status only", () =>
     const old = await stage.startAll(faulty);
     await old[0].cluster.do.keep(true);
     await Promise.all(old.map(({ cluster }) => cluster.close()));
-    const broken = { ...faulty, version: 2, previous: faulty, upgrade: () => assert.fail("oops") };
+    const broken = nextVersion(faulty, { state: faulty.state, upgrade: () => assert.fail("oops") });
     const [one] = await stage.startAll(broken);
     // So that it replays the entry.
     one.parts.snapshots = undefined;

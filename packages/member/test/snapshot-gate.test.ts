@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { type Reason, ruleOn, type Situations } from "../src/state/snapshot-gate.ts";
 import { withMembers } from "./member-scene.ts";
+import { afterPlaceholder } from "./old-entries.ts";
 
 const HEALTHY: Situations = {
   replaying: false,
@@ -53,8 +54,9 @@ test("a converted state isn't saved before the cluster has switched to its versi
     const first = machine({
       state: () => ({ total: 0 }),
       commands: { add: (state) => ++state.total },
+      atomic: false,
     });
-    const second = { ...first, version: 2, upgrade: (old: { total: number }) => old };
+    const second = afterPlaceholder(first, (old) => old);
     const restart = async (id: number, declared: typeof first) => {
       await stage.crash(id);
       return await stage.start(id, declared);

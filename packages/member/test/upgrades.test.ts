@@ -20,22 +20,27 @@ const first = machine({
   queries: { count: ({ names }) => names.length },
 });
 
-const second = machine({
-  version: 2,
-  previous: first,
-  state: () => ({ plans: new Map<string, string>() }),
-  upgrade: (old) => ({
-    plans: new Map(old.names.map((name) => [name, "old"])),
-  }),
-  commands: {
-    join({ plans }, name: string, at) {
-      plans.set(name, "new");
-      return at.version;
+type First = ReturnType<typeof first.state>;
+
+const withPlans = (old: First) => ({ plans: new Map(old.names.map((name) => [name, "old"])) });
+
+function secondWith(upgrade: typeof withPlans, version = 2) {
+  return nextVersion(first, {
+    version,
+    state: () => ({ plans: new Map<string, string>() }),
+    upgrade,
+    commands: {
+      join({ plans }, name: string, at) {
+        plans.set(name, "new");
+        return at.version;
+      },
+      clear: null,
+      leave: ({ plans }, name: string) => plans.delete(name),
     },
-    leave: ({ plans }, name: string) => plans.delete(name),
-  },
-  queries: { count: ({ plans }) => plans.size, plans: ({ plans }) => [...plans.values()].join() },
-});
+    queries: { count: ({ plans }) => plans.size, plans: ({ plans }) => [...plans.values()].join() },
+  });
+}
+const second = secondWith(withPlans);
 
 async function restart<S extends object, C extends object, Q extends object>(
   stage: MemberScene,
@@ -54,6 +59,8 @@ test("application-9 with previous, upgrade runs at one entry on all, wherever th
       await member.replica.snapshot();
     }
     const one = await restart(stage, 1, second);
+    // So that it replays the switch.
+    one.parts.snapshots = undefined;
     assert.equal(await one.cluster.do.join("during"), 1);
     assert.equal(await one.cluster.ask.count(), 4);
     const early = one.cluster.with({ timeoutMs: 300 });
@@ -99,7 +106,7 @@ test("an upgrade that throws leaves the old version running, until a higher one 
       throw new Error("oops");
     };
     await (await stage.startAll(first))[0].cluster.do.join("ann");
-    const broken = { ...second, upgrade };
+    const broken = secondWith(upgrade);
     const one = await restart(stage, 1, broken);
     for (const id of [2, 3]) await restart(stage, id, broken);
     await stage.clock.sleep(5000);
@@ -114,7 +121,7 @@ test("an upgrade that throws leaves the old version running, until a higher one 
     await stage.clock.sleep(1000);
     assert.equal(one.port.application.rollout, undefined);
 
-    const corrected = { ...second, version: 3 };
+    const corrected = secondWith(withPlans, 3);
     for (const id of [1, 2]) await restart(stage, id, corrected);
     const { cluster } = await restart(stage, 3, corrected);
     await stage.clock.sleep(5000);
@@ -160,11 +167,10 @@ test("application-8 the first state is the one in the log, whatever state() retu
   withMembers(async (stage) => {
     const [{ cluster }] = await stage.startAll(first);
     for (const name of ["ann", "bob", "eve"]) await cluster.do.join(name);
-    const state = () => ({ names: [], seats: 1, extra: 0 });
+    const state = () => ({ names: [], seats: 1 });
     for (const version of [1, 2]) {
       const changed = await restart(stage, 3, { ...first, version, state });
       assert.equal(await changed.cluster.ask.count(), 3);
-      assert.match(changed.events[0]?.text ?? "", /ignores extra of state\(\).*add it in upgrade/);
     }
   }));
 
@@ -204,19 +210,16 @@ test("application-9 timers that upgrade carries over fire once on all members, a
       },
       queries,
     });
-    const after = machine({
-      version: 2,
-      previous: before,
-      state,
+    const after = nextVersion(before, {
       upgrade(freed, _version, at) {
         for (const [key, timer] of at.timers()) at.schedule(key, { ...timer, command: "free" });
         return freed;
       },
-      commands: { free: (freed, seat: string) => freed.push(seat) },
-      queries,
+      commands: { hold: null, expire: null, free: (freed, seat: string) => freed.push(seat) },
     });
     await (await stage.startAll(before))[0].cluster.do.hold("A1");
-    await restart(stage, 1, after);
+    // So that it replays the switch.
+    (await restart(stage, 1, after)).parts.snapshots = undefined;
     const [two, three] = [await restart(stage, 2, after), await restart(stage, 3, after)];
     await stage.clock.sleep(10_000);
     assert.deepEqual(await two.cluster.ask.freed(), []);
@@ -310,13 +313,13 @@ test("a command of a release that was taken back is refused, and stops nobody", 
 test("a log with a failed upgrade replays alike with the old code and with the corrected one", () =>
   withMembers(async (stage) => {
     await (await stage.startAll(first))[0].cluster.do.join("ann");
-    const broken = { ...second, upgrade: () => assert.fail("oops") };
+    const broken = secondWith(() => assert.fail("oops"));
     // So that all replay the whole log, as a member does that joins later.
     for (const id of [1, 2, 3]) (await restart(stage, id, broken)).parts.snapshots = undefined;
     await stage.clock.sleep(5000);
     await (await restart(stage, 2, first)).cluster.do.join("bob");
     assert.equal(await (await restart(stage, 1, first)).cluster.ask.count(), 2);
-    const corrected = { ...second, version: 3 };
+    const corrected = secondWith(withPlans, 3);
     for (const id of [1, 2]) await restart(stage, id, corrected);
     const { cluster, events } = await restart(stage, 3, corrected);
     await stage.clock.sleep(5000);

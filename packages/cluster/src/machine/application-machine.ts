@@ -14,9 +14,9 @@ import type { ApplicationMachineOptions } from "./application-options.ts";
 import { AtomicWarnings } from "./atomic/warnings.ts";
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
+import { checkNotSkipped, checkUpgrades } from "./check-code.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
 import { GuardedState } from "./guarded-state.ts";
-import { lostValidators } from "./inherited.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import {
@@ -31,16 +31,7 @@ import { beginCheck, OutcomeReporter } from "./outcome-checks.ts";
 import { type Release, undoAdvice } from "./release.ts";
 import { runCommand } from "./run-command.ts";
 import { firingDate, Timers } from "./timers.ts";
-import {
-  type Founding,
-  firstState,
-  loadingMistake,
-  raised,
-  repeatedUpgrade,
-  reportOrphans,
-  trial,
-  upgradeFailure,
-} from "./upgrade.ts";
+import { firstState, needsCopy, raised, reportOrphans, trial, upgradeFailure } from "./upgrade.ts";
 import { OLD_STATE, releaseOf, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
@@ -68,7 +59,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   agreed: Agreed | undefined;
   /** The version of the last command or snapshot; 0 while the log hasn't touched the state. */
   logVersion = 0;
-  /** This process has converted the state at an entry of its own choice. */
+  /** This process has converted the state as it loaded it: see `old-data/placeholder.ts`. */
   isConverted = false;
   timers: Timers = new Timers();
   /** What `at.index` is above the index in the log, since a restore (recovery-5). */
@@ -94,7 +85,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.current = new GuardedState(this.newest, this.newest.firstState());
     const flaw = this.current.flaw();
     if (flaw !== undefined) throw flaw;
-    for (const warning of lostValidators(this.newest)) options.observe?.(warning);
   }
 
   get version(): number {
@@ -129,11 +119,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return this.current.value;
   }
 
-  /** A second conversion is accepted if an earlier release has already logged its version. */
-  get mistake(): Error | undefined {
-    return this.logVersion < this.current.version.number ? this.current.mistake : undefined;
-  }
-
   /** Whether a command that throws or refuses changes nothing, in the version that runs. */
   get isAtomic(): boolean {
     return this.agreed?.isAtomic === true && this.current.version.isPlain;
@@ -143,34 +128,45 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return this.timers.deadline;
   }
 
-  /** Applies an entry of the ledger: all members have this version and these commands. */
-  agree(proposal: Proposal, at: Moment): void {
-    const { version, commands, isRetry = false, date } = proposal;
+  /**
+   * Applies an entry of the ledger: all members have this version and these commands. If the entry
+   * `needsCopy`, the caller may pass a copy of the present state.
+   */
+  agree(proposal: Proposal, at: Moment, copy?: GuardedState): void {
+    const { version, commands, date, failure } = proposal;
     const { agreed } = this;
     const { format, atomic } = rulesAfter(proposal, agreed, this.logVersion);
+    const fields = proposal.fields && { fields: proposal.fields };
     const { observe = () => {} } = this.#options;
     if (agreed !== undefined && version === agreed.version) {
-      this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]), ...format };
+      const all = new Set([...agreed.commands, ...commands]);
+      // The first record of the fields stays.
+      this.agreed = { ...fields, ...agreed, commands: all, ...format };
     }
-    if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
+    if (!this.#isSwitch(proposal)) return;
     const { number, commands: known } = this.current.version;
     const entry = this.#entryAt(at, date, format.format);
-    let { failure } = proposal;
-    // Commands may have changed the state since the trial.
-    if (proposal.format) failure ??= repeatedUpgrade(this.newest, this, version, entry);
     if (failure !== undefined) observe(upgradeFailure(number, version, failure));
     const isReached =
-      failure === undefined && (version === 0 || this.#reach(version, entry, proposal));
+      failure === undefined && (version === 0 || this.#reach(version, entry, proposal, copy));
     this.agreed = isReached
-      ? { version, commands, ...format, ...atomic }
+      ? { version, commands, ...format, ...atomic, ...fields }
       : { version: number, commands: new Set(known.keys()), ...agreed, failed: version, ...format };
     this.#reportSwitch();
     if (isReached) reportOrphans(this.timers, proposal, observe);
   }
 
   /** What `upgrade` would throw at such an entry. Undefined if the state can't be copied. */
-  try({ version, date, format }: Proposal, at: Moment): Pick<Proposal, "failure"> | undefined {
-    return trial(this.newest, this, version, this.#entryAt(at, date, format));
+  try(proposal: Proposal, at: Moment, copy?: GuardedState): Pick<Proposal, "failure"> | undefined {
+    const entry = this.#entryAt(at, proposal.date, proposal.format);
+    return trial(this, { target: this.newest.for(proposal.version), entry, copy });
+  }
+
+  /** Whether such an entry would now run `upgrade` on a copy of the state, however large that is. */
+  needsCopy(proposal: Omit<Proposal, "commands">): boolean {
+    const { version, format, failure } = proposal;
+    if (this.logVersion === 0 || failure !== undefined || !this.#isSwitch(proposal)) return false;
+    return needsCopy(this.current, this.newest.for(version), format);
   }
 
   /** `date` is as for `expire`. */
@@ -249,11 +245,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (from === 0) return;
     // The snapshot may have no ledger. If it has one, that decides, whichever part comes first.
     if (this.agreed === undefined) this.isUnused = false;
+    checkNotSkipped(this.newest, from);
     const version = this.newest.for(from);
     const stored = await version.restore(this.#builtIns.seen(chunks), from);
-    const mistake = loadingMistake(version, stored, from);
-    if (this.agreed?.format && mistake) throw mistake;
-    this.current = new GuardedState(version, version.upgraded(stored, from), mistake);
+    this.current = new GuardedState(version, version.upgraded(stored, from));
     this.logVersion = from;
     this.isConverted = version.converts(from);
   }
@@ -280,7 +275,6 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
         const [agreed, timers, indexOffset = 0, saved, isUnused = false] = (await decodeChunks(
           chunks,
         )) as SavedLedger<T>;
-        if (!this.agreed && agreed?.format && this.mistake) throw this.mistake;
         note?.restored(saved);
         this.indexOffset = indexOffset;
         this.isUnused = isUnused;
@@ -307,6 +301,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       throw new Error(`upgrade to version ${version} fails`);
   }
 
+  #isSwitch({ version, isRetry = false }: Pick<Proposal, "version" | "isRetry">): boolean {
+    const { version: running = -1, failed = -1 } = this.agreed ?? {};
+    return version > Math.max(running, isRetry ? -1 : failed);
+  }
+
   /** A member learns of a switch from its entry, or from a snapshot if it has missed that. */
   #reportSwitch(): void {
     const [before, { running }] = [this.#lastRunning, this];
@@ -326,7 +325,12 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */
-  #reach(version: number, entry?: UpgradeEntry, first: Founding = {}): boolean {
+  #reach(
+    version: number,
+    entry?: UpgradeEntry,
+    { first, upgrades = [] }: Partial<Proposal> = {},
+    copy?: GuardedState,
+  ): boolean {
     const { newest, current } = this;
     const { observe = () => {} } = this.#options;
     if (version > newest.number) {
@@ -334,11 +338,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       const message = `${what}, but this member has version ${newest.number}`;
       throw new MachineVersionError(message, newest.number === 0, this.remedyFor(version));
     }
+    if (this.#options.isProvisional?.() !== true) {
+      checkNotSkipped(newest, version);
+      if (this.logVersion > 0) checkUpgrades(newest, this.logVersion, upgrades);
+    }
     if (this.logVersion === 0) {
       this.current = firstState(newest, current, version, first, observe);
       this.isConverted = this.current.version.converts(version);
     } else if (current.version.number < version) {
-      const upgraded = raised(newest, this, version, entry, observe);
+      const upgraded = raised(this, { target: newest.for(version), entry, copy }, observe);
       this.current = upgraded.current;
       this.timers = upgraded.timers;
     }
@@ -390,10 +398,20 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   #commandFor(name: string, version: number): (...all: unknown[]) => unknown {
     const isKnown =
       version <= this.version && (version === this.logVersion || this.#reach(version));
-    const command = this.current.version.commands.get(name);
+    // An atomic version began after 0.10, so no later one was written to replay its commands.
+    const isAhead = this.agreed?.isAtomic === true && this.current.version.converts(version);
+    const command = isAhead ? undefined : this.current.version.commands.get(name);
     if (isKnown && command !== undefined) return command;
     if (isKnown && this.#options.isProvisional?.() === true) return removedCommand;
     const what = `Command ${shown(name)} is in the log, called when all members had version ${version}`;
+    if (isKnown && isAhead) {
+      const message = `${what}, but this member has only a placeholder for version ${version}`;
+      throw new MachineVersionError(
+        message,
+        false,
+        "pass the machine of that version to nextVersion",
+      );
+    }
     const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
     const remedy = isKnown
       ? "start this member with the code that has it. To remove a command, release a new version"

@@ -13,6 +13,13 @@ export type AnyMachine = Machine<object, object, object>;
  */
 export const NO_MACHINE: AnyMachine = { state: () => ({}), commands: {}, version: 0 };
 
+/**
+ * `nextVersion` keeps the fields that it has set under this key, which all copies of the package
+ * share. A spread copies the mark, so it may change other fields, but not these.
+ */
+const DERIVED = Symbol.for("holdfast.nextVersion");
+const DERIVED_FIELDS = ["version", "previous", "upgrade"] as const;
+
 export const FIELDS: readonly string[] = Object.keys({
   state: true,
   commands: true,
@@ -50,10 +57,35 @@ export function checkMachine(declared: AnyMachine): void {
     const missing = snapshot === undefined ? "snapshot" : "restore";
     wrong(missing, "is needed: snapshot and restore belong together", undefined);
   }
+  checkDerived(declared);
   checkInputs(declared);
   checkAtomic(declared);
   checkActivation(declared);
   checkChanges(declared);
+}
+
+export function markDerived(declared: AnyMachine): AnyMachine {
+  return Object.assign(declared, { [DERIVED]: DERIVED_FIELDS.map((name) => declared[name]) });
+}
+
+/** A spread of a version would inherit its `upgrade`, and convert the state twice. */
+function checkDerived(declared: AnyMachine): void {
+  const { upgrade, previous, version = 1 } = declared;
+  if (upgrade === undefined && previous === undefined) return;
+  const mark: unknown[] = Reflect.get(declared, DERIVED) ?? [];
+  if (DERIVED_FIELDS.every((name, nth) => declared[name] === mark[nth])) return;
+  const rule = "must come from nextVersion";
+  if (previous !== undefined) {
+    const remedy = "write nextVersion(previous, changes), with only what this version changes";
+    throw new ConfigError("machine.previous", `${rule}: ${remedy}`);
+  }
+  if (version === 1) throw new ConfigError("machine.upgrade", `${rule}: version 1 needs none`);
+  const placeholder = `machine({ version: ${version - 1}, state: () => ({}), commands: {} })`;
+  const withoutCode = `If the old code is gone, write nextVersion(${placeholder}, definition), where definition is all that you pass to machine() now`;
+  throw new ConfigError(
+    "machine.upgrade",
+    `${rule}: derive this version from the old machine. ${withoutCode}`,
+  );
 }
 
 function checkInputs({ commands, queries = {}, inputs = {} }: AnyMachine): void {
@@ -91,10 +123,6 @@ function checkChanges({ onThrow = "fail", upgrade, previous, version = 1 }: AnyM
     wrong("onThrow", 'must be "fail" or "stop"', onThrow);
   }
   if (upgrade !== undefined) checkFunction("upgrade", upgrade);
-  if (previous === undefined && (upgrade?.length ?? 0) > 2) {
-    const why = "as members otherwise upgrade at different entries";
-    wrong("previous", `is needed for the third argument of upgrade, ${why}`, previous);
-  }
   if (previous === undefined) return;
   const before = previous?.version ?? 1;
   if (!(before < version)) wrong("version", `must be above ${before}, that of previous`, version);

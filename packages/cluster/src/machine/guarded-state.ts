@@ -13,16 +13,13 @@ export class GuardedState {
   /** The version that the state has, and whose commands and queries run. */
   readonly version: Version;
   readonly value: object;
-  /** Set if an inherited `upgrade` has converted the state again while it was loaded. */
-  readonly mistake: Error | undefined;
   /** What the undo journal keeps from one command to the next. */
   readonly orders: KeyOrders = new KeyOrders();
   readonly #queries = new QueryGuard();
 
-  constructor(version: Version, value: object, mistake?: Error) {
+  constructor(version: Version, value: object) {
     this.version = version;
     this.value = value;
-    this.mistake = mistake;
   }
 
   /** The whole state. Undefined if it is larger, or if the codec can't store it. */

@@ -5,11 +5,17 @@
 
 import { encodeChunks } from "../values/value-codec.ts";
 import type { LoggedRelease } from "./command-context.ts";
+import type { Fields } from "./state-fields.ts";
 import type { Scheduled, Timers } from "./timers.ts";
-import type { Founding } from "./upgrade.ts";
 
 /** What a member has found that all members have. */
-export interface Proposal extends LoggedRelease, Founding {
+export interface Proposal extends LoggedRelease {
+  /** The state of a new cluster. */
+  readonly first?: Uint8Array | undefined;
+  /** See `Agreed`. */
+  readonly fields?: Fields;
+  /** The versions whose `upgrade` this entry runs. Absent before format 7. */
+  readonly upgrades?: readonly number[];
   /** Runs an `upgrade` although it has failed before. */
   readonly isRetry?: boolean;
   /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
@@ -22,6 +28,8 @@ export interface Proposal extends LoggedRelease, Founding {
 export interface Agreed extends LoggedRelease {
   /** The last version whose `upgrade` has failed. */
   readonly failed?: number;
+  /** The fields of `state()` when this version began, or when format 7 did. */
+  readonly fields?: Fields;
 }
 
 /** Something of its own that a member keeps in the ledger's snapshots. Version 0.3 skips it. */

@@ -7,7 +7,6 @@ export interface MachineEvent {
     | "atomic-ignored"
     | "unstorable"
     | "first-state"
-    | "lost-validator"
     | "old-client"
     | "upgraded"
     | "upgrade-failed"

@@ -1,7 +1,6 @@
 /** What users declare: a state, the commands that change it, and the queries that read it. */
 
 import type { InputOf, OutputOf, Schemas } from "./inputs.ts";
-import { noteOrigins } from "./origins.ts";
 
 /**
  * What a command may know besides the state and its input: the same on every member. `Name` is the
@@ -345,7 +344,6 @@ export function machine<
     [at: UpgradeAt<Fixed<Name>>]
   >,
 ): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
-  noteOrigins(definition);
   return definition as never;
 }
 

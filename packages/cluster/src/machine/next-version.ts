@@ -3,12 +3,11 @@
 import { ConfigError } from "@holdfast/raft";
 import { checkNames, shown } from "../known-options.ts";
 import { textOf } from "./answer-bytes.ts";
-import { type AnyMachine, checkMachine, FIELDS } from "./check-machine.ts";
+import { type AnyMachine, checkMachine, FIELDS, markDerived } from "./check-machine.ts";
 import type { Schema } from "./inputs.ts";
 import type { Machine, NoCalls } from "./machine.ts";
-import { noteOrigins } from "./origins.ts";
 import { Timers } from "./timers.ts";
-import { DERIVED, START, Version } from "./version.ts";
+import { START, Version } from "./version.ts";
 import type { Changes, Merged, NewState, Unset } from "./version-types.ts";
 
 /**
@@ -62,9 +61,8 @@ export function nextVersion(previous: AnyMachine, given: object): AnyMachine {
     ...calls,
     inputs: merged("inputs", keptInputs(previous, calls), inputs, previous.inputs),
   } as AnyMachine;
-  checkMachine(next);
-  noteOrigins(next);
-  return Object.defineProperty(next, DERIVED, { value: true });
+  checkMachine(markDerived(next));
+  return next;
 }
 
 function checkArguments(previous: AnyMachine, changes: Partial<AnyMachine>): void {

@@ -1,16 +1,15 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
-import { ConfigError } from "@holdfast/raft";
 import { shown } from "../known-options.ts";
-import { decodeState } from "../values/value-codec.ts";
+import { decodeChunks, decodeState, encodeChunks, encodeValue } from "../values/value-codec.ts";
+import { ValueError } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
-import { type LoggedRelease, pendingIn } from "./command-context.ts";
+import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
-import { secondConversion, TRIAL_BYTES_MAX } from "./inherited.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { Timers } from "./timers.ts";
-import type { UpgradeEntry, Version } from "./version.ts";
+import { STATE, type UpgradeEntry, type Version } from "./version.ts";
 
 /** What `upgrade` may change. */
 export interface Upgradable {
@@ -18,10 +17,12 @@ export interface Upgradable {
   readonly timers: Timers;
 }
 
-/** What the entry that begins a cluster's state has. */
-export interface Founding extends Pick<LoggedRelease, "format"> {
-  /** The state of a new cluster. */
-  readonly first?: Uint8Array | undefined;
+/** A change of the version. */
+export interface Switch {
+  readonly target: Version;
+  readonly entry: UpgradeEntry | undefined;
+  /** The result of `copyInTurns`. Default: the state is copied at once, if that is needed. */
+  readonly copy?: GuardedState | undefined;
 }
 
 /** Keys that a warning names. */
@@ -35,96 +36,72 @@ export function firstState(
   newest: Version,
   unused: GuardedState,
   number: number,
-  { first: logged, format }: Founding,
+  logged: Uint8Array | undefined,
   observe: Observe,
 ): GuardedState {
   const version = newest.for(number);
   const own = version === newest ? unused : new GuardedState(version, version.firstState());
   if (logged === undefined || !version.isPlain) return own;
-  const old = decodeState(logged) as object;
-  const mistake = loadingMistake(version, old, number);
-  if (format && mistake) throw mistake;
-  const state = version.upgraded(old, number);
+  const state = version.upgraded(decodeState(logged) as object, number);
   const [added] = Object.keys(own.value).filter((name) => !Object.hasOwn(state, name));
   if (added !== undefined) {
     const remedy = "raise the version and add it in upgrade, or start with empty directories";
     const text = `ignores ${added} of state(), as the cluster began without it: ${remedy}`;
     observe({ kind: "first-state", subject: added, text });
   }
-  return new GuardedState(version, state, mistake);
+  return new GuardedState(version, state);
 }
 
 /** Converts the state with each `upgrade` on the way. Returns `old` if one of them fails. */
-export function raised(
-  newest: Version,
-  old: Upgradable,
-  number: number,
-  entry: UpgradeEntry | undefined,
-  observe: Observe,
-): Upgradable {
+export function raised(old: Upgradable, change: Switch, observe: Observe): Upgradable {
   const { current, timers } = old;
-  const target = newest.for(number);
+  const { target } = change;
   if (target === current.version) return old;
-  try {
-    return converted({ current: copyOf(current) ?? current, timers }, target, entry);
-  } catch (thrown) {
-    observe({ ...upgradeFailure(current.version.number, target.number, textOf(thrown)), thrown });
-    return old;
-  }
+  const outcome = attempted(change, timers, workingCopy(current, change) ?? current);
+  if (!("thrown" in outcome)) return outcome;
+  const { thrown } = outcome;
+  observe({ ...upgradeFailure(current.version.number, target.number, textOf(thrown)), thrown });
+  return old;
 }
 
 /** Runs `upgrade` on a copy, to see what it throws. Undefined if the state can't be copied. */
 export function trial(
-  newest: Version,
   { current, timers }: Upgradable,
-  number: number,
-  entry: UpgradeEntry | undefined,
+  change: Switch,
 ): { readonly failure?: string } | undefined {
-  const failure = repeatedUpgrade(newest, { current, timers }, number, entry);
-  if (failure !== undefined) return { failure };
-  const target = newest.for(number);
-  const copy = target === current.version ? undefined : copyOf(current);
+  const copy = change.target === current.version ? undefined : workingCopy(current, change);
   if (copy === undefined) return undefined;
-  try {
-    converted({ current: copy, timers }, target, entry);
-    return {};
-  } catch (thrown) {
-    return { failure: textOf(thrown) };
-  }
+  const outcome = attempted(change, timers, copy);
+  return "thrown" in outcome ? { failure: textOf(outcome.thrown) } : {};
 }
 
-/** Why an inherited `upgrade` on the way to version `number` must not run. Changes nothing. */
-export function repeatedUpgrade(
-  newest: Version,
-  old: Upgradable,
-  number: number,
-  entry: UpgradeEntry | undefined,
-): string | undefined {
-  const target = newest.for(number);
-  if (target.number !== number) return undefined;
-  for (let from = old.current.version; from.number < number; from = target.for(from.number + 1)) {
-    const next = target.for(from.number + 1);
-    if (next.upgradeSource(from.number) === undefined) continue;
-    const { current, timers = old.timers } = preview(old, from, entry);
-    const failure = secondConversion(next, from.number, current, timers);
-    if (failure !== undefined) return failure;
-  }
-  return undefined;
+/** Whether an entry of this format copies a state of any size on its way to `target`. */
+export function needsCopy({ version }: GuardedState, target: Version, format = 0): boolean {
+  const hasUpgrade = target.upgradesAfter(version.number).length > 0;
+  return format >= ATOMIC_FORMAT && version.isPlain && hasUpgrade;
 }
 
 /**
- * A machine that lacks version `from` converts a state as it loads it, and has no older code to
- * stay with. So if its `upgrade` is inherited, or was written for the state of another version,
- * the member refuses to start, with this error.
+ * Copies a state chunk by chunk, and calls `pause` in between. Undefined if `pause` returns false,
+ * as it must once the state has changed, and if the state can't be stored.
  */
-export function loadingMistake(version: Version, state: object, from: number): Error | undefined {
-  if (version.isDerived && version.converts(from)) {
-    const what = `converts version ${version.previous?.number}, but the data has version ${from}`;
-    const remedy = `derive version ${version.number} from version ${from}`;
-    return new ConfigError("machine.upgrade", `${what}: ${remedy}`);
+export async function copyInTurns(
+  { version, value }: GuardedState,
+  pause: () => Promise<boolean>,
+): Promise<GuardedState | undefined> {
+  const outdated = new Error("The state has changed");
+  async function* chunks(): AsyncGenerator<Uint8Array, void> {
+    for (const chunk of encodeChunks(value, STATE)) {
+      yield chunk;
+      if (!(await pause())) throw outdated;
+    }
   }
-  const why = secondConversion(version, from, new GuardedState(version, state), new Timers());
-  return why === undefined ? undefined : new ConfigError("machine.upgrade", why);
+  try {
+    return new GuardedState(version, (await decodeChunks(chunks())) as object);
+  } catch (error) {
+    if (error === outdated || error instanceof ValueError) return undefined;
+    throw error;
+  }
 }
 
 export function upgradeFailure(running: number, target: number, message: string): MachineEvent {
@@ -151,21 +128,40 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
   }
 }
 
-/** The state as it will be at `version`. Empty if that can't be tried. */
-function preview(old: Upgradable, version: Version, entry?: UpgradeEntry): Partial<Upgradable> {
-  if (version === old.current.version) return old;
-  const current = copyOf(old.current, TRIAL_BYTES_MAX);
+/**
+ * A state that the switch may spoil, or the reason why it has to fail. Undefined if there is no such
+ * state, so that `upgrade` gets the state itself. Before format 7, a large state wasn't copied.
+ */
+function workingCopy(
+  state: GuardedState,
+  { target, entry, copy }: Switch,
+): GuardedState | ValueError | undefined {
+  const { version, value } = state;
+  if (!version.isPlain || (entry?.format ?? 0) < ATOMIC_FORMAT) {
+    const bytes = state.bytes(MEDIUM_BYTES);
+    return bytes && new GuardedState(version, decodeState(bytes) as object);
+  }
+  if (!needsCopy(state, target, entry?.format)) return state;
   try {
-    return current ? converted({ current, timers: old.timers }, version, entry) : {};
-  } catch {
-    return {};
+    return copy ?? new GuardedState(version, decodeState(encodeValue(value, STATE)) as object);
+  } catch (error) {
+    // Any other error is this process's own, and must not decide how the entry ends.
+    if (error instanceof ValueError) return error;
+    throw error;
   }
 }
 
-/** `upgrade` may change its argument. Copying a large state would hold up the member too long. */
-function copyOf(state: GuardedState, bytesMax = MEDIUM_BYTES): GuardedState | undefined {
-  const bytes = state.bytes(bytesMax);
-  return bytes && new GuardedState(state.version, decodeState(bytes) as object);
+function attempted(
+  { target, entry }: Switch,
+  timers: Timers,
+  current: GuardedState | ValueError,
+): Upgradable | { readonly thrown: unknown } {
+  if (current instanceof ValueError) return { thrown: current };
+  try {
+    return converted({ current, timers }, target, entry);
+  } catch (thrown) {
+    return { thrown };
+  }
 }
 
 /** Leaves the old timers as they are, in case an `upgrade` throws. */

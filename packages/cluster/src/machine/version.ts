@@ -7,8 +7,9 @@ import { type AnyMachine, checkState } from "./check-machine.ts";
 import { type LoggedRelease, type Occasion, upgradeContextOf } from "./command-context.ts";
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
-import { ORIGINS } from "./origins.ts";
+import { followsPlaceholder } from "./old-data/placeholder.ts";
 import type { Release } from "./release.ts";
+import { type Fields, fieldsOf } from "./state-fields.ts";
 import type { Timers } from "./timers.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
@@ -31,12 +32,6 @@ export const START: UpgradeEntry = {
   date: 0,
 };
 
-/**
- * Marks a machine from `nextVersion`, which has neither inherited nor lost anything by accident.
- * The mark isn't enumerable, so a spread doesn't copy it. All copies of the package share it.
- */
-export const DERIVED: symbol = Symbol.for("holdfast.nextVersion");
-
 export class Version {
   readonly number: number;
   readonly declared: AnyMachine;
@@ -47,6 +42,7 @@ export class Version {
   /** Its state is plain data, which the codec stores. */
   readonly isPlain: boolean;
   readonly previous: Version | undefined;
+  #fields: Fields | undefined;
 
   constructor(declared: AnyMachine) {
     this.number = declared.version ?? 1;
@@ -55,7 +51,14 @@ export class Version {
     this.queries = new Map(Object.entries(declared.queries ?? {}));
     this.inputs = new Map(Object.entries(declared.inputs ?? {}));
     this.isPlain = declared.snapshot === undefined;
-    this.previous = declared.previous && new Version(declared.previous);
+    const previous = followsPlaceholder(declared) ? undefined : declared.previous;
+    this.previous = previous && new Version(previous);
+  }
+
+  /** The fields that `state()` has returned at its first call. */
+  get fields(): Fields {
+    if (this.#fields === undefined) this.firstState();
+    return this.#fields ?? "any";
   }
 
   /** Whether this version becomes atomic if it begins now. Once it runs, the ledger decides. */
@@ -81,24 +84,10 @@ export class Version {
     return old.number > since || old.commands.get(name) !== this.commands.get(name);
   }
 
-  get isDerived(): boolean {
-    return Object.hasOwn(this.declared, DERIVED);
-  }
-
-  /** The lower version that has declared this function, whether or not it is a `previous`. */
-  originOf(call: object): Version | undefined {
-    const origin = ORIGINS.get(call) as AnyMachine | undefined;
-    return origin && (origin.version ?? 1) < this.number ? new Version(origin) : undefined;
-  }
-
-  /** The version that has the same `upgrade`, if a state of version `from` is past that version. */
-  upgradeSource(from: number): Version | undefined {
-    const { declared, previous } = this;
-    const { upgrade } = declared;
-    if (upgrade === undefined || from >= this.number || this.isDerived) return undefined;
-    const source = previous?.declared.upgrade === upgrade ? previous : this.originOf(upgrade);
-    // No state has ever been converted to version 1.
-    return source && source.number > 1 && source.number <= from ? source : undefined;
+  /** The versions up to this one whose `upgrade` a state of version `from` needs, oldest first. */
+  upgradesAfter(from: number): number[] {
+    const earlier = this.previous?.upgradesAfter(from) ?? [];
+    return this.converts(from) ? [...earlier, this.number] : earlier;
   }
 
   /** The validator of a command or query. Undefined if the function also runs without one. */
@@ -111,6 +100,7 @@ export class Version {
   firstState(): object {
     const state = this.declared.state();
     checkState(state, "state");
+    this.#fields ??= fieldsOf(state);
     return state;
   }
 

@@ -25,6 +25,11 @@ export function commandsAt(release: ChainedRelease, version: number): ReadonlySe
   return (chain?.findLast((one) => one.version >= version) ?? chain?.[0])?.commands ?? commands;
 }
 
+/** Whether the code of a member has this very version, as far as that is known. */
+export function hasVersion(release: ChainedRelease | undefined, version: number): boolean {
+  return release?.chain?.some((one) => one.version === version) ?? true;
+}
+
 /**
  * The version that these members should run, which is normally the lowest of their versions. If a
  * member has skipped that one, the cluster stays with the version that is `running`. A new cluster

@@ -14,6 +14,8 @@ export interface OwnReport {
   readonly unreached?: readonly NodeId[];
   readonly lacksMemory: boolean;
   readonly lacksDisk: boolean;
+  /** Whether it has the memory for an `upgrade`. It measures that only while one is pending. */
+  readonly canCopyState?: boolean;
   /** They replace the quotas in the member's hello. A member without a budget has none. */
   readonly quotaBytes?: number;
   readonly memoryQuotaBytes?: number;

@@ -21,6 +21,8 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   readonly checksScans?: ApplicationMachineOptions["checksScans"];
   readonly aheadBytes?: ApplicationMachineOptions["aheadBytes"];
+  /** Measures the heap. Default: there is always enough memory for the copy that `upgrade` gets. */
+  readonly heap?: (() => { readonly usedBytes: number; readonly freeBytes: number }) | undefined;
   /** Default: a state that is replaced is not kept. */
   readonly folder?: CopyFolder | undefined;
   /** Commands after which the member asks for a snapshot in any case. Default: no limit. */

@@ -33,7 +33,13 @@ import { optionsFor } from "../settings/check-options.ts";
 import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
 import { contexts } from "../system/contexts.ts";
 import { scheduleNotes } from "../system/declared-schedules.ts";
-import { aheadBytes, logCommandsFor, quotaWarning, usableBytes } from "../system/memory.ts";
+import {
+  aheadBytes,
+  logCommandsFor,
+  measureHeap,
+  quotaWarning,
+  usableBytes,
+} from "../system/memory.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
@@ -145,6 +151,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     observe,
     onRunning: WATCHDOG.observerFor(options.dir),
     aheadBytes,
+    heap: measureHeap,
     folder: copyFolderIn(options.dir),
     backups,
   }).catch(async (error: unknown) => {

@@ -62,9 +62,14 @@ export function logMemoryBytes(): number {
  * encoding of whatever doesn't fit, which takes several times as long as the recording.
  */
 export function aheadBytes(): number {
-  const freeHeapBytes = oldSpaceBytes() - getHeapStatistics().used_heap_size;
-  const freeBytes = Math.min(freeHeapBytes, usableBytes() - residentBytes());
-  return Math.max(Math.floor(freeBytes / 4), 64 << 20);
+  return Math.max(Math.floor(measureHeap().freeBytes / 4), 64 << 20);
+}
+
+/** What the heap holds now, with its garbage, and how much it can grow within all limits. */
+export function measureHeap(): { readonly usedBytes: number; readonly freeBytes: number } {
+  const usedBytes = getHeapStatistics().used_heap_size;
+  const freeBytes = Math.min(oldSpaceBytes() - usedBytes, usableBytes() - residentBytes());
+  return { usedBytes, freeBytes };
 }
 
 /** The predicate of a sentence about this member; undefined while the heap has space. */

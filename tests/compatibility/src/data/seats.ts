@@ -1,6 +1,6 @@
 /** Two versions of an application with timers, whose members can be made to differ. */
 
-import { type At, type Machine, machine } from "holdfast";
+import { type At, type Machine, machine, nextVersion } from "holdfast";
 
 interface Seats {
   readonly held: Map<string, string>;
@@ -50,13 +50,10 @@ export const SEATS: Machine<Seats, Commands, SeatQueries> = machine({
  * without an id the machine is deterministic, and only a copy can bring such a change back.
  */
 export function countedSeats(id = 0): Machine<CountedSeats, SeatCommands, SeatQueries> {
-  return machine({
-    version: 2,
-    previous: SEATS,
+  return nextVersion(SEATS, {
     state: (): CountedSeats => ({ ...SEATS.state(), sold: 0 }),
     upgrade: (old) => ({ ...old, sold: 0 }),
     commands: {
-      ...commands,
       buy(state: CountedSeats, seat: string, at: At) {
         state.sold++;
         return at.cancel(seat);
@@ -65,6 +62,5 @@ export function countedSeats(id = 0): Machine<CountedSeats, SeatCommands, SeatQu
         if (ids.includes(id)) strays.push(`of member ${id}`);
       },
     },
-    queries,
   });
 }

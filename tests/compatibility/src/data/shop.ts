@@ -1,6 +1,6 @@
 /** Two versions of the application whose data the fixtures hold. */
 
-import { type At, type Machine, machine, Refused } from "holdfast";
+import { type At, type Machine, machine, nextVersion, Refused } from "holdfast";
 
 interface Order {
   readonly cents: number;
@@ -45,18 +45,17 @@ export const FIRST: Machine<Shop, Commands, Queries> = machine({
 });
 
 /** Adds a fee to new orders, and a field to the state. */
-export const SECOND: Machine<Shop & { canceled: string[] }, SecondCommands, Queries> = machine({
-  version: 2,
-  state: () => ({ ...FIRST.state(), canceled: [] as string[] }),
-  upgrade: (old) => ({ ...(old as Shop), canceled: [] }),
-  commands: {
-    order: (state, { id, cents }: { id: string; cents: number }, at) =>
-      order(state, id, at.version < 2 ? cents : cents + 50, at),
-    note: FIRST.commands.note,
-    cancel(state, id: string) {
-      state.canceled.push(id);
-      return state.orders.delete(id);
+export const SECOND: Machine<Shop & { canceled: string[] }, SecondCommands, Queries> = nextVersion(
+  FIRST,
+  {
+    upgrade: (old) => ({ ...old, canceled: [] as string[] }),
+    commands: {
+      order: (state, { id, cents }: { id: string; cents: number }, at) =>
+        order(state, id, cents + 50, at),
+      cancel(state, id: string) {
+        state.canceled.push(id);
+        return state.orders.delete(id);
+      },
     },
   },
-  queries: { all: (state: Shop) => state },
-}) as Machine<Shop & { canceled: string[] }, SecondCommands, Queries>;
+);

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, LeaseEnded, machine, NotDone, open, share, Unknown } from "holdfast";
+import { connect, LeaseEnded, machine, NotDone, nextVersion, open, share, Unknown } from "holdfast";
 import type { Contents, Message, Request } from "./records.ts";
 
 const JOB_MS = 250;
@@ -40,13 +40,10 @@ const first = machine({
   },
 });
 
-const second: typeof first = {
-  ...first,
-  version: 2,
-  previous: first,
-  queries: { ...(first.queries as NonNullable<typeof first.queries>), version: () => 2 },
-  ...(release === "new" && { activation: "manual" }),
-};
+const second = nextVersion(first, {
+  queries: { version: (): number => 2 },
+  activation: release === "new" ? "manual" : "automatic",
+});
 const ledger = version === 2 ? second : first;
 
 const member =

@@ -1,7 +1,7 @@
 /** Two versions of the application whose data the fixtures hold, and its three members. */
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { machine, Refused } from "holdfast";
+import { machine, nextVersion, Refused } from "holdfast";
 function order(state, id, cents, at) {
     if (state.orders.has(id)) {
         // What a command changes before it refuses stays changed.
@@ -22,7 +22,7 @@ export const FIRST = machine({
     queries: { all: (state) => state },
 });
 /** Adds a fee to new orders, and a field to the state. */
-export const SECOND = machine({
+export const SECOND = nextVersion(machine({ version: 1, state: () => ({}), commands: {} }), {
     version: 2,
     state: () => ({ ...FIRST.state(), canceled: [] }),
     upgrade: (old) => ({ ...old, canceled: [] }),

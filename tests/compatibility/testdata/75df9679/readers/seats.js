@@ -1,5 +1,5 @@
 /** Two versions of an application with timers, whose members can be made to differ. */
-import { machine } from "holdfast";
+import { machine, nextVersion } from "holdfast";
 const commands = {
     hold({ held }, { seat, forMs }, at) {
         held.set(seat, at.uuid());
@@ -24,9 +24,8 @@ export const SEATS = machine({
  * without an id the machine is deterministic, and only a copy can bring such a change back.
  */
 export function countedSeats(id = 0) {
-    return machine({
+    return nextVersion(SEATS, {
         version: 2,
-        previous: SEATS,
         state: () => ({ ...SEATS.state(), sold: 0 }),
         upgrade: (old) => ({ ...old, sold: 0 }),
         commands: {

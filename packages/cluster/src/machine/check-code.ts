@@ -1,0 +1,73 @@
+/**
+ * Finds out that the code of a member doesn't fit the data of its cluster. The member then stops,
+ * as it would otherwise compute another state than the others (application-8, application-22).
+ */
+
+import { MachineVersionError } from "@holdfast/replica";
+import type { Agreed } from "./ledger.ts";
+import { addedTo, type Fields, fieldsOf } from "./state-fields.ts";
+import type { Version } from "./version.ts";
+
+/**
+ * Throws `MachineVersionError` if the code has versions below and above `number`, but not that one.
+ * Code whose oldest version is higher has only dropped it, which is allowed.
+ */
+export function checkNotSkipped(newest: Version, number: number): void {
+  const next = newest.for(number);
+  if (next.number <= number || next.previous === undefined) return;
+  const what = `The data has reached version ${number} of the machine, which this member lacks`;
+  const remedy = `derive version ${next.number} from version ${number} with nextVersion`;
+  throw new MachineVersionError(what, false, remedy);
+}
+
+/**
+ * Throws `MachineVersionError` unless the code has the `upgrade` of each of these versions, which
+ * the other members run on a state of version `from`.
+ */
+export function checkUpgrades(newest: Version, from: number, upgrades: readonly number[]): void {
+  for (const number of upgrades.filter((one) => one > from)) {
+    checkNotSkipped(newest, number);
+    const own = newest.for(number);
+    if (own.number === number && own.converts(from)) continue;
+    const what = `The log converts the state from version ${from} to version ${number}`;
+    const remedy = `start it with the code that has version ${from} and the upgrade to ${number}`;
+    throw new MachineVersionError(`${what}, but this member lacks that upgrade`, false, remedy);
+  }
+}
+
+/**
+ * The error for a field of `state()` that the data lacks, and that no `upgrade` will add. Code that
+ * has dropped the ledger's version may be about to leave that version behind, so it is judged only
+ * once the member `hasCaughtUp`.
+ */
+export function addedField(
+  newest: Version,
+  agreed: Agreed | undefined,
+  hasCaughtUp: boolean,
+): MachineVersionError | undefined {
+  if (agreed?.fields === undefined) return undefined;
+  const { version: running, fields } = agreed;
+  if (newest.for(running).number !== running && !hasCaughtUp) return undefined;
+  for (let one: Version | undefined = newest; one && one.number >= running; one = one.previous) {
+    const path = one.upgradesAfter(running).length === 0 ? firstAdded(fields, one) : undefined;
+    if (path === undefined) continue;
+    const what = `state() of version ${one.number} has the new field ${path}, which the data lacks`;
+    return new MachineVersionError(what, false, remedyFor(path, one, running));
+  }
+  return undefined;
+}
+
+/** A name that a second call of `state()` doesn't have is a random key, and not a field. */
+function firstAdded(recorded: Fields, version: Version): string | undefined {
+  const paths = addedTo(recorded, version.fields);
+  const again = paths.length > 0 ? addedTo(recorded, fieldsOf(version.firstState())) : [];
+  return paths.find((path) => again.includes(path));
+}
+
+function remedyFor(path: string, { number }: Version, running: number): string {
+  if (number > running)
+    return `derive version ${number} from version ${running} with nextVersion, and add the field in upgrade`;
+  const [name] = path.split(".");
+  const example = `nextVersion(machine, { upgrade: (old) => ({ ...old, ${name}: … }) })`;
+  return `take the field out again, and add it in a new version, as in ${example}. If this is only test data, delete it instead`;
+}
