@@ -17,10 +17,16 @@ function bug(
 }
 
 function versionBug(
-  ...[[name, title, rule], [file, find, put], check]: Parameters<typeof bug>
+  ...[[name, title, rule], [file, find, put], check = ""]: Parameters<typeof bug>
 ): PlantedBug {
   const changes = [{ file: `cluster/machine/${file}.js`, find, put }];
-  return { name, title, cites: [rule], changes, ...inLibrary("versions", [`api: ${check}`]) };
+  return {
+    name,
+    title,
+    cites: [rule],
+    changes,
+    ...inLibrary("versions", [`api: ${check}`, check]),
+  };
 }
 
 /** `answered` replaces the last entry that a departed learner may have answered. */
@@ -46,14 +52,19 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
     "scale-down: they wait",
   ),
   versionBug(
-    ["inherited-upgrade-runs", "An inherited migration converts the state again", "application-22"],
-    ["inherited", "source === undefined || isIntended(", "true || isIntended("],
+    ["inherited-upgrade-runs", "The next version inherits the migration", "application-22"],
+    ["next-version", "upgrade: _, version = 1", "version = 1"],
     "a migration runs once",
   ),
   versionBug(
-    ["shared-upgrade-refused", "One upgrade can't serve several versions", "application-22"],
-    ["inherited", "arity >= 2 &&", "false &&"],
+    ["failed-upgrade-stays", "A migration that throws leaves its changes", "application-9"],
+    ["upgrade", "if (!needsCopy(state, target, entry?.format))", "if (true)"],
     "a migration runs once",
+  ),
+  versionBug(
+    ["lacking-version-replaced", "Code that skips a version runs in its place", "application-22"],
+    ["check-code", "next.number <= number ||", "true ||"],
+    "a mistake is reported",
   ),
   versionBug(
     ["validators-not-kept", "The next version loses the old validators", "application-9"],

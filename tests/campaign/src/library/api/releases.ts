@@ -16,13 +16,13 @@ const BAD_MACHINES: readonly (readonly [change: object, error: RegExp])[] = [
   [{ commands: { put: 1 } }, /machine.commands.put: /],
   [{ commands: { put: async () => {} } }, /machine.commands.put: can't be async/],
   [{ version: 1.5 }, /machine.version: /],
-  [{ previous: SHELF }, /machine.version: must be above 1/],
+  [{ version: 2, previous: SHELF }, /machine.previous: must come from nextVersion/],
   [{ snapshot: fail }, /machine.restore: /],
   [{ inputs: null }, /machine.inputs: /],
   [{ inputs: { put: {} } }, /machine.inputs.put: must be a Standard Schema/],
   [{ commands: {} }, /machine.inputs.remind: must have the name/],
   [{ onThrow: "ignore" }, /machine.onThrow: /],
-  [{ upgrade: (old: object, _from: number, _at: object) => old }, /machine.previous: /],
+  [{ version: 2, upgrade: (old: object) => old }, /machine.upgrade: must come from nextVersion/],
 ];
 
 export async function releases(caller: Caller): Promise<void> {
@@ -30,8 +30,8 @@ export async function releases(caller: Caller): Promise<void> {
   await caller.calls.do.put(["kept", 1]);
   for (const [change, error] of cluster.dice.some(BAD_MACHINES, 7))
     await refuseStart(cluster, { ...SHELF, ...change }, error);
-  await deploy(cluster, { ...SHELF, state: () => ({ ...SHELF.state(), added: 1 }) });
-  await cluster.untilLogged(/ignores added of state\(\)/);
+  const state = (): object => ({ ...SHELF.state(), added: 1 });
+  await refuseStart(cluster, { ...SHELF, state }, /has the new field added/);
   await (cluster.dice.chance(50) ? stopAll(cluster) : storeBad(cluster, caller));
   await upgrade(cluster, caller);
   for (const { state } of await cluster.blackout())
@@ -47,7 +47,12 @@ async function deploy(cluster: ScriptedCluster, release: object): Promise<void> 
   }
 }
 
-async function refuseStart(cluster: ScriptedCluster, machine: object, why: RegExp): Promise<void> {
+/** A member gets this machine, and must stop with this error. It is down afterwards. */
+export async function refuseStart(
+  cluster: ScriptedCluster,
+  machine: object,
+  why: RegExp,
+): Promise<void> {
   const { world, dice, members, machine: good } = cluster;
   const host = members.find(({ program }) => !program) ?? dice.pick(members);
   Object.assign(cluster, { machine, stops: [] });
@@ -96,7 +101,7 @@ async function upgrade(cluster: ScriptedCluster, caller: Caller): Promise<void> 
     items.clear();
     return isThrown ? fail(new Error("No such column")) : { items, fail };
   };
-  await deploy(cluster, { ...SHELF, version: 2, previous: SHELF, upgrade: broken });
+  await deploy(cluster, nextVersion(SHELF, { state: SHELF.state, upgrade: broken as never }));
   await cluster.untilLogged(/stays at version 1 .*(No such column|state.fail)/);
   const keys = listOf(5, (nth) => `timer ${nth}`);
   await Promise.all(

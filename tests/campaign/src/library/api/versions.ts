@@ -1,6 +1,6 @@
 /**
  * A run of the recipe `versions`: a till goes through four versions while it takes payments. Each
- * restart brings another build, and version 3 is a spread that inherits a migration.
+ * restart brings another build, and one member returns with code that skips version 2.
  */
 
 import { type Cluster, machine, nextVersion, Refused } from "@holdfast/cluster";
@@ -8,6 +8,8 @@ import { PATIENT, type Setting } from "../checks/checker.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";
 import { Caller } from "./caller.ts";
+import { refuseStart } from "./releases.ts";
+import { fail } from "./shelf.ts";
 
 interface Till {
   money: number;
@@ -20,13 +22,14 @@ const rescale = ({ money, unitsPerEuro }: Till): Till => ({
   unitsPerEuro: unitsPerEuro * 100,
 });
 
-/** The `upgrade` that versions 2 and 3 share, and the version and unit in which that must end. */
-const UPGRADES: readonly (readonly [(old: Till, from: number) => Till, number, number])[] = [
-  [rescale, 2, 100],
-  [(old, _from) => Object.assign(old, rescale(old)), 2, 100],
-  [(old, from) => (from < 2 ? rescale(old) : old), 3, 100],
-  [(old, from) => (from < 3 ? rescale(old) : old), 3, 10_000],
-  [(old) => old, 3, 1],
+const rescaleInPlace = (old: Till): Till => Object.assign(old, rescale(old));
+
+/** The `upgrade` of version 3, and the version and unit in which that must end. */
+const UPGRADES: readonly (readonly [((old: Till) => Till) | undefined, number, number])[] = [
+  [undefined, 3, 100],
+  [rescale, 3, 10_000],
+  [rescaleInPlace, 3, 10_000],
+  [(old) => (rescaleInPlace(old).money > 0 ? fail(new Error("No such column")) : old), 2, 100],
 ];
 
 const POSITIVE = {
@@ -65,18 +68,19 @@ export class VersionsRun {
   async play(): Promise<void> {
     const cluster = this.#cluster;
     const [upgrade, reached, unitsPerEuro] = cluster.dice.pick(UPGRADES);
-    const second = (first: Release): Release => nextVersion(first, { upgrade });
-    const third = (first: Release): Release => {
-      const previous = second(first);
-      return { ...previous, version: 3, previous };
-    };
+    const second = (first: Release): Release => nextVersion(first, { upgrade: rescale });
+    const third = (first: Release): Release =>
+      nextVersion(second(first), { state: first.state, upgrade });
     cluster.machine = this.#build();
     const members = await cluster.settle();
     const isAgreed = (): boolean => members.every(({ machine }) => machine.application.agreed);
     await cluster.until("api: the members agree on a version", isAgreed, cluster.log);
     await this.#deploy(second, 2);
+    const skipping = nextVersion(this.#build(), { version: 3, upgrade: rescale });
+    await refuseStart(cluster, skipping, /reached version 2 .* this member lacks/);
+    await cluster.settle();
     await this.#deploy(third, reached);
-    if (reached === 2) await cluster.untilLogged(/stays at version 2 .* has inherited upgrade/);
+    if (reached === 2) await cluster.untilLogged(/stays at version 2 .* No such column/);
     const running = reached === 2 ? second : third;
     await this.#deploy((first) => nextVersion(running(first), { version: 4 }), 4);
     const till = { money: this.#euros * unitsPerEuro, unitsPerEuro };

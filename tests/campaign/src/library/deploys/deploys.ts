@@ -3,7 +3,7 @@
  * does what the guide tells an operator to do if members refuse: docs/reference/comparing.md.
  */
 
-import type { At } from "@holdfast/cluster";
+import { type At, nextVersion } from "@holdfast/cluster";
 import { isDifference, troubleIn } from "@holdfast/member";
 import { NotCommittedError, SnapshotRefusedError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
@@ -43,11 +43,13 @@ export class Deploys {
   /** The calls that the last process of each member has run. */
   readonly #ranOn = new Map<Host, Set<number>>();
   readonly #isLarge: boolean;
+  /** A placeholder can stand only for a version that isn't atomic, as none of 0.10 is. */
+  readonly #triesVersion: boolean;
   /** During a rollout: whether the member with the changed command has replayed no call of it. */
   #isUnnoticed: (() => boolean) | undefined;
   /** The first entry that this member has then run with the changed command. */
   #wrongFrom = Number.POSITIVE_INFINITY;
-  /** The member whose next process has a higher version, with `upgrade` and without `previous`. */
+  /** The member whose next process has a higher version, with `upgrade` after a placeholder. */
   #upgraded: Host | undefined;
   #prices = FIRST_PRICES;
   #hasTraffic = false;
@@ -64,6 +66,7 @@ export class Deploys {
     });
     this.#members = this.#world.hosts.filter(({ node }) => node > 0);
     this.#isLarge = this.#varies(15);
+    this.#triesVersion = plan.members > 1 && this.#varies(50);
   }
 
   get figures(): Pick<RunFigures, "faults" | "operations"> {
@@ -89,7 +92,7 @@ export class Deploys {
       else await this.#deploy(next, changed);
       await this.#checkServing();
     }
-    if (plan.members > 1 && this.#varies(50)) await this.#tryVersion();
+    if (this.#triesVersion) await this.#tryVersion();
     this.#world.end();
   }
 
@@ -112,8 +115,10 @@ export class Deploys {
       }
       return prices[name];
     };
-    const raised = host === this.#upgraded && { version: 2, upgrade: (old: object) => old };
-    return { ...shopOf(priceOf, this.#isLarge), ...raised } as unknown as Application;
+    const shop = { ...shopOf(priceOf, this.#isLarge), atomic: !this.#triesVersion };
+    if (host !== this.#upgraded) return shop as unknown as Application;
+    const changes = { ...shop, upgrade: (old: object) => old } as never;
+    return nextVersion({ state: () => ({}), commands: {} }, changes) as unknown as Application;
   }
 
   #callsOf(command: Command, since = 0): readonly number[] {
