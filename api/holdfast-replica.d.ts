@@ -544,10 +544,11 @@ class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     remedyFor(version: number): string | undefined;
     get savedVersion(): number;
     get state(): object;
-    get mistake(): Error | undefined;
+    get isAtomic(): boolean;
     get deadline(): number;
-    agree(proposal: Proposal, at: Moment): void;
-    try({ version, date }: Proposal, at: Moment): Pick<Proposal, "failure"> | undefined;
+    agree(proposal: Proposal, at: Moment, copy?: GuardedState): void;
+    try(proposal: Proposal, at: Moment, copy?: GuardedState): Pick<Proposal, "failure"> | undefined;
+    needsCopy(proposal: Omit<Proposal, "commands">): boolean;
     apply(bytes: Uint8Array, at: Moment, date?: number): Uint8Array;
     expire(at: Moment, date?: number, command?: Uint8Array): void;
     runTimers(at: Moment, entryDate?: number, command?: Uint8Array): Generator<void, void>;
@@ -558,6 +559,17 @@ class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     ledger<T>(apply: EvolvingMachine<Uint8Array>["apply"], note?: LedgerNote<T>): EvolvingMachine<Uint8Array>;
     take(other: ApplicationMachine): void;
     follow({ agreed, indexOffset }: ApplicationMachine, at: Moment, date: number): void;
+}
+
+class ApplicationPart {
+    #private;
+    savedBytes: number;
+    constructor(options: ApplicationPartOptions);
+    get ended(): Promise<unknown>;
+    machine(): EvolvingMachine<Uint8Array>;
+    ledger(): EvolvingMachine<Uint8Array>;
+    copyState(): Promise<GuardedState | undefined>;
+    checkFields(isNew?: boolean): void;
 }
 
 class Auth {
@@ -908,12 +920,12 @@ class FoundingMeeting implements Finder {
 class GuardedState {
     #private;
     readonly version: Version;
-    value: object;
-    readonly mistake: Error | undefined;
-    constructor(version: Version, value: object, mistake?: Error);
+    readonly value: object;
+    readonly orders: KeyOrders;
+    constructor(version: Version, value: object);
     bytes(bytesMax: number): Uint8Array | undefined;
     flaw(): ValueError | undefined;
-    guard<T>(query: string, run: () => T): T;
+    query(name: string, run: (state: object) => unknown, checksScans?: boolean): unknown;
 }
 
 class Health {
@@ -984,6 +996,13 @@ class JoinedSignal implements Signal {
     readonly fire: () => void;
     addEventListener(_type: "abort", listener: () => void): void;
     removeEventListener(_type: "abort", listener: () => void): void;
+}
+
+class KeyOrders {
+    #private;
+    adding(container: object, key: unknown): (() => void) | undefined;
+    deleting<C extends object>(container: C, kind: Keyed<C>): void;
+    end(isDone: boolean): void;
 }
 
 class LastWrite {
@@ -1140,6 +1159,8 @@ class MemberApplication implements ApplicationPort {
     isReady(name: string, order: CommandOrder): boolean;
     checkKnown(name: string, options: CallOptions): Promise<void>;
     run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
+    get runningVersion(): number;
+    askVersion(options: CallOptions): Promise<void>;
     get rollout(): string | undefined;
     get versions(): Versions | undefined;
     activate(version: number, options: CallOptions): Promise<void>;
@@ -1209,6 +1230,7 @@ class MemberMachine {
     peek(name: string, input: unknown): unknown;
     storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array;
     isHeld({ key, token }: Holder): boolean;
+    copyState(): ReturnType<ApplicationPart["copyState"]>;
     ruleOnSnapshot(reason: Reason): SnapshotRuling;
 }
 
@@ -1579,6 +1601,7 @@ class Replica<R> {
     };
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
+    get format(): number;
     get formatAwaits(): readonly NodeId[];
     announce(release: Uint8Array): void;
     startOf(id: NodeId): number | undefined;
@@ -1970,6 +1993,7 @@ class Timers {
     deadline: number;
     constructor(all?: readonly Scheduled[]);
     get size(): number;
+    has(key: string): boolean;
     soonest(count: number): Scheduled[];
     all(): Scheduled[];
     sorted(): Scheduled[];
@@ -2043,6 +2067,7 @@ class Verdicts {
 }
 
 class Version {
+    #private;
     readonly number: number;
     readonly declared: AnyMachine;
     readonly commands: ReadonlyMap<string, AnyFunction>;
@@ -2051,12 +2076,12 @@ class Version {
     readonly isPlain: boolean;
     readonly previous: Version | undefined;
     constructor(declared: AnyMachine);
+    get fields(): Fields;
+    get wantsAtomic(): boolean;
     get allCommands(): readonly string[];
     for(number: number): Version;
     hasReplaced(name: string, since: number): boolean;
-    get isDerived(): boolean;
-    originOf(call: object): Version | undefined;
-    upgradeSource(from: number): Version | undefined;
+    upgradesAfter(from: number): number[];
     validatorOf(call: unknown): Schema | undefined;
     firstState(): object;
     converts(from: number): boolean;
@@ -2240,6 +2265,7 @@ interface Administration {
 
 interface Agreed extends LoggedRelease {
     readonly failed?: number;
+    readonly fields?: Fields;
 }
 
 interface Alarm {
@@ -2281,20 +2307,22 @@ interface AppendResponse extends Envelope {
 }
 
 interface ApplicationPort {
+    readonly runningVersion: number;
+    askVersion(options: CallOptions): Promise<void>;
     run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
     activate(version: number, options: CallOptions): Promise<void>;
     ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
     watch(name: string, input: unknown, signal: Signal | undefined, caller?: Caller): AsyncIterable<Uint8Array>;
 }
 
-interface At<Name extends string = string> {
+interface At<Name extends string = string, Inputs = unknown> {
     readonly index: number;
     readonly date: number;
     readonly version: number;
     readonly time: number;
     readonly random: () => number;
     readonly uuid: () => string;
-    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>>) => void;
+    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>> & TimerInput<Inputs, Given>) => void;
     readonly cancel: (key: string) => boolean;
 }
 
@@ -2763,10 +2791,6 @@ interface Founder {
     readonly address: string;
 }
 
-interface Founding extends Pick<LoggedRelease, "format"> {
-    readonly first?: Uint8Array | undefined;
-}
-
 interface Founding {
     readonly clusterId: number;
     readonly founders: readonly Founder[];
@@ -2907,6 +2931,11 @@ interface KeyValue {
     readonly version: number;
     readonly value: Uint8Array;
     readonly lease: bigint;
+}
+
+interface Keyed<C> {
+    keys(container: C): unknown[];
+    moveToEnd(container: C, key: unknown): void;
 }
 
 interface KeysPage {
@@ -3079,6 +3108,7 @@ interface LogStart {
 
 interface LoggedRelease extends Release {
     readonly format?: number | undefined;
+    readonly isAtomic?: true;
 }
 
 interface Look {
@@ -3101,6 +3131,7 @@ interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: Upgrade
     readonly queries?: Q;
     readonly inputs?: Schemas | undefined;
     readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
     readonly version?: number | undefined;
     readonly previous?: Machine<Old & object, object, object> | undefined;
     readonly activation?: "automatic" | "manual" | undefined;
@@ -3110,7 +3141,7 @@ interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: Upgrade
 }
 
 interface MachineEvent {
-    readonly kind: "command-failed" | "unstorable" | "first-state" | "lost-validator" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "unproven" | "history" | "heap" | "backup" | "backup-failed" | "earlier-backups" | "restored" | "task";
+    readonly kind: "command-failed" | "slow-command" | "atomic-ignored" | "unstorable" | "first-state" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "unproven" | "history" | "heap" | "backup" | "backup-failed" | "earlier-backups" | "restored" | "task";
     readonly subject: string;
     readonly text: string;
     readonly thrown?: unknown;
@@ -3279,6 +3310,8 @@ interface Occasion {
     readonly nth: number;
     readonly agreed: LoggedRelease | undefined;
     readonly timers: Timers;
+    readonly timerKey?: string | undefined;
+    changedTimers?: Map<string, Scheduled | undefined> | undefined;
     isRunning: boolean;
 }
 
@@ -3356,6 +3389,7 @@ interface OwnReport {
     readonly unreached?: readonly NodeId[];
     readonly lacksMemory: boolean;
     readonly lacksDisk: boolean;
+    readonly canCopyState?: boolean;
     readonly quotaBytes?: number;
     readonly memoryQuotaBytes?: number;
 }
@@ -3586,7 +3620,10 @@ interface Profile {
     readonly clientUrls: readonly string[];
 }
 
-interface Proposal extends Release, Founding {
+interface Proposal extends LoggedRelease {
+    readonly first?: Uint8Array | undefined;
+    readonly fields?: Fields;
+    readonly upgrades?: readonly number[];
     readonly isRetry?: boolean;
     readonly failure?: string | undefined;
     readonly date?: number | undefined;
@@ -4304,6 +4341,7 @@ interface VersionFields {
 
 interface Versions {
     readonly running: number;
+    readonly isAtomic: boolean;
     readonly members: Readonly<Record<number, number>>;
     readonly waiting?: number;
 }
@@ -4635,6 +4673,8 @@ type Facts = {
     readonly isFirst: boolean;
 } & (ListFacts | DnsFacts);
 
+type Fields = ReadonlyMap<string, Fields> | "any";
+
 type FilledSettings = Pick<MemberSettings, "historyBytesMax" | "acceptState"> & Readonly<Record<"quotaBytes" | "cacheBytes" | "priority", number>>;
 
 type Finding = Facts & {
@@ -4732,6 +4772,8 @@ type Input =
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
+type IsAny<T> = 0 extends 1 & T ? true : false;
+
 type JobState = "stuck" | "overdue" | "failing";
 
 type Kind = "data" | "locks" | "leases" | "access";
@@ -4770,7 +4812,7 @@ type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
 
 type Marks = ReadonlyMap<string, number>;
 
-type MemberReplica = Pick<Replica<unknown>, "propose" | "successors" | "outcome" | "read" | "peek" | "isDeposed" | "pause" | "clients" | "backlog" | "releases" | "reaches" | "formatAwaits" | "formatsFile" | "status" | "coreStatus" | "standing" | "logTimeMs" | "members" | "snapshot" | "space" | "hasPacks" | "request" | "broken" | "fail">;
+type MemberReplica = Pick<Replica<unknown>, "propose" | "successors" | "outcome" | "read" | "peek" | "isDeposed" | "pause" | "clients" | "backlog" | "releases" | "reaches" | "format" | "formatAwaits" | "formatsFile" | "status" | "coreStatus" | "standing" | "logTimeMs" | "members" | "snapshot" | "space" | "hasPacks" | "request" | "broken" | "fail">;
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];
 
@@ -5090,7 +5132,9 @@ type StoreEvents = Pick<WatchBatch, "events" | "revision">;
 
 type Term = number;
 
-type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date">;
+type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
+
+type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date"> & Pick<LoggedRelease, "format">;
 
 type UserCommand = ({
     readonly kind: "user-add";
@@ -5116,5 +5160,11 @@ type Verdict = (typeof VERDICTS)[number] | "unproven";
 type VersionChain = readonly Release[];
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
+
+type WithInput<In> = {
+    readonly input: In;
+} | ([In] extends [never] ? unknown : undefined extends In ? {
+    readonly input?: In;
+} : never);
 
 type WritableFile = Pick<DiskFile, "size" | "write" | "sync" | "close">;

@@ -212,14 +212,14 @@ interface AccessOptions {
     readonly tls?: TlsOptions | undefined;
 }
 
-interface At<Name extends string = string> {
+interface At<Name extends string = string, Inputs = unknown> {
     readonly index: number;
     readonly date: number;
     readonly version: number;
     readonly time: number;
     readonly random: () => number;
     readonly uuid: () => string;
-    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>>) => void;
+    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>> & TimerInput<Inputs, Given>) => void;
     readonly cancel: (key: string) => boolean;
 }
 
@@ -477,6 +477,7 @@ interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: Upgrade
     readonly queries?: Q;
     readonly inputs?: Schemas | undefined;
     readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
     readonly version?: number | undefined;
     readonly previous?: Machine<Old & object, object, object> | undefined;
     readonly activation?: "automatic" | "manual" | undefined;
@@ -940,6 +941,7 @@ interface Verdict {
 
 interface Versions {
     readonly running: number;
+    readonly isAtomic: boolean;
     readonly members: Readonly<Record<number, number>>;
     readonly waiting?: number;
 }
@@ -992,6 +994,8 @@ type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<
 type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]] extends [never] ? [] : undefined extends R[0] ? [input?: R[0]] : [input: R[0]];
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
+
+type IsAny<T> = 0 extends 1 & T ? true : false;
 
 type JobState = "stuck" | "overdue" | "failing";
 
@@ -1241,6 +1245,8 @@ type Term = number;
 
 type Text = string | Uint8Array;
 
+type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
+
 type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
     readonly replaceAfterMs?: number | undefined;
     readonly scrubEveryMs?: number | undefined;
@@ -1251,3 +1257,9 @@ type Validated<I> = string extends keyof I ? never : keyof I;
 type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
+
+type WithInput<In> = {
+    readonly input: In;
+} | ([In] extends [never] ? unknown : undefined extends In ? {
+    readonly input?: In;
+} : never);

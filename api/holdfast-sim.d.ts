@@ -6,10 +6,21 @@ export interface BoundMachine {
     state?(): unknown;
 }
 
-export type CommandOf<M> = M extends {
+export type CallFailure = "not-done" | "unknown-done" | "unknown-not-done";
+
+export type CommandOf<M> = M extends DeclaredMachine<unknown, infer C> ? NamedInput<C> : M extends {
     readonly machine: Machine<unknown>;
     encode(command: infer C): Uint8Array;
 } ? C : Uint8Array;
+
+export interface EarlierCall<F> {
+    readonly input: Input<F>[0];
+    readonly result: Output<F>;
+}
+
+export type EarlierCalls<C> = {
+    readonly [Name in keyof C]: EarlierCall<C[Name]>[];
+};
 
 export const FAULT_KINDS: readonly FaultKind[];
 
@@ -74,9 +85,10 @@ export class SimulateOptionError extends Error {
     });
 }
 
-export interface SimulateOptions<M extends UserMachine> {
-    readonly machine: () => M;
-    readonly workload: (random: Random, nth: number) => CommandOf<M>;
+export interface SimulateOptions<M extends UserMachine | DeclaredMachine> {
+    readonly machine: M | (() => M);
+    readonly workload: (random: Random, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
+    readonly oldWorkloads?: Readonly<Record<number, OldWorkload | undefined>> | undefined;
     readonly seed?: number | string | undefined;
     readonly plan?: Plan | string | undefined;
     readonly nodes?: number | undefined;
@@ -88,8 +100,8 @@ export interface SimulateOptions<M extends UserMachine> {
     readonly knobs?: {
         readonly [Name in keyof Knobs]?: Knobs[Name] | undefined;
     } | undefined;
-    readonly invariant?: ((machine: M) => void) | undefined;
-    readonly state?: ((machine: M) => unknown) | undefined;
+    readonly invariant?: ((subject: SubjectOf<M>) => void) | undefined;
+    readonly state?: ((subject: SubjectOf<M>) => unknown) | undefined;
     readonly shrinkRuns?: number | undefined;
     readonly pump?: Pump | undefined;
 }
@@ -109,6 +121,7 @@ export interface SimulationReport {
     readonly commands: number;
     readonly snapshots: number;
     readonly restores: number;
+    readonly neverSucceeded: readonly string[];
 }
 
 export interface TestClient<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
@@ -123,6 +136,10 @@ export interface TestCluster<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q
     now(): number;
     advance(ms: number): Promise<void>;
     connect(): TestClient<C, Q>;
+    restart(): Promise<void>;
+    rollOut<S extends object, NewC extends object, NewQ extends object>(machine: Machine<S, NewC, NewQ>): Promise<TestCluster<NewC, NewQ>>;
+    failNext(call: WriteCall<Cluster<C, Q>["do"]>, failure: CallFailure): void;
+    failNext(call: RepeatableCall<Q>, failure: "not-done"): void;
 }
 
 export interface TestClusterOptions<S, C, Q> {
@@ -136,7 +153,7 @@ export function planFromJson(text: string): Plan;
 
 export function planToJson(plan: Plan): string;
 
-export function simulate<M extends UserMachine>(options: SimulateOptions<M>): Promise<SimulationReport>;
+export function simulate<M extends UserMachine | DeclaredMachine>(options: SimulateOptions<M>): Promise<SimulationReport>;
 
 export function testCluster<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: TestClusterOptions<S, C, Q>): Promise<TestCluster<C, Q>>;
 
@@ -335,14 +352,14 @@ interface AppendResponse extends Envelope {
     readonly hintTerm: Term;
 }
 
-interface At<Name extends string = string> {
+interface At<Name extends string = string, Inputs = unknown> {
     readonly index: number;
     readonly date: number;
     readonly version: number;
     readonly time: number;
     readonly random: () => number;
     readonly uuid: () => string;
-    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>>) => void;
+    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>> & TimerInput<Inputs, Given>) => void;
     readonly cancel: (key: string) => boolean;
 }
 
@@ -425,6 +442,11 @@ interface Configuration {
 interface ConfirmedRead {
     readonly id: number;
     readonly index: Index;
+}
+
+interface DeclaredMachine<S = unknown, C = object> {
+    state(): S;
+    readonly commands: C;
 }
 
 interface Disk {
@@ -665,6 +687,7 @@ interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: Upgrade
     readonly queries?: Q;
     readonly inputs?: Schemas | undefined;
     readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
     readonly version?: number | undefined;
     readonly previous?: Machine<Old & object, object, object> | undefined;
     readonly activation?: "automatic" | "manual" | undefined;
@@ -1039,6 +1062,12 @@ interface Signal {
     removeEventListener(type: "abort", listener: () => void): void;
 }
 
+interface SimulatedMachine<S, C> {
+    readonly machine: BytesMachine<unknown>;
+    encode(command: NamedInput<C>): Uint8Array;
+    state(): S;
+}
+
 interface SnapshotChunk {
     readonly from: NodeId;
     readonly snapshot: SnapshotMeta;
@@ -1272,6 +1301,8 @@ type Draft = {
     readonly at: number;
 } & What;
 
+type EarlierOf<M> = M extends DeclaredMachine<unknown, infer C> ? EarlierCalls<C> : M extends SimulatedMachine<unknown, infer C> ? EarlierCalls<C> : object;
+
 type EntryKind = "command" | "noop" | "members" | "service";
 
 type FalseHint = OnLinks<"false-hint">;
@@ -1378,6 +1409,8 @@ type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]]
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
+type IsAny<T> = 0 extends 1 & T ? true : false;
+
 type Keep = "none" | "all" | "some";
 
 type Keys = Text | {
@@ -1432,6 +1465,12 @@ type Moment = {
     readonly message?: MessageKind;
 };
 
+type NamedInput<C> = {
+    readonly [Name in keyof C]: {
+        readonly [Same in Name]: Input<C[Name]>[0];
+    };
+}[keyof C];
+
 type NetworkFault = Storm | Partition | Flap | Clog | Break | FalseHint | Corrupt | Filter;
 
 type NoCalls = Readonly<Record<never, never>>;
@@ -1439,6 +1478,8 @@ type NoCalls = Readonly<Record<never, never>>;
 type NodeId = number;
 
 type OldFault = CrashLoop | SlowLink;
+
+type OldWorkload = (random: Random, nth: number, earlier: any) => object;
 
 type OperatorFault = Transfer | Members;
 
@@ -1547,6 +1588,8 @@ type RaftEvent = {
 
 type Refusal = "not-leader" | "too-much-uncommitted" | "too-large" | "malformed" | "transferring" | "no-successor" | "members-busy" | "members-changed" | "members-unsafe" | "impossible";
 
+type RepeatableCall<Q> = `ask.${keyof Q & string}` | "kv.get" | "kv.list" | "lock" | "tryLock" | "semaphore" | "holder";
+
 type Role = Follower | PreCandidate | Candidate | Leader;
 
 type ScheduleTimes = {
@@ -1637,9 +1680,13 @@ type Streams<F> = {
     readonly [Name in keyof F]: (...input: Input<F[Name]>) => AsyncIterable<Output<F[Name]>>;
 };
 
+type SubjectOf<M> = M extends DeclaredMachine<infer S> ? S : M;
+
 type Term = number;
 
 type Text = string | Uint8Array;
+
+type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
 
 type Transfer = OnNode<"transfer">;
 
@@ -1652,5 +1699,13 @@ type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive
 type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | DiskRot | OldFault;
 
 type Who = NodeId | "leader" | "follower" | "candidate";
+
+type WithInput<In> = {
+    readonly input: In;
+} | ([In] extends [never] ? unknown : undefined extends In ? {
+    readonly input?: In;
+} : never);
+
+type WriteCall<C> = `do.${keyof C & string}` | "kv.put" | "kv.delete" | "kv.txn" | "map.set" | "map.delete";
 
 type WrongList = OnNode<"wrong-list"> & Restarting;

@@ -16,14 +16,14 @@ export class AddressInUseError extends Error {
     });
 }
 
-export interface At<Name extends string = string> {
+export interface At<Name extends string = string, Inputs = unknown> {
     readonly index: number;
     readonly date: number;
     readonly version: number;
     readonly time: number;
     readonly random: () => number;
     readonly uuid: () => string;
-    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>>) => void;
+    readonly schedule: <Given extends string>(key: string, timer: TimerOptions<Known<Given, Name>> & TimerInput<Inputs, Given>) => void;
     readonly cancel: (key: string) => boolean;
 }
 
@@ -313,6 +313,7 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
     readonly queries?: Q;
     readonly inputs?: Schemas | undefined;
     readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
     readonly version?: number | undefined;
     readonly previous?: Machine<Old & object, object, object> | undefined;
     readonly activation?: "automatic" | "manual" | undefined;
@@ -658,13 +659,14 @@ export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
-export function machine<S extends object, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string>(definition: Machine<S, Typing<S, I, [at: At<Fixed<Name>>]> & OnceInferred<unknown extends C ? NoCalls : C, C & Sound<C> & Taking<S, I, [at: At<Fixed<Name>>]> & Commands<S, Fixed<Name>> & {
-    readonly [Key in Name]?: unknown;
-}>, (Typing<S, I, []> & OnceInferred<Q, Q & Taking<S, I, []> & Queries<S>>) | undefined, Old, [
-    at: UpgradeAt<Fixed<Name>>
-]> & {
+export function machine<S extends object = any, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string, Typed = unknown>(definition: {
+    state(): S;
     readonly inputs?: I | undefined;
-}): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
+} & Machine<Fixed<S>, Typing<Fixed<S>, I, AfterInput<Name, Typed, I>> & OnceInferred<unknown extends C ? NoCalls : C, C & Sound<C> & Preview<Typed> & Taking<Fixed<S>, I, AfterInput<Name, Typed, I>> & Commands<Fixed<S>, AfterInput<Name, Typed, I>[0]> & {
+    readonly [Key in Name]?: unknown;
+}>, (Typing<Fixed<S>, I, []> & OnceInferred<Q, Q & Taking<Fixed<S>, I, []> & Queries<Fixed<S>>>) | undefined, Old, [
+    at: UpgradeAt<Fixed<Name>>
+]>): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
 
 export function nextVersion<Old extends object, OldC, OldQ, S extends object = never, U extends object = Old & Unset, C = NoCalls, Q = NoCalls, I extends Readonly<Record<string, Schema | null>> = NoCalls, CName extends string = never, QName extends string = never, Field extends Exclude<keyof AnyMachine, "previous"> = never>(previous: Machine<Old, OldC, OldQ>, changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field>): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
 
@@ -1028,9 +1030,16 @@ interface Verdict {
 
 interface Versions {
     readonly running: number;
+    readonly isAtomic: boolean;
     readonly members: Readonly<Record<number, number>>;
     readonly waiting?: number;
 }
+
+type AfterInput<Name extends string, Typed, I> = [
+    at: At<Fixed<Name>, Fixed<InputsOf<Typed, {
+        [Key in Validated<I>]: OutputOf<I[Key]>;
+    }>>>
+];
 
 type AnyLogger = Logger | TextLogger;
 
@@ -1042,18 +1051,18 @@ type CalendarDate = Date;
 
 type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
 
-type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string, Field extends string> = {
+type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string, Field extends string, Typed = unknown> = {
     readonly [Name in Field]?: unknown;
 } & {
     readonly state?: (() => S) | undefined;
     readonly upgrade?: ([S] extends [never] ? Upgrade<Old, U, keyof OldC | CName> : Upgrade<Old, Fixed<S>, keyof OldC | CName>) | undefined;
-    readonly commands?: (OnceInferred<C, Sound<Fixed<C>>> & Group<C, NewState<Old, S, U>, OldC, I, CName, [
-        at: At<Fixed<(keyof OldC & string) | CName>>
+    readonly commands?: (OnceInferred<C, Sound<Fixed<C>> & Preview<Typed>> & Group<C, NewState<Old, S, U>, OldC, I, CName, [
+        at: At<Fixed<(keyof OldC & string) | CName>, Fixed<InputsOf<Typed, KnownInputs<OldC, I, CName>>>>
     ]>) | Unchecked<S, U, Field> | undefined;
     readonly queries?: Group<Q, NewState<Old, S, U>, OldQ, I, QName, []> | Unchecked<S, U, Field> | undefined;
     readonly inputs?: I | undefined;
     readonly version?: number | undefined;
-} & Pick<Machine<Fixed<NewState<Old, S, U>>, C, Q>, "onThrow" | "activation" | "snapshot" | "restore"> & ([Old] extends [NewState<Old, S, Old>] ? unknown : {
+} & Pick<Machine<Fixed<NewState<Old, S, U>>, C, Q>, "onThrow" | "atomic" | "activation" | "snapshot" | "restore"> & ([Old] extends [NewState<Old, S, Old>] ? unknown : {
     readonly upgrade: unknown;
 }) & Demand<"commands", Misfits<NewState<Old, S, U>, Omit<OldC, CName>, I>> & Demand<"queries", Misfits<NewState<Old, S, U>, Omit<OldQ, QName>, I>> & ([keyof OldC & CName] extends [never] ? ItemCheck<Old, NewState<Old, S, U>> : unknown);
 
@@ -1067,7 +1076,7 @@ type CommandCalls<C> = C extends {
     readonly commands: infer Commands;
 } ? unknown extends Commands ? never : Calls<Commands> : Calls<C>;
 
-type Commands<S, Name extends string = string> = Readonly<Record<string, (state: S, input: never, at: At<Name>) => unknown>>;
+type Commands<S, Context = At> = Readonly<Record<string, (state: S, input: never, at: Context) => unknown>>;
 
 type Demand<Kind extends string, Name> = [Name] extends [never] ? unknown : {
     [Message in `${Kind}.${Name & string} doesn't fit the new state or validator: replace it, or remove it with null`]: never;
@@ -1101,6 +1110,12 @@ type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]]
 
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
+type InputsOf<Typed, Otherwise> = {
+    [Name in TypedNames<Typed> | keyof Otherwise]: Name extends TypedNames<Typed> ? Taken<Typed[Name]> : Otherwise[Name & keyof Otherwise];
+} extends infer Inputs ? {
+    [Name in keyof Inputs]: Inputs[Name];
+} : never;
+
 type IsAny<T> = 0 extends 1 & T ? true : false;
 
 type IsNull<T> = IsAny<T> extends true ? (null extends 0 ? true : false) : T extends null ? true : false;
@@ -1120,6 +1135,10 @@ type Items<T> = {
 };
 
 type Known<Given extends string, Name extends string> = NoCalls extends Record<Given, 0> ? Given : Name;
+
+type KnownInputs<Old, I, New> = {
+    [Name in Exclude<keyof Old, New> | Validated<Old, I>]: Name extends Exclude<keyof Old, New> ? Taken<Old[Name]> : Valid<Validation<Old, I, Name>>;
+};
 
 type Lane = "vote" | "append" | "snapshot";
 
@@ -1218,6 +1237,10 @@ type Optional<T> = {
 };
 
 type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
+
+type Preview<Typed> = {
+    readonly [Name in keyof Typed]?: Typed[Name];
+};
 
 type Problem<Result> = Result extends readonly [null | undefined] ? unknown : Result extends readonly [PromiseLike<unknown>] ? "A command can't wait: wait before you call it, and pass the result as its input" : Result extends readonly [ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>] ? "A command returns what its caller needs, not a whole Map or Set" : unknown;
 
@@ -1333,13 +1356,19 @@ type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : 
 
 type StepDownReason = "higher-term" | "lost-quorum" | "other-leader" | "slow-disk" | "handed-over" | "removed";
 
-type Taken<F> = Valid<ValidationOf<F>, F extends (state: never, input: infer In, at: never) => unknown ? In : never>;
+type Taken<F> = "~validated" extends keyof F ? NonNullable<F["~validated"]> extends [unknown, infer Out] ? Out : never : F extends (state: never, input: infer In, at: never) => unknown ? In : never;
 
 type Taking<S, I, Rest extends unknown[]> = {
     readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
 };
 
 type Term = number;
+
+type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
+
+type TypedNames<F> = keyof {
+    [Name in keyof F as F[Name] extends (...all: never[]) => unknown ? Name : never]: 0;
+} & keyof F;
 
 type Typing<S, I, Rest extends unknown[]> = {
     readonly [Name in keyof AnyNames<I>]: (state: S, input: Name extends Validated<I> ? OutputOf<I[Name]> : Unannotated, ...rest: Rest) => unknown;
@@ -1368,6 +1397,12 @@ type ValidationOf<F> = "~validated" extends keyof F ? NonNullable<F["~validated"
 type Verdict = (typeof VERDICTS)[number] | "unproven";
 
 type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
+
+type WithInput<In> = {
+    readonly input: In;
+} | ([In] extends [never] ? unknown : undefined extends In ? {
+    readonly input?: In;
+} : never);
 
 type WorkerCalls = {
     status(): WorkerStatus;

@@ -8,6 +8,9 @@ import { parseArgs } from "node:util";
 import { TEST_SECRET } from "@holdfast/testkit";
 import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
+/** With `HOLDFAST_SECRET=none`, a run shows what the default costs. */
+const SECRET = process.env["HOLDFAST_SECRET"] ?? TEST_SECRET;
+
 /** The benchmarks by folder, in the order in which they run. */
 const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "values", "atomic", "wal"],
@@ -87,7 +90,7 @@ async function runOne(name: string): Promise<readonly Row[]> {
   const folder = Object.keys(FOLDERS).find((one) => FOLDERS[one]?.includes(name));
   const child = fork(fileURLToPath(new URL(`./${folder}/${name}.js`, import.meta.url)), {
     // The library needs a secret. A server in etcd's place has none by default, like etcd.
-    env: { ...process.env, HOLDFAST_SECRET: folder === "server" ? "none" : TEST_SECRET },
+    env: { ...process.env, HOLDFAST_SECRET: folder === "server" ? "none" : SECRET },
     timeout: ON_REQUEST.includes(name) ? ON_REQUEST_MS_MAX : MS_MAX,
     killSignal: "SIGKILL",
   });

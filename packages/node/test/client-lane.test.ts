@@ -179,5 +179,7 @@ test("CALL_REFUSED, NOT_REACHED: a stream that fails or is cut never looks compl
   const refused = { code: "CALL_REFUSED", message: "the disk is gone" };
   await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN)), refused);
   stream = cut;
-  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN)), { code: "NOT_REACHED" });
+  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST, PLAIN)), {
+    code: "NOT_REACHED",
+  });
 });
