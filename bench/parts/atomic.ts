@@ -73,7 +73,7 @@ function stateOf(length: number): State {
   return { total: 0, list, byId: new Map(list.map((account) => [account.id, account])) };
 }
 
-/** Returns a function that makes one call. A machine with its own snapshot has no journal at all. */
+/** Returns a function that makes one call. A machine with its own snapshot has no journal. */
 function callerOf({ accounts, run, isQuery }: Work, hasJournal: boolean): () => unknown {
   const own = { snapshot: (state: object) => encodeChunks(state), restore: decodeChunks };
   const without = isQuery ? own : { atomic: false };

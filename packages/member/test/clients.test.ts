@@ -189,6 +189,7 @@ test("sessions-4 a command that waits for an upgrade holds up no others", () =>
     });
     await stage.start(1, counter);
     const two = await stage.start(2, later);
+    await stage.start(3, later);
     const client = stage.connect(ADDRESSES.slice(1, 2));
     const { clients } = two.replica;
     const propose = clients.propose.bind(clients);

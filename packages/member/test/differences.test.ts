@@ -28,8 +28,8 @@ const shopIn = (zone: string, step = 1) =>
       opened: ({ opened }) => opened,
       visits: ({ visits }) => visits,
       discount({ items }, nth: number) {
-        const item = items.get(nth);
-        if (item !== undefined) item.price--;
+        // The check of a query ends after 50,000 objects.
+        for (const item of items.values()) if (item.price === nth) item.price--;
       },
     },
   });

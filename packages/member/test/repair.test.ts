@@ -116,9 +116,11 @@ test("application-14 members that restart with a changed command outvote no one,
 test("application-14 one member with a changed command halts the rollout, also by snapshot", async () => {
   for (const missed of [0, 200]) {
     await withMembers(async (stage) => {
-      const [leader, , first] = await banks(stage, 2000);
+      const [leader, , first] = await banks(stage, 4000);
       await first.replica.snapshot();
+      const { snapshotIndex } = first.replica.status();
       await deposit(stage, leader, 1);
+      assert.equal(first.replica.status().snapshotIndex, snapshotIndex, "a replay has the deposit");
       // After a loss of power it wouldn't know what is committed, and replay nothing.
       await first.cluster.close();
       await stage.crash(idOf(first));

@@ -25,7 +25,7 @@ const HOST = globalThis as { Date: DateConstructor; Math: Math; crypto?: Secrets
 
 /**
  * Makes the function that stands in for a global one, again only if that has changed. A library may
- * keep the stand-in and call it after the command, so each then calls the function that it replaces.
+ * keep the stand-in and call it after the command, so each then calls the real function.
  */
 class Replacement<F> {
   readonly #make: (real: F) => F;
@@ -50,7 +50,7 @@ const RANDOM = new Replacement((real: () => number) => () => (running ? draw(run
 const UUID = new Replacement(refusing("randomUUID"));
 const VALUES = new Replacement(refusing("getRandomValues"));
 
-/** Calls `run` with the date and the random numbers of its entry, if the entry's format has that. */
+/** Calls `run` with the date and the random numbers of its entry, from format 7 on. */
 export function withAmbient<T>(occasion: Occasion, run: () => T): T {
   if ((occasion.agreed?.format ?? 0) < ATOMIC_FORMAT) return run();
   const { Date: date, Math: math } = HOST;

@@ -162,7 +162,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return trial(this, { target: this.newest.for(proposal.version), entry, copy });
   }
 
-  /** Whether such an entry would now run `upgrade` on a copy of the state, however large that is. */
+  /** Whether such an entry would now run `upgrade` on a copy of the state, of any size. */
   needsCopy(proposal: Omit<Proposal, "commands">): boolean {
     const { version, format, failure } = proposal;
     if (this.logVersion === 0 || failure !== undefined || !this.#isSwitch(proposal)) return false;

@@ -129,8 +129,8 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
 }
 
 /**
- * A state that the switch may spoil, or the reason why it has to fail. Undefined if there is no such
- * state, so that `upgrade` gets the state itself. Before format 7, a large state wasn't copied.
+ * A state that the switch may spoil, or the reason why it has to fail. Undefined if there is no
+ * such state, so that `upgrade` gets the state itself. Before format 7, large ones weren't copied.
  */
 function workingCopy(
   state: GuardedState,

@@ -181,7 +181,7 @@ export const timed = machine({
       at.schedule(seat, { afterMs: 1, command: "expire", input: 1 });
       at.schedule(seat, { afterMs: 1, command: "expire", input: seat }); // error: 'string' is not
       at.schedule(seat, { afterMs: 1, command: "free", input: { seat, why: "late" } });
-      at.schedule(seat, { afterMs: 1, command: "free", input: { seat: 1 } }); // error: 'number' is not
+      at.schedule(seat, { afterMs: 1, command: "free", input: { seat: 1 } }); // error: not
       at.schedule(seat, { afterMs: 1, command: "clear" });
       at.schedule(seat, { afterMs: 1, command: "drop", input: seat });
       at.schedule(seat, { afterMs: 1, command: seat ? "expire" : "drop", input: seat });

@@ -15,7 +15,7 @@ export interface Keyed<C> {
 }
 
 interface Order {
-  /** It may have keys that are gone. A key that is here several times has the last of its places. */
+  /** It may have keys that are gone. If a key is here several times, its last place counts. */
   readonly keys: unknown[];
   readonly kind: Keyed<object>;
   deletes: number;

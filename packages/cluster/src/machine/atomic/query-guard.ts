@@ -28,7 +28,7 @@ export class QueryGuard {
   /** The queries that have tried to change the state. They are always checked to their end. */
   readonly #caught = new Set<string>();
 
-  /** Returns the result of `query`, or throws what it throws. With `checksScans`, checks all calls. */
+  /** Returns the result of `query`, or throws what it throws. `checksScans` checks all calls. */
   run(
     name: string,
     state: object,

@@ -140,7 +140,7 @@ class View implements ProxyHandler<object>, Original {
     return Reflect.setPrototypeOf(this.real, storedOf(prototype) as object | null);
   }
 
-  /** This lasts only for the call. It couldn't be undone, and wouldn't outlast a snapshot either. */
+  /** This lasts only for the call. It couldn't be undone, and wouldn't outlast a snapshot. */
   preventExtensions(shell: object): boolean {
     if (this.isLocked) return true;
     Object.defineProperties(shell, Object.getOwnPropertyDescriptors(this.proxy));
@@ -168,7 +168,7 @@ class View implements ProxyHandler<object>, Original {
   }
 }
 
-/** Whether the place of a key depends on when it was added. Indexes are always in ascending order. */
+/** Whether the place of a key depends on when it was added. Indexes are always sorted. */
 function hasOrder(key: PropertyKey): boolean {
   return typeof key !== "string" || !/^(0|[1-9]\d{0,8})$/.test(key);
 }

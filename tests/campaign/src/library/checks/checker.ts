@@ -4,6 +4,7 @@
  */
 
 import { inspect, isDeepStrictEqual } from "node:util";
+import { withDetail } from "@holdfast/cluster";
 import type { RunFigures } from "@holdfast/sim";
 import { type Scheduler, VirtualClock } from "@holdfast/virtual";
 import type { LibraryPlan } from "../plan.ts";
@@ -74,12 +75,12 @@ export class Checker {
   }
 }
 
-/** The code and the message of what the call throws, or "no error". */
+/** The code, the message and any detail of what the call throws, or "no error". */
 export async function errorOf(call: () => unknown): Promise<string> {
   try {
     await call();
     return "no error";
   } catch (error) {
-    return `${Object(error).code} ${Object(error).message}`;
+    return `${Object(error).code} ${withDetail(Object(error))}`;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Writes the directory `stored`, if it runs with release 0.10, and prints the state. It ends with
- * SIGKILL, so the next start replays all commands. `stored.zip` has that directory without its locks.
+ * SIGKILL, so the next start replays all commands. `stored.zip` has it without the locks.
  */
 
 import { writeFileSync } from "node:fs";
