@@ -2,7 +2,7 @@
 
 import type { KvItem, KvOutcome, Lease } from "@holdfast/cluster";
 import { type Selection, valueFor } from "../checks/key-view.ts";
-import { type Change, cut } from "../checks/truth.ts";
+import { type Change, textOf } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { watchKeys } from "./key-watch.ts";
@@ -87,10 +87,7 @@ export async function list(scene: Scene, program: Program, name: string): Promis
       : kv.list(keys, { ...limits, limit, after }),
   );
   if (ending.kind !== "ok") return;
-  // A list that finds nothing but the queues of names returns those: docs/guide/keys.md.
-  const isQueued = ({ key, revision }: KvItem): boolean =>
-    scene.truth.changesAt(revision).some(({ lease }) => key.endsWith(`/${lease.toString(16)}`));
-  const got = after === undefined && ending.value.every(isQueued) ? "" : itemsText(ending.value);
+  const got = itemsText(ending.value);
   const states = scene.viewOf(keys).since(before);
   const isAfter = ({ keyBytes }: Change): boolean =>
     after === undefined || Buffer.compare(keyBytes, after) > 0;
@@ -160,5 +157,6 @@ function selectionOf(program: Program, name: string): Selection {
 }
 
 function itemsText(items: readonly (KvItem | Change)[]): string {
-  return items.map(({ key, value, revision }) => `${cut(key)}=${value}@${revision}`).join();
+  // The text of a key that isn't UTF-8 has lost bytes.
+  return items.map((item) => `${textOf(item.keyBytes)}=${item.value}@${item.revision}`).join();
 }
