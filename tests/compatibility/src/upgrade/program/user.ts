@@ -5,7 +5,17 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, LeaseEnded, machine, NotDone, nextVersion, open, share, Unknown } from "holdfast";
+import {
+  connect,
+  LeaseEnded,
+  machine,
+  NotDone,
+  nextVersion,
+  open,
+  Refused,
+  share,
+  Unknown,
+} from "holdfast";
 import type { Contents, Message, Request } from "./records.ts";
 
 const JOB_MS = 250;
@@ -28,6 +38,8 @@ const first = machine({
     stamp(writes, _input, at) {
       const sum = BigInt(writes.get(DATES)?.value ?? 0) + BigInt(at.date);
       writes.set(DATES, { times: 1, value: String(sum) });
+      // The version began under the release, so members of both releases must keep this change.
+      if (at.date % 2 === 0) throw new Refused("Halfway");
     },
     throw() {
       throw new TypeError("A bug in a command");
