@@ -17,7 +17,7 @@ export interface At<Name extends string = string, Inputs = unknown> {
   readonly date: number;
   /**
    * The version of the machine that the cluster runs: it rises once all members have a higher one.
-   * Only a machine without `previous` needs it, to keep the old way for lower versions.
+   * Only a machine that has raised `version` without `nextVersion` needs it, for older entries.
    */
   readonly version: number;
   /**
@@ -59,7 +59,7 @@ export interface At<Name extends string = string, Inputs = unknown> {
   readonly cancel: (key: string) => boolean;
 }
 
-/** The third argument of `upgrade`, if the machine has `previous`. */
+/** The third argument of `upgrade`. */
 export interface UpgradeAt<Name extends string = string> extends At<Name> {
   /**
    * A copy of the timers by their keys, in the order in which they fire; `afterMs` is what is left.
@@ -99,15 +99,15 @@ export interface TimerOptions<Name extends string = string> {
 }
 
 /**
- * A replicated state and what can be done with it. State, inputs and results may hold what JSON
- * can, and Map, Set, Date, bigint, Uint8Array, undefined, NaN and Infinity. Anything else is
- * refused with its path, such as `state.users[3].onClick`. `Rest` is the third argument of
- * `upgrade`, which a program that calls it may leave out.
+ * What `machine` takes. State, inputs and results may hold what JSON can, and Map, Set, Date,
+ * bigint, Uint8Array, undefined, NaN and Infinity. Anything else is refused with its path, such as
+ * `state.users[3].onClick`.
  */
-export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
+interface Definition<S, C, Q> {
   /**
    * Returns the state of a new cluster, and gives the state its type. The log keeps that state, so
-   * later changes need `nextVersion`.
+   * later changes need `nextVersion`. If this function gains a field without a new version, the
+   * member refuses to start.
    */
   state(): S;
   /**
@@ -139,21 +139,10 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
   /** Default 1. When the state or a command changes, raise it with `nextVersion`. */
   readonly version?: number | undefined;
   /**
-   * The machine of the version before. The cluster runs it until all members have this one. Then
-   * `upgrade` converts the state, at the same entry on all of them.
-   */
-  readonly previous?: Machine<Old & object, object, object> | undefined;
-  /**
-   * With "manual", the cluster keeps running `previous` until `activate` is called, so a finished
-   * rollout can still be rolled back. Default "automatic".
+   * With "manual", the cluster keeps running the previous version until `activate` is called, so
+   * a finished rollout can still be rolled back. Default "automatic".
    */
   readonly activation?: "automatic" | "manual" | undefined;
-  /**
-   * Converts the state of an older version. Default: it stays as it is. Without `previous`, members
-   * do this at different entries, so it must return what this version would have made of the same
-   * commands. With `previous` it gets `at`, and can carry over timers whose command it drops.
-   */
-  upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
   /**
    * Only for a state that holds other things than those above, or is so large that commands can't
    * wait until it is encoded. Returns the state in chunks. No command is applied until the last one
@@ -166,6 +155,20 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
   restore?:
     | Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>>
     | undefined;
+}
+
+/** A replicated state and what can be done with it. `machine` and `nextVersion` return one. */
+export interface Machine<S, C, Q> extends Definition<S, C, Q> {
+  /**
+   * The machine of the version before. Only `nextVersion` sets it. The cluster runs that machine
+   * until all members have this one.
+   */
+  readonly previous?: Machine<object, object, object> | undefined;
+  /**
+   * Converts the state of `previous`, at the same entry on all members. Only `nextVersion` sets it.
+   * If it throws, the state stays as it was, unless the machine has its own `snapshot`.
+   */
+  upgrade?: Method<[old: unknown, version: number, at?: UpgradeAt], S> | undefined;
 }
 
 /** The parameters of a method are bivariant, so any machine can stand for a machine of `object`. */
@@ -323,11 +326,10 @@ export function machine<
   C extends object = any,
   Q extends object = NoCalls,
   I extends Schemas = NoCalls,
-  Old = unknown,
   Name extends string = string,
   Typed = unknown,
 >(
-  definition: { state(): S; readonly inputs?: I | undefined } & Machine<
+  definition: { state(): S; readonly inputs?: I | undefined } & Definition<
     Fixed<S>,
     Typing<Fixed<S>, I, AfterInput<Name, Typed, I>> &
       OnceInferred<
@@ -339,9 +341,7 @@ export function machine<
           Commands<Fixed<S>, AfterInput<Name, Typed, I>[0]> & { readonly [Key in Name]?: unknown }
       >,
     | (Typing<Fixed<S>, I, []> & OnceInferred<Q, Q & Taking<Fixed<S>, I, []> & Queries<Fixed<S>>>)
-    | undefined,
-    Old,
-    [at: UpgradeAt<Fixed<Name>>]
+    | undefined
   >,
 ): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>> {
   return definition as never;

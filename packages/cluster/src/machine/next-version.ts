@@ -39,9 +39,10 @@ export function nextVersion<
   CName extends string = never,
   QName extends string = never,
   Field extends Exclude<keyof AnyMachine, "previous"> = never,
+  Typed = unknown,
 >(
   previous: Machine<Old, OldC, OldQ>,
-  changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field>,
+  changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field, Typed>,
 ): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
 export function nextVersion(previous: AnyMachine, given: object): AnyMachine {
   const changes: Partial<AnyMachine> = given;

@@ -2,7 +2,8 @@
  * The types of `nextVersion`. `Old`, `OldC` and `OldQ` are the state, commands and queries of the
  * previous version. `S` is what `state` returns, and `U` is what `upgrade` returns. `C`, `Q` and
  * `I` are the commands, queries and validators that change. The names in `C` and `Q` are inferred
- * separately, because the compiler needs them before it has typed the functions.
+ * separately, because the compiler needs them before it has typed the functions. `Typed` is
+ * explained at `Preview`.
  */
 
 import type { InputOf, OutputOf } from "./inputs.ts";
@@ -52,7 +53,7 @@ export type Changes<
   CName extends string,
   QName extends string,
   Field extends string,
-  Typed = unknown,
+  Typed,
 > = { readonly [Name in Field]?: unknown } & {
   /** The state of a new cluster. Default: that of the previous version, after `upgrade`. */
   readonly state?: (() => S) | undefined;

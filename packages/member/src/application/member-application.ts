@@ -156,7 +156,7 @@ export class MemberApplication implements ApplicationPort {
     }, options);
     if (entry === undefined) return;
     await readFrom(this.#calls.propose(entry, options), () => {
-      // A large state has no trial on a copy, so `upgrade` may fail only at the entry.
+      // A custom `snapshot` allows no trial, so `upgrade` may fail only at the entry.
       const { running } = this.#machine.application;
       if (running < version) throw new Refused(`The cluster ${upgradeFailed(running, "")}`);
     });

@@ -204,8 +204,10 @@ export const timedAgain = nextVersion(timed, {
       at.schedule(seat, { afterMs: 1, command: "drop", input: 1 }); // error: 'number' is not
       at.schedule(seat, { afterMs: 1, command: "expire", input: seat }); // error: 'string' is not
       at.schedule(seat, { afterMs: 1, command: "free", input: seat });
+      at.schedule(seat, { afterMs: 1, command: "mark", input: 1 }); // error: 'number' is not
       timed.commands.hold(held, seat, at);
     },
+    mark: (held: Set<string>, seat: string) => held.has(seat),
     expire: (_held, nth) => -nth,
     free: (held, seat: string) => held.delete(seat),
   },
@@ -278,6 +280,8 @@ machine({
   inputs: { set: schema<string, number>() },
   commands: { set: (_state, text: string) => text }, // error: parameters 'text' and 'input'
 });
+machine({ state, commands: {}, version: 2, upgrade: state }); // error: 'upgrade' does not exist
+machine({ state, commands: {}, version: 2, previous: loose }); // error: 'previous' does not exist
 machine({ state, commands: { size: 1 } }); // error: 'number' is not assignable
 
 export const byReason: Record<NotDone["reason"], number> = {};
