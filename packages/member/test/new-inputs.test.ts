@@ -149,12 +149,17 @@ for (const caller of ["member", "client"]) {
 
   test(`a held command of a ${caller} runs once when the rollout ends`, () =>
     withClients(1, async (stage) => {
-      const { member, patient } = await callerIn(stage, v2);
+      const { member, cluster, patient } = await callerIn(stage, v2);
       const bought = patient["buy"]?.({ show: "Lear", count: 3 });
       await stage.clock.sleep(3000);
       await endRollout(stage, v2);
       assert.deepEqual(member.state, ["1 0", await bought]);
       assert.equal(await bought, '2 {"show":"Lear","count":3}');
+
+      // The close would wait for a command that is left in the gate.
+      const closedAt = stage.clock.now();
+      await cluster.close();
+      assert.ok(stage.clock.now() < closedAt + 1000);
     }));
 
   test(`a held command of a ${caller} ends with its signal, and at the close`, () =>

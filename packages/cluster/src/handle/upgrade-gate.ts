@@ -186,8 +186,10 @@ export class UpgradeGate {
 
   #judge(call: Queued, running: number): void {
     const isAfterHeld = (this.#held.first ?? call) !== call;
-    this.#arrived.delete(call.link);
-    this.#held.add(call.link);
+    if (call.judgedFor === undefined) {
+      this.#arrived.delete(call.link);
+      this.#held.add(call.link);
+    }
     call.judgedFor = running;
     call.misfit = undefined;
     const decide = (misfit: string | undefined): void => {
