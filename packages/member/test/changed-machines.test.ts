@@ -104,6 +104,19 @@ test("application-22 old versions can be dropped after the switch, and new ones 
     );
   }));
 
+test("application-22 a new member without the old versions gets the state, whatever the log has", () =>
+  withMembers(async (stage) => {
+    stage.founding = undefined;
+    stage.options = { addresses: { 1: "1", 2: "2", 3: "3" }, replaceAfterMs: 2000 };
+    await switchWithoutThird(stage);
+    for (const id of [1, 2]) assert.equal(await outcomeOf(stage, id, dropped), "runs");
+    stage.disks.delete(3);
+
+    const { cluster, failures } = await stage.start(3, dropped);
+
+    assert.deepEqual([await cluster.with({ timeoutMs: 60_000 }).ask.money(), failures], [701, []]);
+  }));
+
 test("application-22 a placeholder doesn't replay the commands of an atomic version", () =>
   alone(async (stage) => {
     await (await stage.start(1, v1)).cluster.do.add(7);
