@@ -17,7 +17,7 @@ function bug(
 }
 
 function versionBug(
-  ...[[name, title, rule], [file, find, put], check = ""]: Parameters<typeof bug>
+  ...[[name, title, rule], [file, find, put], check, ...others]: Parameters<typeof bug>
 ): PlantedBug {
   const changes = [{ file: `cluster/machine/${file}.js`, find, put }];
   return {
@@ -25,7 +25,7 @@ function versionBug(
     title,
     cites: [rule],
     changes,
-    ...inLibrary("versions", [`api: ${check}`, check]),
+    ...inLibrary("versions", [`api: ${check}`, ...others]),
   };
 }
 
@@ -60,11 +60,14 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
     ["failed-upgrade-stays", "A migration that throws leaves its changes", "application-9"],
     ["upgrade", "if (!needsCopy(state, target, entry?.format))", "if (true)"],
     "a migration runs once",
+    // Only the member that has made the trial keeps its changes, so it stops serving.
+    "library: unexpected error",
   ),
   versionBug(
     ["lacking-version-replaced", "Code that skips a version runs in its place", "application-22"],
     ["check-code", "next.number <= number ||", "true ||"],
-    "a mistake is reported",
+    "a migration runs once",
+    "versions: a mistake is reported",
   ),
   versionBug(
     ["validators-not-kept", "The next version loses the old validators", "application-9"],
