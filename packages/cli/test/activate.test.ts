@@ -45,7 +45,7 @@ test("application-21 an operator goes back, activates, and follows the advice fo
   assert.equal(await (await deploy(newest)).do.sell(), 20);
   assert.match(
     (await holdfast("status")).stdout,
-    /version 1 runs; the code has version 2 on member 1\nversion 2 waits for `holdfast activate 2`/,
+    /version 1 runs, atomic; the code has version 2 on member 1\nversion 2 waits for `holdfast activate 2`/,
   );
   await portOf().replica.snapshot();
   assert.equal(await (await deploy(old)).do.sell(), 30);
@@ -54,7 +54,7 @@ test("application-21 an operator goes back, activates, and follows the advice fo
   const second = await deploy(newest);
   assert.match((await holdfast("activate", "2")).stdout, /^The cluster runs version 2/);
   assert.equal(await second.do.sell(), 42.5);
-  assert.deepEqual(second.status().versions, { running: 2, members: { 1: 2 } });
+  assert.deepEqual(second.status().versions, { running: 2, isAtomic: true, members: { 1: 2 } });
   assert.match((await holdfast("activate", "1")).stderr, /already runs version 2. To undo/);
 
   for (const place of ["The log", "A snapshot"]) {

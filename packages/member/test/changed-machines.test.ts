@@ -104,18 +104,28 @@ test("application-22 old versions can be dropped after the switch, and new ones 
     );
   }));
 
-test("application-22 a new member without the old versions gets the state, whatever the log has", () =>
-  withMembers(async (stage) => {
-    stage.founding = undefined;
-    stage.options = { addresses: { 1: "1", 2: "2", 3: "3" }, replaceAfterMs: 2000 };
-    await switchWithoutThird(stage);
-    for (const id of [1, 2]) assert.equal(await outcomeOf(stage, id, dropped), "runs");
-    stage.disks.delete(3);
+for (const isConfirmed of [true, false]) {
+  test(`application-22 a new member without the old versions takes the state ${isConfirmed ? "of the majority" : "that is adopted"}`, () =>
+    withMembers(async (stage) => {
+      stage.founding = undefined;
+      stage.options = { addresses: { 1: "1", 2: "2", 3: "3" }, replaceAfterMs: 2000 };
+      const one = await switchWithoutThird(stage);
+      // Without member 3, no comparison has confirmed the states of the others since their start.
+      if (isConfirmed) await stage.start(3, v2);
+      await stage.clock.sleep(5000);
+      await stage.kill(3);
+      stage.disks.delete(3);
 
-    const { cluster, failures } = await stage.start(3, dropped);
+      const { cluster, failures } = await stage.start(3, dropped);
+      const ask = (): Promise<number> => cluster.with({ timeoutMs: 30_000 }).ask.money();
 
-    assert.deepEqual([await cluster.with({ timeoutMs: 60_000 }).ask.money(), failures], [701, []]);
-  }));
+      if (!isConfirmed) {
+        await assert.rejects(ask(), { reason: "differs" });
+        await one.port.repairs.adopt(1);
+      }
+      assert.deepEqual([await ask(), failures], [701, []]);
+    }));
+}
 
 test("application-22 a placeholder doesn't replay the commands of an atomic version", () =>
   alone(async (stage) => {
