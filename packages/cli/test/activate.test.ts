@@ -52,6 +52,8 @@ test("application-21 an operator goes back, activates, and follows the advice fo
   assert.match((await holdfast("activate", "two")).stderr, /must be a whole number/);
 
   const second = await deploy(newest);
+  // No snapshot follows this switch, so that the old code meets it in the log.
+  portOf().machine.snapshots = undefined;
   assert.match((await holdfast("activate", "2")).stdout, /^The cluster runs version 2/);
   assert.equal(await second.do.sell(), 42.5);
   assert.deepEqual(second.status().versions, { running: 2, isAtomic: true, members: { 1: 2 } });
