@@ -32,6 +32,7 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   // A run has too few moves to reach a snapshot, so none is ever read or sent.
   [/store.packs.checkpoint\.js$/, []],
   [/upkeep.outgoing-snapshot\.js$/, []],
+  [/store.snapshots.read-chunk\.js$/, []],
   [/sessions.snapshot-part\.js$/, []],
   // Each replica constructs a backlog, but only a member with leases uses it.
   [/replica.dist.src.requests.backlog\.js$/, ["Backlog"]],
