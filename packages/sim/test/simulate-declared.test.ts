@@ -419,3 +419,27 @@ test("a wrong machine or old workload is refused with what would be right", asyn
   const run = simulate({ machine: counter, workload: () => ({ plus: 1 }), seed: 1 });
   await assert.rejects(run, { code: "SIM_OPTION", field: "workload" });
 });
+
+const COUNTING = { workload: () => ({ add: undefined }), seed: 1, shrinkRuns: 0 };
+const TALLY = machine({ state: () => ({ total: 0 }), commands: { add: (state) => ++state.total } });
+
+test("an upgrade may read the clock and draw, also for the state of a new cluster", async () => {
+  const upgrade = (old: { total: number }) => ({ ...old, since: Date.now(), luck: Math.random() });
+  const report = await simulate({ ...COUNTING, machine: nextVersion(TALLY, { upgrade }) });
+  assert.deepEqual(report.neverSucceeded, []);
+});
+
+test("a new field without an upgrade is found, and an async invariant is refused", async () => {
+  const grown = nextVersion(TALLY, { state: () => ({ total: 0, takings: 0 }) } as object);
+  await assert.rejects(simulate({ ...COUNTING, machine: grown }), /new field takings/);
+  const invariant = (async () => false) as never;
+  await assert.rejects(simulate({ ...COUNTING, machine: TALLY, invariant }), /can't be async/);
+});
+
+test("a placeholder for code that is gone isn't upgraded", async () => {
+  const gone = machine({ state: () => ({}) as { total: number }, commands: {} });
+  const upgrade = (old: { total: number }) => ({ total: old.total * 100 });
+  const next = nextVersion(gone, { state: TALLY.state, upgrade, commands: TALLY.commands });
+  const invariant = ({ total }: { total: number }) => total >= 0;
+  assert.ok((await simulate({ ...COUNTING, machine: next, invariant })).commands > 0);
+});

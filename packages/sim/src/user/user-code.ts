@@ -1,6 +1,6 @@
 /** Checks the user's machine and functions among the options of `simulate`, and joins them. */
 
-import { type AnyMachine, simulated } from "@holdfast/cluster";
+import { type AnyMachine, type ApplicationMachine, simulated } from "@holdfast/cluster";
 import { ConfigError } from "@holdfast/raft";
 import type { Pump } from "@holdfast/virtual";
 import { SimulateOptionError } from "../simulate-errors.ts";
@@ -30,10 +30,15 @@ export function codeOf(options: CodeOptions, pump: Pump): UserCode {
     new HeldMachine(create(), state && ((made) => state(subjectOf(made))));
   const first = firstMachine(make, machine);
   const { declared } = first;
-  const versions = isDeclared ? versionsOf(machine) : [];
+  const versions = isDeclared ? versionsOf(first.probe?.application.newest) : [];
   const check = ({ made }: HeldMachine): void => {
-    // A function that returns its condition would otherwise never fail.
-    if (invariant?.(subjectOf(made)) === false && isDeclared) throw new Error("It returned false");
+    const verdict = invariant?.(subjectOf(made));
+    if (!isDeclared) return;
+    // A function that returns its condition, or a promise, would otherwise never fail.
+    if (verdict === false) throw new Error("It returned false");
+    if (!(verdict instanceof Promise)) return;
+    verdict.catch(() => {});
+    throw new TypeError("It returned a promise: an invariant can't be async");
   };
   return {
     ...{ make, declared, versions, pump },
@@ -68,8 +73,9 @@ function unusable(given: unknown, cause: unknown): SimulateOptionError {
     : new SimulateOptionError("machine", "must make a machine", cause, { cause });
 }
 
-function versionsOf(machine: AnyMachine): AnyMachine[] {
-  return machine.previous === undefined ? [machine] : [...versionsOf(machine.previous), machine];
+/** Oldest first. Like a member, it leaves out a placeholder, which couldn't fill a state. */
+function versionsOf(version: ApplicationMachine["newest"] | undefined): AnyMachine[] {
+  return version === undefined ? [] : [...versionsOf(version.previous), version.declared];
 }
 
 function workloadsOf(
