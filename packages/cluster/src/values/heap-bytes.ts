@@ -59,7 +59,12 @@ function contentOf(object: object, itemsMax: number): Content {
   if (Symbol.iterator in object) {
     const collection = object as ReadonlyMap<unknown, unknown>;
     const values: unknown[] = [];
-    for (const pair of collection.entries()) if (values.push(...pair) >= 2 * itemsMax) break;
+    // The oldest items may be unlike the rest, so the sample is spread over all of them.
+    const step = Math.ceil(collection.size / itemsMax);
+    let nth = 0;
+    collection.forEach((value, key) => {
+      if (nth++ % step === 0) values.push(key, value);
+    });
     const ownBytes = COLLECTION_BYTES + HASHED_BYTES * collection.size;
     const share = values.length / 2 / collection.size;
     // A set gives each item as its key and as its value.
