@@ -50,9 +50,10 @@ export function misfitOf(
       valid === undefined || isHarmless(valid.input) ? undefined : why,
     );
   if (oldSchema === undefined) {
-    // A version may add a validator to a function that stays. That function knows the input.
+    // A version may add a validator to a function that stays. That function knows the input,
+    // unless the validator changes it, or fills in a default.
     const isKept = old.commands.get(name) === newest.commands.get(name);
-    return ifNew("has no validator", (output) => isKept && !hasLoss(input, output, isSame));
+    return ifNew("has no validator", (output) => isKept && isAlike(input, output));
   }
   return after(accepted(oldSchema, call), (valid) => {
     if (valid === undefined) return ifNew("refuses this input");
@@ -112,6 +113,11 @@ function hasLoss(
     for (const [key, part] of parts) pairs.push([part, keptParts?.get(key)]);
   }
   return false;
+}
+
+/** Like `isSame`, but in any order of the fields, which a validator may change. */
+function isAlike(one: unknown, other: unknown): boolean {
+  return !hasLoss(one, other, isSame) && !hasLoss(other, one, isSame);
 }
 
 /** The fields or items of a value, by their keys or positions. Undefined if it can't have any. */

@@ -100,7 +100,9 @@ export function reporting(name: string, observe: Observe | undefined): Rethrow {
  */
 export function isStillValid(schema: Schema, input: unknown): boolean {
   try {
-    return areEqual(encodeInput(input), encodeInput(validatedNow(schema, copyInput(input))));
+    // Earlier releases have called nothing but the standard's function.
+    const output = validatedNow({ "~standard": schema["~standard"] }, copyInput(input));
+    return areEqual(encodeInput(input), encodeInput(output));
   } catch {
     return false;
   }

@@ -35,9 +35,10 @@ export function verdictOf(schema: Schema, input: unknown): Verdict | Promise<Ver
   return isZod4(schema) ? zodVerdict(schema, input) : schema["~standard"].validate(input);
 }
 
+/** `zod/mini` has no `refine`. It is left out, as `run` would make its transforms asynchronous. */
 function isZod4(schema: Schema): schema is ZodSchema {
   const { _zod } = Object(schema);
-  return _zod?.version?.major === 4 && typeof _zod.run === "function" && "safeParseAsync" in schema;
+  return _zod?.version?.major === 4 && typeof _zod.run === "function" && "refine" in schema;
 }
 
 /**
