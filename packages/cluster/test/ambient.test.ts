@@ -1,6 +1,7 @@
 /** The clock and the random numbers that a command finds among the globals (application-25). */
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { type At, machine, nextVersion } from "@holdfast/cluster";
 import { DATE, Member } from "./lone-machine.ts";
@@ -64,6 +65,19 @@ test("functions that a command has kept are the real ones afterwards", () => {
   const [now, ...draws] = kept;
   assert.equal((now?.() as number) > DATE, true);
   for (const draw of draws) assert.notEqual(draw(), draw());
+});
+
+test("the clock and the random numbers are the entry's with frozen intrinsics too", () => {
+  const run = "() => [Date.now(), Math.floor(1e9 * Math.random())]";
+  const code = `import { Member } from "${new URL("lone-machine.js", import.meta.url)}";
+    const member = new Member({ state: () => ({}), commands: { run: ${run} } }).founded();
+    console.log(member.do("run").join());`;
+  const [plain, frozen] = [[], ["--frozen-intrinsics"]].map((flags) => {
+    const args = [...flags, "--no-warnings", "--input-type=module", "--eval", code];
+    return execFileSync(process.execPath, args, { encoding: "utf8" });
+  });
+  assert.match(`${plain}`, new RegExp(`^${DATE},\\d+\\n$`));
+  assert.equal(frozen, plain);
 });
 
 test("entries before format 7 replay with the real clock and crypto", () => {

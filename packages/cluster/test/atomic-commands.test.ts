@@ -196,6 +196,38 @@ test("frozen objects can be stored, and what is in them can be changed and undon
   assert.deepEqual([state.user, [...state.map.keys()]], [{ age: 1 }, ["user"]]);
 });
 
+test("an object that is frozen after it was stored keeps no proxy, and is thawed everywhere", () => {
+  const first = () => ({ user: {}, byId: new Map(), all: new Set(), list: [] });
+  const { run, state } = scripted(first);
+  run((own) => {
+    const order = { user: own.user };
+    own.byId.set(1, order);
+    own.all.add(order);
+    own.list.push(order, { order });
+    own.last = order;
+    Object.freeze(order);
+  });
+
+  const [order, wrapper] = state.list;
+  assert.equal(order.user, state.user);
+  assert.equal(Object.isFrozen(order), false);
+  assert.equal(
+    new Set([order, state.byId.get(1), ...state.all, wrapper.order, state.last]).size,
+    1,
+  );
+});
+
+test("a frozen constant that upgrade has stored can be changed, as after a snapshot", () => {
+  const settings = Object.freeze({ fee: 1 });
+  const v1 = machine({ state: () => ({}), commands: { touch: () => {} } });
+  const commands = { raise: (state: Any) => ++state.settings.fee };
+  const member = new Member<Any, Any, Any>(
+    nextVersion(v1, { upgrade: () => ({ settings }), commands }),
+  );
+  member.do("touch");
+  assert.equal(member.founded().do("raise", undefined, 2), 2);
+});
+
 test("names from inputs reach what they would without the journal, and are undone", () => {
   const { member, run, undo, state } = scripted(() => ({ users: {}, list: [1] }));
   const byNames = (own: Any): void => {

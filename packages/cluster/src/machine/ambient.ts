@@ -47,15 +47,21 @@ let reads = 0;
 
 const DATE = new Replacement(fixedDate);
 const RANDOM = new Replacement((real: () => number) => () => (running ? draw(running) : real()));
+const OPEN_MATH = new Replacement(
+  (real: Math): Math => Object.create(real, { random: { value: real.random, writable: true } }),
+);
 const UUID = new Replacement(refusing("randomUUID"));
 const VALUES = new Replacement(refusing("getRandomValues"));
 
 /** Calls `run` with the date and the random numbers of its entry, from format 7 on. */
 export function withAmbient<T>(occasion: Occasion, run: () => T): T {
   if ((occasion.agreed?.format ?? 0) < ATOMIC_FORMAT) return run();
-  const { Date: date, Math: math } = HOST;
+  const { Date: date, Math: realMath } = HOST;
   const { prototype } = date;
-  const { constructor: dateClass } = prototype;
+  // Node's flag `--frozen-intrinsics` leaves only the global variables open.
+  const isFrozen = !Object.isExtensible(realMath);
+  const math = isFrozen ? OPEN_MATH.for(realMath) : realMath;
+  const dateClass = isFrozen ? undefined : prototype.constructor;
   const { random } = math;
   const secrets = secretsOf(HOST.crypto);
   const { randomUUID, getRandomValues } = secrets;
@@ -67,6 +73,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
     HOST.Date = DATE.for(date);
     // Libraries test `value.constructor === Date`.
     if (dateClass === date) prototype.constructor = HOST.Date;
+    if (isFrozen) HOST.Math = math;
     math.random = RANDOM.for(random);
     if (randomUUID) secrets.randomUUID = UUID.for(randomUUID);
     if (getRandomValues) secrets.getRandomValues = VALUES.for(getRandomValues);
@@ -77,6 +84,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
     reads = outerReads;
     HOST.Date = date;
     if (dateClass === date) prototype.constructor = date;
+    if (isFrozen) HOST.Math = realMath;
     math.random = random;
     if (randomUUID) secrets.randomUUID = randomUUID;
     if (getRandomValues) secrets.getRandomValues = getRandomValues;

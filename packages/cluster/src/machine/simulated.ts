@@ -14,8 +14,10 @@ import type { Purpose } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
 import { ApplicationMachine } from "./application-machine.ts";
 import { encodeCall } from "./call-bytes.ts";
+import { addedField } from "./check-code.ts";
 import type { AnyMachine } from "./check-machine.ts";
 import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
+import { MEDIUM_BYTES } from "./guarded-state.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
 import type { MachineEvent } from "./machine-events.ts";
@@ -40,6 +42,7 @@ type Listener = (name: string, problem: string | undefined, index: number) => vo
 
 /** The key of a machine's probe. A spread copies it, and all copies of the package share it. */
 const PROBE = Symbol.for("holdfast.probe");
+const FIRST_STATES = new WeakMap<AnyMachine, Uint8Array | undefined>();
 const ANSWER: Purpose = { root: "answer", refusal: "", remedy: "" };
 const INVALID = ["The input is invalid", "refused"];
 const START = { index: 0, term: 0, time: 0 };
@@ -168,10 +171,22 @@ export class Probe {
     }
   }
 
+  /** All copies begin with one result of `state()`, as the members of a cluster do. */
+  #firstState(): Uint8Array | undefined {
+    const { declared, application } = this;
+    if (!FIRST_STATES.has(declared))
+      FIRST_STATES.set(declared, application.current.bytes(MEDIUM_BYTES));
+    return FIRST_STATES.get(declared);
+  }
+
   /** Applies the ledger's entry for the declared version. Throws if `upgrade` fails. */
   #beginNewest(at: Moment, date?: number): void {
-    const { number: version, commands, wantsAtomic } = this.application.newest;
-    const release = { version, commands: new Set(commands.keys()), format: ATOMIC_FORMAT, date };
+    const { newest, agreed } = this.application;
+    const { number: version, commands, wantsAtomic, fields } = newest;
+    const mistake = addedField(newest, agreed, true);
+    if (mistake !== undefined) throw mistake;
+    const rules = { format: ATOMIC_FORMAT, date, fields, first: this.#firstState() };
+    const release = { version, commands: new Set(commands.keys()), ...rules };
     this.application.agree(wantsAtomic ? { ...release, isAtomic: true } : release, at);
     if (this.#failedUpgrade === undefined) return;
     const { thrown, text } = this.#failedUpgrade;

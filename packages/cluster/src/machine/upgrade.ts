@@ -176,5 +176,12 @@ function converted(old: Upgradable, target: Version, entry: UpgradeEntry | undef
   const current = new GuardedState(target, value);
   const flaw = current.flaw();
   if (flaw !== undefined) throw flaw;
-  return { current, timers };
+  // `upgrade` may have stored a constant, perhaps a frozen one. A member that restores a snapshot
+  // has a copy of it instead, so all members get one.
+  const isCopied = needsCopy(old.current, target, entry?.format);
+  const bytes = isCopied ? current.bytes(MEDIUM_BYTES) : undefined;
+  return {
+    current: bytes ? new GuardedState(target, decodeState(bytes) as object) : current,
+    timers,
+  };
 }

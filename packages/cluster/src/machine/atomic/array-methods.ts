@@ -22,7 +22,7 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
   push(array, items) {
     const { length } = array;
     if (items.length > 0) running?.changing(() => truncate(array, length));
-    for (const item of items) array.push(storedOf(item));
+    for (const item of items) array.push(storedOf(item, array));
     return array.length;
   },
   unshift(array, items) {
@@ -45,7 +45,7 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
   },
   sort(array, [compare], face) {
     const sort = (): unknown[] => array.map(faceOf).sort(compare as undefined);
-    reorder(array, (running ? running.wholly(sort) : sort()).map(storedOf));
+    reorder(array, (running ? running.wholly(sort) : sort()).map(soughtOf));
     return face;
   },
   reverse(array, _all, face) {
@@ -90,7 +90,7 @@ function arrayBehind(face: unknown): unknown[] | undefined {
 function splice(array: unknown[], start: number, count: number, given: unknown[]): unknown[] {
   const removed = array.slice(start, start + Math.max(0, Math.trunc(count) || 0));
   if (removed.length === 0 && given.length === 0) return removed;
-  const items = given.map(storedOf);
+  const items = given.map((item) => storedOf(item, array));
   // Spreading would also fill the holes among the removed items.
   if (Math.max(removed.length, items.length) > SPREAD_MAX || removed.includes(undefined)) {
     keepTail(array, start);

@@ -77,8 +77,8 @@ function writesOf(native: Collection, isMap: boolean): Methods {
   };
   return {
     [isMap ? "set" : "add"](givenKey: unknown, given: unknown) {
-      const key = storedOf(givenKey);
-      const value = isMap ? storedOf(given) : key;
+      const key = storedOf(givenKey, this);
+      const value = isMap ? storedOf(given, this) : key;
       if (running === undefined) return put.call(this, key, value);
       const old = get.call(this, key);
       if ((!isMap || old === undefined) && !has.call(this, key)) {

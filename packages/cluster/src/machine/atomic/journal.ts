@@ -30,6 +30,8 @@ export abstract class Journal implements Watcher {
   protected readonly faces: Map<object, object> = new Map();
   /** What the call has made, and stored or returned. It may have proxies inside. */
   readonly #added: object[] = [];
+  /** The objects of the state in which the call has stored something that it has made. */
+  readonly #holders: object[] = [];
   /** By frozen object, the copy that the state has got in its place. */
   #thawed: Map<unknown, object> | undefined;
 
@@ -40,6 +42,8 @@ export abstract class Journal implements Watcher {
   abstract wholly<T>(run: () => T): T;
   /** Gets each date and byte array at its first use, as their changes can't be seen. */
   protected abstract keep(value: Opaque): void;
+  /** Gets an object of the state whose keys may have been replaced by their copies. */
+  protected abstract replaced(holder: object): void;
 
   /** Calls `call` with the face of `state`. Returns the result without proxies. */
   run(state: object, call: (state: object) => unknown): unknown {
@@ -54,6 +58,7 @@ export abstract class Journal implements Watcher {
       if (clone) HOST.structuredClone = clone;
     }
     if (!isEntered(result) && this.#added.length === 0) return result;
+    this.#thawStored();
     const returned = [result];
     this.#added.push(returned);
     this.#removeProxies();
@@ -73,9 +78,11 @@ export abstract class Journal implements Watcher {
   }
 
   /** The changes of an object that the call has made need no journal: it is removed as a whole. */
-  stored(given: object): object {
+  stored(given: object, holder: object): object {
     const real = realOf(given);
-    if (real !== given || this.faces.has(given)) return real;
+    if (real !== given) return real;
+    if (this.#holders.at(-1) !== holder) this.#holders.push(holder);
+    if (this.faces.has(given)) return given;
     const own = this.#thaw(given);
     this.faces.set(own, given);
     this.#added.push(own);
@@ -88,11 +95,25 @@ export abstract class Journal implements Watcher {
 
   /** Proxies can't be taken out of a frozen object. A snapshot would thaw it anyway. */
   #thaw(object: object): object {
-    if (!Object.isFrozen(object) || !isRecord(object)) return object;
+    if (!isFrozenRecord(object)) return object;
     this.#thawed ??= new Map();
     const copy = this.#thawed.get(object) ?? shallowCopy(object);
     this.#thawed.set(object, copy);
     return copy;
+  }
+
+  /** Replaces the objects that the call has frozen after it has stored them. */
+  #thawStored(): void {
+    if (!this.#added.some(isFrozenRecord)) return;
+    const frozen = new Set(this.#added.filter(isFrozenRecord));
+    for (const holder of new Set(this.#holders)) {
+      replaceIn(holder, (one) => (frozen.has(one) ? this.#thaw(one) : one));
+      this.replaced(holder);
+    }
+    for (const one of frozen) {
+      this.faces.delete(one);
+      this.#added.push(this.#thaw(one));
+    }
   }
 
   /** Doesn't recurse, as a state may have any depth. */
@@ -115,4 +136,8 @@ export abstract class Journal implements Watcher {
       }
     }
   }
+}
+
+function isFrozenRecord(object: object): boolean {
+  return Object.isFrozen(object) && isRecord(object);
 }

@@ -51,6 +51,11 @@ export class KeyOrders {
     this.#changed.set(container, order);
   }
 
+  /** The keys of the container have changed in another way, so its list is of no more use. */
+  forget(container: object): void {
+    this.#orders.delete(container);
+  }
+
   /** Call it after each command. If that isn't done, all its deleted keys must be back by now. */
   end(isDone: boolean): void {
     if (this.#changed.size === 0) return;

@@ -120,6 +120,10 @@ class QueryJournal extends Journal {
     }
   }
 
+  protected replaced(): void {
+    // A query has stored nothing.
+  }
+
   protected keep(value: Opaque): void {
     if (ArrayBuffer.isView(value)) {
       this.#count(Math.floor(value.length / BYTES_PER_ITEM));

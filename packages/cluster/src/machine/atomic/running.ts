@@ -7,8 +7,8 @@ import type { Keyed } from "./key-orders.ts";
 export interface Watcher {
   /** Returns what the call gets for an object of the state. */
   face(real: object): object;
-  /** Returns what the state gets for an object that the call stores. */
-  stored(given: object): object;
+  /** Returns what the state gets for an object that the call stores in `holder`. */
+  stored(given: object, holder: object): object;
   /** Returns what the state has for an object that the call looks for. */
   sought(given: object): object;
   /** Call it before each change of the state, with the step that takes the change back. */
@@ -59,9 +59,9 @@ export function faceOf<T>(value: T): T {
   return running && isEntered(value) ? (running.face(value) as T) : value;
 }
 
-/** What the state gets for a value that the running call stores. */
-export function storedOf(value: unknown): unknown {
-  return running && isEntered(value) ? running.stored(value) : realOf(value);
+/** What the state gets for a value that the running call stores in `holder`. */
+export function storedOf(value: unknown, holder: object): unknown {
+  return running && isEntered(value) ? running.stored(value, holder) : realOf(value);
 }
 
 /** What the state has for a value that the running call looks for. */

@@ -40,6 +40,10 @@ export class UndoJournal extends Journal {
     return run();
   }
 
+  protected replaced(holder: object): void {
+    this.#orders.forget(holder);
+  }
+
   protected keep(value: Opaque): void {
     if (ArrayBuffer.isView(value)) {
       const copy = new Uint8Array(value);

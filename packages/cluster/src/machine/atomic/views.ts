@@ -72,7 +72,7 @@ class View implements ProxyHandler<object>, Original {
       return typeof given !== "object" || this.setPrototypeOf(shell, given);
     }
     this.#writing(key, isOwn, given);
-    return Reflect.set(real, key, storedOf(given));
+    return Reflect.set(real, key, storedOf(given, real));
   }
 
   defineProperty(shell: object, key: PropertyKey, property: PropertyDescriptor): boolean {
@@ -89,7 +89,8 @@ class View implements ProxyHandler<object>, Original {
     if (this.#isArray && key === "length") return Reflect.set(real, key, property.value);
     if (old !== undefined) running?.changing(() => Reflect.defineProperty(real, key, old));
     const isAccessor = "get" in property || "set" in property;
-    const own = "value" in property ? { ...property, value: storedOf(property.value) } : property;
+    const own =
+      "value" in property ? { ...property, value: storedOf(property.value, real) } : property;
     return Reflect.defineProperty(real, key, {
       ...own,
       ...(isAccessor ? { configurable: true } : PLAIN),
@@ -137,7 +138,7 @@ class View implements ProxyHandler<object>, Original {
   setPrototypeOf(_shell: object, prototype: object | null): boolean {
     const old = Reflect.getPrototypeOf(this.real);
     running?.changing(() => Reflect.setPrototypeOf(this.real, old));
-    return Reflect.setPrototypeOf(this.real, storedOf(prototype) as object | null);
+    return Reflect.setPrototypeOf(this.real, storedOf(prototype, this.real) as object | null);
   }
 
   /** This lasts only for the call. It couldn't be undone, and wouldn't outlast a snapshot. */
