@@ -24,7 +24,7 @@ function slowDown({ network, voters }: MemberScene, bytes: number): void {
   );
 }
 
-test("sessions-6 beyond 10,000 sessions or 64 MiB of results, the least recently used one ends", () =>
+test("sessions-6 beyond 10,000 sessions the oldest ends, and beyond 64 MiB it loses its results", () =>
   withMembers(async (stage) => {
     const { all, leader, follower } = await startThree(stage);
     const { clients } = leader.replica;
@@ -52,11 +52,13 @@ test("sessions-6 beyond 10,000 sessions or 64 MiB of results, the least recently
     const give = (session: number) =>
       clients.propose({ kind: "apply", session, seq: 1, floor: 1, command }, {});
     await Promise.all(sessions.slice(100, 1120).map(give));
-    assert.equal(await countKeepers(sessions[100]), 3);
+    const resend = async (session = 0) => (await give(session)).kind;
+    assert.equal(await resend(sessions[100]), "applied");
     await Promise.all(sessions.slice(1120, 1125).map(give));
+    assert.equal(await countKeepers(sessions[100]), 3);
     assert.deepEqual(
-      [await countKeepers(sessions[100]), await countKeepers(sessions[110])],
-      [0, 3],
+      [await resend(sessions[100]), await resend(sessions[110])],
+      ["result-lost", "applied"],
     );
   }));
 

@@ -1,4 +1,4 @@
-/** The size of the kept results decides when sessions end, so all members must keep the same. */
+/** Before format 7, the size of the kept results ends sessions, so members must keep the same. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -335,41 +335,6 @@ const WRONG: readonly [field: string, options: Partial<Record<keyof JournalOptio
   ["tls.keyFile", { tls: { certificateFile: "a.crt", caFile: "ca.crt" } }],
 ];
 
-test("sessions-13 only a machine with position is warned of large kept results", async (t) => {
-  const result = new Uint8Array(1 << 20);
-  const plain: Machine<Uint8Array> = {
-    apply: () => result,
-    snapshot: () => [],
-    restore() {},
-    results: { encode: (bytes) => bytes, decode: (bytes) => bytes },
-  };
-  const kept = { ...plain, position: () => ({ index: 0, term: 0 }) };
-  const warned: string[] = [];
-  const opening = (await clusterOptions(t, 3)).map((options) => {
-    const warn = (...all: unknown[]): void => {
-      if (/MiB of results/.test(`${all}`)) warned.push(`${options.id}`);
-    };
-    const log = { debug() {}, info() {}, warn, error() {} };
-    return openNode({ ...options, log, machine: options.id === 1 ? kept : plain });
-  });
-  const nodes = await Promise.all(opening);
-  try {
-    // Only the commands that a follower forwards have their results kept, until it has them.
-    const forward = (count: number) =>
-      Promise.allSettled(
-        nodes.flatMap((node) =>
-          Array.from({ length: count }, () => node.propose(Uint8Array.of(1))),
-        ),
-      );
-    await forward(2);
-    assert.deepEqual(warned, []);
-    await eventually("a warning", async () => (await forward(20)) && warned.length > 0);
-    assert.deepEqual(warned, ["1"]);
-  } finally {
-    await Promise.all(nodes.map((node) => node.close()));
-  }
-});
-
 /** Misspelled options, as users without a type checker may write them. */
 const MISSPELLED = {
   peer: { peer: {} },

@@ -29,11 +29,10 @@ export interface ReplicaHooks {
   readonly isPaced?: ((command: Uint8Array) => boolean) | undefined;
   /** Whether the applied state has auth enabled (identity-18). Default: it never has. */
   readonly hasAuth?: (() => boolean) | undefined;
-  /** Called for a machine with `position` while its kept results are large (sessions-13). */
-  readonly onLargeResults?: (bytes: number) => void;
   /**
-   * Whether this node begins the newest cluster format when it leads (formats-1). Default: no, so
-   * the log of a replica that is only studied has no entry for that.
+   * Whether this node begins the newest cluster format when it leads (formats-1). By default
+   * only a machine with `position` and `results` does, which needs it (sessions-13). So the log of
+   * a replica that is only studied has no entry for that.
    */
   readonly beginsFormat?: boolean;
   /** While this returns true, the cluster doesn't begin the newest format (formats-4). */
@@ -179,7 +178,8 @@ export type FilledOptions<R> = ReplicaOptions<R> &
 /** Throws `ConfigError` for an invalid option, before anything is opened. */
 export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
   const { config, ...others } = options;
-  const filled = { config: makeConfig(config), ...DEFAULTS, ...others };
+  const beginsFormat = Boolean(others.machine.position && others.machine.results);
+  const filled = { config: makeConfig(config), beginsFormat, ...DEFAULTS, ...others };
   const counts = [
     "segmentBytes",
     "snapshotChunkBytes",

@@ -92,7 +92,24 @@ test("sessions-6 beyond the limit, the least recently used session ends", () => 
   assert.match(log.add(command(used, 2, "c")), /c is 2/);
 });
 
-test("sessions-13 beyond the limit for results, the least recently used session ends, also after a restart", async () => {
+test("sessions-13 from format 7 on, a command runs once however few results its node has kept", () => {
+  const large = new Uint8Array(RESULT_BYTES_MAX / 2);
+  const [full, restarted] = [
+    new SessionLog({ encode: () => large, decode: () => "large" }),
+    new SessionLog("none"),
+  ];
+  for (const log of [full, restarted]) {
+    log.add({ kind: "format", format: 7 });
+    const [oldest = 0, second = 0, third = 0] = [log.open(), log.open(), log.open()];
+    for (const id of [oldest, second, third]) log.add(command(id, 1, "report"));
+    assert.equal(log.add(command(oldest, 1, "report")), `${oldest}.1 lost at 5^1`);
+    assert.match(log.add(command(second, 1, "report")), log === full ? /large at 6/ : /lost at 6/);
+    log.add(command(oldest, 2, "pay"));
+    assert.deepEqual(log.given, ["report", "report", "report", "pay"]);
+  }
+});
+
+test("sessions-13 before format 7 and beyond the limit for results, the least recently used session ends, also after a restart", async () => {
   const large = new Uint8Array(RESULT_BYTES_MAX / 4);
   const log = new SessionLog({ encode: () => large, decode: () => "large" });
   const ids = Array.from({ length: 5 }, () => log.open());

@@ -218,7 +218,6 @@ function replicaOptions<R>(
     logMemoryBytes: logMemoryBytes(),
     firstAnswersMs: FIRST_ANSWERS_MS,
     onListening: (forMs) => log.listening(forMs),
-    onLargeResults: (bytes) => log.largeResults(bytes),
     disk,
     network,
     clock: systemClock(),

@@ -20,7 +20,7 @@ export interface ClusterEvent {
    *   `progress`, `open-directory`, `build-output`, `data-lost`
    * - The network: `rejected`, `bad-frame`, `refused-message`, `dropped`
    * - Your machine: `command-failed`, `unstorable`, `first-state`, `old-client`,
-   *   `upgraded`, `upgrade-failed`, `orphaned-timers`, `large-results`
+   *   `upgraded`, `upgrade-failed`, `orphaned-timers`
    * - Comparing states: `differs`, `adopted`, `adopt-failed`, `set-aside`, `saved-state`
    * - Backups: `backup`, `backup-failed`, `earlier-backups`, `restored`
    * - The process: `stalled`, `failed`, `quota`, `heap`, `history`

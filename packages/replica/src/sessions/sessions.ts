@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { assert, sometimes } from "@holdfast/raft";
+import { assert, EMPTY, sometimes } from "@holdfast/raft";
 import { UNRECORDED_FORMAT } from "../basics/formats.ts";
 import type { Position, ResultCodec } from "../basics/machine.ts";
 import { startsWith } from "../bytes/byte-arrays.ts";
@@ -22,10 +22,8 @@ import { TermStarts } from "./term-starts.ts";
 
 /** Beyond this number, the least recently used session ends (sessions-6). */
 export const SESSIONS_MAX = 10_000;
-/** Beyond this size of all results, too (sessions-13). */
+/** Beyond this size of all results, those of the least recently used session go (sessions-13). */
 export const RESULT_BYTES_MAX: number = 64 << 20;
-/** Results count as large long before that, so that a warning leaves time to act. */
-const LARGE_RESULT_BYTES = RESULT_BYTES_MAX / 4;
 /** Commands with numbers this far above the floor are ignored (sessions-4). */
 export const SESSION_WINDOW = 65_536;
 
@@ -60,7 +58,6 @@ export class Sessions<R> {
   /** The entry at which that format has begun, if it was taken here, and the format before it. */
   #switch = { index: 0, from: UNRECORDED_FORMAT };
   readonly #results: ResultCodec<R> | undefined;
-  readonly #onLargeResults: ((bytes: number) => void) | undefined;
   /** By id, the least recently used first. */
   #sessions = new Map<Index, Session>();
   /** The id of the session of each client. */
@@ -76,13 +73,9 @@ export class Sessions<R> {
   /** The prefix, if `forgetResults` was called while that command is applied. */
   #forgotten: Uint8Array | undefined;
 
-  /**
-   * Without `results`, only the fact that a command was applied is kept. `onLargeResults` gets the
-   * size of all results after each new one, while that size is large.
-   */
-  constructor(results: ResultCodec<R> | undefined, onLargeResults?: (bytes: number) => void) {
+  /** Without `results`, only the fact that a command was applied is kept. */
+  constructor(results: ResultCodec<R> | undefined) {
     this.#results = results;
-    this.#onLargeResults = onLargeResults;
   }
 
   /**
@@ -155,14 +148,7 @@ export class Sessions<R> {
   /** The results so far whose encoding begins with `prefix` count as lost from now on. */
   forgetResults(prefix: Uint8Array): void {
     this.#forgotten = prefix;
-    for (const session of this.#sessions.values()) {
-      for (const kept of session.answers.values()) {
-        if (kept.result === undefined || !startsWith(kept.result, prefix)) continue;
-        session.resultBytes -= kept.result.length;
-        this.#resultBytes -= kept.result.length;
-        kept.result = undefined;
-      }
-    }
+    for (const session of this.#sessions.values()) this.#dropResults(session, prefix);
   }
 
   /** The client of a session; undefined if the session has ended, or isn't known here yet. */
@@ -192,16 +178,27 @@ export class Sessions<R> {
     kept.result = result;
     session.resultBytes += result.length;
     this.#resultBytes += result.length;
-    if (this.#resultBytes > LARGE_RESULT_BYTES) this.#onLargeResults?.(this.#resultBytes);
-    this.#endOldest();
+    if (this.#resultBytes > RESULT_BYTES_MAX) this.#makeSpace();
   }
 
-  /** Its own session is at the end of the map, so it stays. */
-  #endOldest(): void {
-    while (this.#sessions.size > SESSIONS_MAX || this.#resultBytes > RESULT_BYTES_MAX) {
-      const [oldest] = this.#sessions;
-      assert(oldest !== undefined, "sessions: results without a session");
-      this.#end(...oldest);
+  /**
+   * Drops the results of the least recently used sessions. Members may count different sizes, so
+   * the size must not decide whether a session lives. Before format 7 it did, also in a replay.
+   */
+  #makeSpace(): void {
+    for (const [id, session] of this.#sessions) {
+      if (this.#resultBytes <= RESULT_BYTES_MAX) return;
+      if (this.format === UNRECORDED_FORMAT) this.#end(id, session);
+      else this.#dropResults(session, EMPTY);
+    }
+  }
+
+  #dropResults(session: Session, prefix: Uint8Array): void {
+    for (const kept of session.answers.values()) {
+      if (kept.result === undefined || !startsWith(kept.result, prefix)) continue;
+      session.resultBytes -= kept.result.length;
+      this.#resultBytes -= kept.result.length;
+      kept.result = undefined;
     }
   }
 
@@ -267,7 +264,8 @@ export class Sessions<R> {
     const [answers, resultBytes] = [new SerialMap<Kept>(), 0];
     this.#sessions.set(index, { client, nth, ttlMs, usedAt: time, floor: 1, answers, resultBytes });
     this.deadline = Math.min(this.deadline, time + ttlMs);
-    this.#endOldest();
+    const [oldest] = this.#sessions;
+    if (oldest !== undefined && this.#sessions.size > SESSIONS_MAX) this.#end(...oldest);
     return index;
   }
 
