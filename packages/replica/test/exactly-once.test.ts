@@ -189,3 +189,20 @@ test("I10 sessions-7 an idle cluster writes one entry when a session ends, and n
     for (const { replica } of cluster.members) assert.equal(replica?.status().applied, before + 1);
   });
 });
+
+test("sessions-10 a node that starts from an old copy doesn't continue a later session", async () => {
+  await inCluster({}, async (cluster) => {
+    await cluster.startAll();
+    const id = await cluster.follower();
+    const copy = (await cluster.stop(id)).copy();
+    await (await cluster.start(id)).propose(bytes("old"));
+    await cluster.closeAll();
+    cluster.member(id).disk = copy;
+    for (const other of cluster.members) if (other.id !== id) await cluster.start(other.id);
+    await cluster.leader();
+
+    const { result } = await (await cluster.start(id)).propose(bytes("new"));
+
+    assert.deepEqual([result, await cluster.agreed()], [2, ["old", "new"]]);
+  });
+});

@@ -25,7 +25,7 @@ const LIMITS = { count: 4, bytes: 100, retryAfterMs: 50 };
 const SESSION = 10;
 
 function setUp(limits: Partial<typeof LIMITS> = {}) {
-  const session = new LocalSession<string>(7, 1);
+  const session = new LocalSession<string>(7);
   const proposals = new Proposals<string>({ ...LIMITS, ...limits }, session);
   const outcomes = new Outcomes(proposals, NO_CLIENTS);
   /** Adds a proposal. Returns it with its outcome as text. */
@@ -355,7 +355,7 @@ interface Added {
 
 /** Proposals on a log that only grows, and all that were ever added. */
 class World {
-  readonly session = new LocalSession<number>(7, 1);
+  readonly session = new LocalSession<number>(7);
   readonly proposals = new Proposals<number>(
     { count: 8, bytes: 40, retryAfterMs: 1 },
     this.session,

@@ -10,8 +10,6 @@ import { type OpenCommand, SESSION_WINDOW } from "../sessions/sessions.ts";
 import type { CommandPlace, ServiceCommand } from "../wire/service-command.ts";
 import type { Proposal } from "./proposal.ts";
 
-/** More than a process can use: each lasts at least for a moment. */
-const SESSIONS_PER_START = 2 ** 24;
 const TTL_MS = 3_600_000;
 /** Long enough for a command to be sent and applied, in a cluster with the default timeouts. */
 const SHORT_TTL_MS = 5000;
@@ -21,7 +19,7 @@ export class LocalSession<R> {
   requestAt = 0;
   readonly #client: number;
   /** Counts the sessions that were requested. */
-  #nth: number;
+  #nth = 0;
   #isRequested = false;
   /** 0 while there is no session. */
   #id: Index = 0;
@@ -33,12 +31,11 @@ export class LocalSession<R> {
   #open = new SerialMap<Proposal<R>>();
 
   /**
-   * `client` identifies the directory of this node, and `start` counts the processes that have run
-   * on it.
+   * `client` is the random word of this start. The number of the start wouldn't do: an old copy of
+   * the directory repeats it, and would take the answers of another process for its own.
    */
-  constructor(client: number, start: number) {
+  constructor(client: number) {
     this.#client = client;
-    this.#nth = start * SESSIONS_PER_START;
   }
 
   get isOpen(): boolean {

@@ -36,9 +36,9 @@ export const SESSION_BUGS: readonly PlantedBug[] = [
     cites: ["F1", "F2"],
     changes: [
       {
-        file: LOCAL,
-        find: "this.#nth = start * SESSIONS_PER_START;",
-        put: "this.#nth = SESSIONS_PER_START;",
+        file: "replica/replica-parts.js",
+        find: "new LocalSession(start.word)",
+        put: "new LocalSession(store.identity.storeId)",
       },
     ],
     expect: [...WRONG, ...STUCK],
