@@ -31,6 +31,13 @@ export interface Disk {
    * a later success proves nothing about them, as with `DiskFile.sync`.
    */
   syncDirectory(): Promise<void>;
+  /**
+   * @internal A 32-bit number, not 0, that changes whenever writes without a sync may have been
+   * lost, as in a reboot.
+   */
+  readonly boot?: number;
+  /** @internal Throws `DiskError` if another process may be using the files by now. */
+  checkLock?(): void;
   /** @internal How many files a reader may keep open between its reads, at this moment. */
   readonly idleFilesMax?: number;
   /** @internal The space that is left for files, or Infinity if that is unknown. Never throws. */

@@ -9,6 +9,8 @@ type Change =
   | { readonly kind: "unlink"; readonly name: string };
 
 export class DirectoryState {
+  /** Counts the power losses that may have dropped a write, from 1. */
+  boot = 1;
   #visible: Map<string, Inode> = new Map();
   #durable: Map<string, Inode> = new Map();
   #pending: readonly Change[] = [];
@@ -102,6 +104,7 @@ export class DirectoryState {
       if (keep === "all" || (keep === "some" && random() < 0.5)) apply(names, change);
     }
     const after = new DirectoryState();
+    after.boot = keep === "all" ? this.boot : this.boot + 1;
     after.#filesMade = this.#filesMade;
     after.#visible = mapInodes(names, memoized(file));
     after.#durable = new Map(after.#visible);
@@ -111,6 +114,7 @@ export class DirectoryState {
   afterKill(): DirectoryState {
     const copy = memoized((inode) => inode.afterKill());
     const after = new DirectoryState();
+    after.boot = this.boot;
     after.#filesMade = this.#filesMade;
     after.#visible = mapInodes(this.#visible, copy);
     after.#durable = mapInodes(this.#durable, copy);

@@ -107,6 +107,11 @@ export class SimDisk implements Disk, FileOwner {
   }
 
   /** @internal See `Disk`. */
+  get boot(): number {
+    return this.#state.boot;
+  }
+
+  /** @internal See `Disk`. */
   freeBytes(): number {
     const { currentCapacityBytes: bytes } = this.faults;
     return Number.isFinite(bytes) ? Math.max(0, bytes - this.#state.usedBytes()) : bytes;
