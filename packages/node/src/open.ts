@@ -17,7 +17,6 @@ import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-opti
 import { hasData, identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
-import { baseOf, releaseFolderWarning } from "./settings/release-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { setTimeout } from "./system/timers.ts";
 
@@ -56,11 +55,9 @@ export interface OpenOptions<S, C, Q, Log = Logger>
   readonly log?: Log | undefined;
 }
 
-/** What `open` can't see in the options of a worker, whose paths are all absolute. */
+/** What `open` can't see in its options. */
 export interface Opener {
   readonly isWorker: boolean;
-  /** See `baseOf`. */
-  readonly base: string | undefined;
 }
 
 const ALONE = "127.0.0.1:0";
@@ -90,13 +87,12 @@ export async function open<
   // Only `writeLog` calls the logger, and that takes every kind.
   const settings = readOptions(options as OpenOptions<S, C, Q>);
   checkOptionsOf("open", settings);
-  const opener = { isWorker: false, base: baseOf(settings.dir) };
-  return await openAs(opener, settings).catch(rejectNamingWorkers);
+  return await openAs({ isWorker: false }, settings).catch(rejectNamingWorkers);
 }
 
 /** Like `open`, for options that have passed `readOptions` and `checkOptionsOf`. */
 export async function openAs<S extends object, C extends object, Q extends object>(
-  { isWorker, base }: Opener,
+  { isWorker }: Opener,
   settings: OpenOptions<S, C, Q>,
 ): Promise<Member<C, Q>> {
   const { discover } = settings;
@@ -105,7 +101,6 @@ export async function openAs<S extends object, C extends object, Q extends objec
   const member = await (discover === undefined
     ? openListed(all, wasEmpty)
     : openDiscovering({ ...all, discover }));
-  if (wasEmpty && base !== undefined) warnOfReleaseFolder(member, base, settings);
   return announce(member);
 }
 
@@ -237,19 +232,6 @@ function reportFounding({
   const other = isMoved ? `; it doesn't use the data in ./${DEFAULT_DIR}` : "";
   const why = "as no list of members is set (HOLDFAST_MEMBERS)";
   writeLog(log, "warn", fields, `${founded}, ${why}${other}`);
-}
-
-function warnOfReleaseFolder(
-  member: Pick<Member, "status">,
-  base: string,
-  settings: Pick<OpenOptions<never, never, never>, "members" | "discover" | "log">,
-): void {
-  const { members, discover, log = standardErrorLog() } = settings;
-  const { id, dir } = member.status();
-  const isAlone = members === undefined && discover === undefined;
-  const hasFounded = isAlone && identityIn(dir)?.founding?.origin === undefined;
-  const text = releaseFolderWarning(dir, base, hasFounded);
-  if (text !== undefined) writeLog(log, "warn", { node: id, event: "release-folder" }, text);
 }
 
 /** A member that is still joining, or was down during a change, has an old list of members. */

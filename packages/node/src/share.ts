@@ -21,7 +21,7 @@ import { checkAhead, hasAddress, type OpenOptions } from "./open.ts";
 import { type Access, accessIn, certifiedFor, withAccess } from "./settings/access.ts";
 import { checkBackup } from "./settings/backup-settings.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
-import { baseOf } from "./settings/release-folder.ts";
+import { checkFirstStart } from "./settings/deployed-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
 import { keepsNotes, Worker, type WorkerSettings } from "./sharing/worker.ts";
@@ -126,16 +126,15 @@ async function openWorker<S extends object, C extends object, Q extends object>(
 function checked(settings: Settings): WorkerSettings {
   checkOptionsOf("open", settings);
   checkAhead(settings);
+  checkFirstStart(settings.dir);
   if (settings.backup !== undefined) checkBackup(settings.backup, settings.dir);
   const discover = settings.discover === undefined ? undefined : checkDiscover(settings);
   const { everyEntries = SNAPSHOT_ENTRIES, ...snapshot } = settings.snapshot ?? {};
-  const base = baseOf(settings.dir);
   // Without an address, `open` must still see which secret is an option and which a variable.
   const access = accessIn(settings);
   const isOwn = access.tls !== undefined || hasAddress(settings);
   return {
     ...withAbsolutePaths(isOwn ? withAccess(settings, access) : settings),
-    base,
     discover,
     snapshot: { everyEntries, ...snapshot },
   };

@@ -25,6 +25,7 @@ import type { TracedNode } from "../observing/trace-node.ts";
 import { type Access, requireAccess } from "../settings/access.ts";
 import { buildOutputWarning } from "../settings/build-output.ts";
 import { checkOptions, numbersFor } from "../settings/check-options.ts";
+import { checkFirstStart } from "../settings/deployed-folder.ts";
 import type { NodeOptions } from "../settings/node-options.ts";
 import { readOptions } from "../settings/written-options.ts";
 import { systemClock } from "../system/clock.ts";
@@ -75,6 +76,7 @@ export async function openParts<R, M extends Machine<R>>(
   const settings = readOptions(options);
   const config = checkOptions(settings);
   const access = requireAccess(settings);
+  checkFirstStart(settings.dir);
   requireRealTimers();
   settings.signal?.throwIfAborted();
   const { machine } = settings;

@@ -21,8 +21,11 @@ export function buildOutputWarning(dir: string): string | undefined {
   return `keeps its data in ${shown(dir)}, where ${danger}: ${remedy}`;
 }
 
-/** A loop would break in Turbopack 16.4, which loses an import in the update clause of `for`. */
-function outputAround(folder: string): string | undefined {
+/**
+ * The name of the output folder that contains `folder`. A loop would break in Turbopack 16.4, which
+ * loses an import in the update clause of `for`.
+ */
+export function outputAround(folder: string): string | undefined {
   const [parent, name] = [dirname(folder), basename(folder)];
   if (OF_FRAMEWORKS.includes(name)) return name;
   if (OF_PROJECTS.includes(name) && existsSync(join(parent, "package.json"))) return name;

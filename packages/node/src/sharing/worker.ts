@@ -16,7 +16,7 @@ import { type Hello, type MemberNotice, type Notice, secretsOf } from "../host/n
 import { COMMAND, isService } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
 import { CoworkerFiles } from "../member/worker-notes.ts";
-import { type Opener, type OpenOptions, openAs } from "../open.ts";
+import { type OpenOptions, openAs } from "../open.ts";
 import { NO_SECRET } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
 import { performance } from "../system/performance.ts";
@@ -29,7 +29,7 @@ import { Takeover } from "./takeover.ts";
 import { WorkerWarnings } from "./worker-warnings.ts";
 
 /** `dir` is absolute. */
-export type WorkerSettings = OpenOptions<object, object, object> & Pick<Opener, "base">;
+export type WorkerSettings = OpenOptions<object, object, object>;
 
 const START_CHECK_MS = 500;
 /** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
@@ -89,10 +89,9 @@ export class Worker {
       offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
     });
     this.#warnings = new WorkerWarnings(log, this.#version);
-    const { base, ...options } = settings;
     this.#takeover = new Takeover({
       open: (onFailure) =>
-        openAs({ isWorker: true, base }, { ...options, id: idToOpenWith(settings), onFailure }),
+        openAs({ isWorker: true }, { ...settings, id: idToOpenWith(settings), onFailure }),
       onNotice: (notice) => this.#onNotice(notice),
       onFailure: (error) => this.#fail(error),
     });
