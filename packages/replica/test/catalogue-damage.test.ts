@@ -121,3 +121,26 @@ test("C17 a first start that fails at any disk operation sends nothing, and the 
   }
   assert.ok(failures > 4, `${failures} failures`);
 });
+
+for (const size of [1, 3]) {
+  test(`H9 a damaged last write isn't taken for a torn one, in a cluster of ${size}`, async () => {
+    await inCluster({ size }, async (cluster) => {
+      await cluster.startAll();
+      await proposeMany(cluster, 3);
+      await cluster.replica(1).snapshot();
+      await cluster.replica(1).propose(bytes("the last write"));
+      await cluster.clock.sleep(100);
+      await cluster.replica(1).read(() => {});
+      cluster.crash(1, "all");
+      const { disk } = cluster.member(1);
+      const name = disk.names().findLast((one) => one.endsWith(".log")) ?? "";
+      disk.flipBit(name, Buffer.from(disk.bytesOf(name)).lastIndexOf("last write"), 0);
+      const damaged = disk.bytesOf(name);
+
+      if (size === 1) await assert.rejects(cluster.start(1), { code: "WAL_DAMAGED", file: name });
+      else assert.match((await cluster.start(1)).status().lostData ?? "", /was on disk/);
+
+      assert.deepEqual(disk.bytesOf(size === 1 ? name : `${name}.lost`), damaged);
+    });
+  });
+}

@@ -82,6 +82,30 @@ for (const [name, end] of Object.entries(ENDS)) {
   });
 }
 
+for (const code of ["io", "no-space"] as const) {
+  test(`local-reads-4 a sync of the note that fails with ${code} stops only a broken disk`, async () => {
+    await inCluster(OPTIONS, async (cluster) => {
+      await playFigure8(cluster);
+      cluster.member(2).disk.beforeOperation = (count, operation, name) =>
+        operation === "sync" && name === "applied.dat"
+          ? code
+          : refuseLogWrites(count, operation, name);
+
+      await cluster
+        .replica(2)
+        .snapshot()
+        .catch(() => {});
+
+      const codes = cluster
+        .member(2)
+        .failures.splice(0)
+        .map((error) => Object(error).code);
+      const hasSnapshot = cluster.replica(2).status().snapshotIndex > 0;
+      assert.deepEqual([codes, hasSnapshot], code === "io" ? [["DISK_FAILED"], false] : [[], true]);
+    });
+  });
+}
+
 class KeptJournal extends Journal {
   position() {
     return this.given.at(-1) ?? { index: 0, term: 0 };
@@ -151,7 +175,7 @@ test("local-reads-4 the term follows the bytes that earlier versions read, and h
 
     const [without, withTerm] = [await write(0), await write(2 ** 34)];
 
-    const end = without.findLastIndex((byte) => byte !== 0) + 1;
+    const end = without.subarray(0, 60).findLastIndex((byte) => byte !== 0) + 1;
     assert.deepEqual([withTerm.length, withTerm.slice(0, end)], [64, without.slice(0, end)]);
     assert.deepEqual(await read(), { ...note, term: 2 ** 34 });
     (await disk.open("applied.dat")).write(end, Uint8Array.of(0x81));

@@ -92,6 +92,13 @@ const LOSSES: Record<string, (cluster: Cluster) => Promise<void>> = {
   "a power failure": async (cluster) => {
     for (const { id } of cluster.members) cluster.crash(id, "none");
   },
+  "a power failure that leaves an earlier note": async (cluster) => {
+    for (const { disk } of cluster.members) await disk.syncDirectory();
+    for (const { disk } of cluster.members) await (await disk.open(FILE)).sync();
+    await proposeMany(cluster, 1);
+    await cluster.agreed();
+    for (const { id } of cluster.members) cluster.crash(id, "none");
+  },
   "a release without the file": async (cluster) => {
     await cluster.closeAll();
     for (const { disk } of cluster.members) await disk.remove(FILE);
@@ -106,6 +113,7 @@ for (const [name, lose] of Object.entries(LOSSES)) {
   test(`local-reads-2 after ${name}, peek fails until the node has caught up`, async () => {
     await inCluster({}, async (cluster) => {
       await withCommands(cluster, 5);
+      const { lines } = cluster.member(1).machine;
       await lose(cluster);
 
       await cluster.start(1);
@@ -116,16 +124,45 @@ for (const [name, lose] of Object.entries(LOSSES)) {
 
       await cluster.start(2);
       await cluster.replica(1).read(() => {});
-      assert.equal(linesOn(cluster, 1), 5);
+      assert.equal(linesOn(cluster, 1), lines.length);
     });
   });
 
   test(`local-reads-2 after ${name}, the only voter shows its whole log`, async () => {
     await inCluster({ size: 1 }, async (cluster) => {
       await withCommands(cluster, 5);
+      const { lines } = cluster.member(1).machine;
       await lose(cluster);
       await cluster.start(1);
-      assert.equal(linesOn(cluster, 1), 5);
+      assert.equal(linesOn(cluster, 1), lines.length);
+    });
+  });
+}
+
+const ENDS = {
+  kill: (cluster: Cluster, id: number) => cluster.crash(id, "all"),
+  close: (cluster: Cluster, id: number) => cluster.stop(id),
+};
+
+for (const [name, end] of Object.entries(ENDS)) {
+  test(`local-reads-2 after a ${name}, peek fails if the log lacks entries that it has shown`, async () => {
+    await inCluster({}, async (cluster) => {
+      await withCommands(cluster, 5);
+      const id = await cluster.follower();
+      cluster.member(id).disk.beforeOperation = (_, operation, file) =>
+        operation === "write" && file.includes("wal") ? "no-space" : undefined;
+      await proposeMany(cluster, 2);
+      await cluster.until("it shows them", () => linesOn(cluster, id) === 7);
+      await end(cluster, id);
+      cluster.member(id).disk.beforeOperation = undefined;
+      cluster.network.filter = () => false;
+
+      await cluster.start(id);
+
+      assert.throws(() => linesOn(cluster, id), NO_STATE);
+      cluster.network.filter = undefined;
+      await cluster.replica(id).read(() => {});
+      assert.equal(linesOn(cluster, id), 7);
     });
   });
 }

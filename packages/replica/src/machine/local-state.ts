@@ -37,7 +37,7 @@ export function recall(
   { starts, machineHas }: { readonly starts: number; readonly machineHas: Index },
 ): Recalled {
   const { log, config } = raft;
-  // An older note is left by a power failure, or by a release that doesn't write the file.
+  // An older note is left by a failed write, or by a release that doesn't write the file.
   const isNoted = note !== undefined && note.start >= starts && note.start > 0;
   const voters = votersOf(log.members);
   // No other node can be elected, so no entry can be replaced.
@@ -45,10 +45,10 @@ export function recall(
   if (note !== undefined) learnCommit(raft, committedBy(note, log));
   if (isAlone) learnCommit(raft, log.lastIndex);
   if (raft.commit > raft.applied) sometimes("start: entries are applied without a leader");
-  const isWhole = isNoted && raft.commit >= note.durable.index;
+  // A follower applies entries before its log has them, so the log may end before that state.
+  const isWhole = isNoted && raft.commit >= note.applied.index;
   const hasKept = machineHas > raft.applied;
-  // A node that was still joining may have applied all it has, and that is only the beginning.
-  const hasAll = raft.commit === log.lastIndex && (note?.start !== 0 || isAlone);
+  const hasAll = isAlone || starts === 0;
   return { index: raft.commit, isCertain: isWhole || hasKept || hasAll, term: note?.term ?? 0 };
 }
 

@@ -3,7 +3,8 @@
  * (ReadIndex, thesis §6.4).
  */
 
-import type { Effects, Index, NodeId } from "@holdfast/raft";
+import { type Effects, type Index, type NodeId, votersOf } from "@holdfast/raft";
+import type { Disk } from "../ports.ts";
 import type { Core } from "../turn/core.ts";
 import type { ReadRequest } from "../wire/read-packets.ts";
 
@@ -12,11 +13,13 @@ type Answer = (index: Index) => void;
 
 export class ReadIndex {
   readonly #core: Core;
+  readonly #disk: Pick<Disk, "checkLock">;
   readonly #pending = new Map<number, Answer>();
   #lastId = 0;
 
-  constructor(core: Core) {
+  constructor(core: Core, disk: Pick<Disk, "checkLock">) {
     this.#core = core;
+    this.#disk = disk;
   }
 
   get pending(): number {
@@ -38,8 +41,23 @@ export class ReadIndex {
 
   /** The core has confirmed some reads, and can't confirm others. */
   ended({ reads, failedReads }: Pick<Effects, "reads" | "failedReads">): void {
+    if (reads.length > 0 && !this.#isCurrent()) return;
     for (const { id, index } of reads) this.#end(id, index);
     for (const id of failedReads) this.#end(id, 0);
+  }
+
+  /**
+   * The only voter asks no other node, so only its disk shows that another process has taken its
+   * place. Then the node stops, which ends the reads.
+   */
+  #isCurrent(): boolean {
+    try {
+      if (votersOf(this.#core.raft.log.members).length === 1) this.#disk.checkLock?.();
+      return true;
+    } catch (error) {
+      this.#core.diskFailed("confirming a read", error);
+      return false;
+    }
   }
 
   #end(id: number, index: Index): void {

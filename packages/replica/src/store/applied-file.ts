@@ -10,7 +10,7 @@ import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { crc32 } from "../bytes/crc32.ts";
-import { type Disk, DiskError, type DiskFile } from "../ports.ts";
+import { type Disk, DiskError, type DiskFile, isFull } from "../ports.ts";
 
 export const APPLIED_NAME = "applied.dat";
 const MAGIC = "HFAP";
@@ -18,12 +18,17 @@ const VERSION = 1;
 const IDLE_MAGIC = "HFIS";
 /** The note never grows, so a full disk doesn't matter, and it fits into one sector. */
 const NOTE_BYTES = 64;
+/** The note ends with the disk's `boot`, or with 0 if no later note can have been lost. */
+const BOOT_AT = NOTE_BYTES - 4;
 /** The longest count, and a checksum. */
 const TERM_BYTES_MAX = 12;
-const PADDING = new Uint8Array(NOTE_BYTES);
+const PADDING = new Uint8Array(BOOT_AT);
 
 export interface AppliedNote {
-  /** The start of the node that wrote it; 0 if the state had not caught up with the cluster. */
+  /**
+   * The start of the node that wrote it. It is 0 if the state had not caught up with the cluster,
+   * and reads as 0 if a power failure may have taken a later note.
+   */
   readonly start: number;
   /** The last entry that was applied. It may have been lost from the local log in a crash. */
   readonly applied: Position;
@@ -50,22 +55,34 @@ export class AppliedFile {
   readonly #storeId: number;
   readonly #writer = new ByteWriter(NOTE_BYTES);
   #file: DiskFile | undefined;
+  #boot: number;
+  #last: AppliedNote | undefined;
+  /** The first error of a write, unless the disk was merely full. */
+  #failure: unknown;
 
-  private constructor(storeId: number, file: DiskFile | undefined, bytes: Uint8Array) {
+  private constructor(
+    storeId: number,
+    boot: number,
+    file: DiskFile | undefined,
+    bytes: Uint8Array,
+  ) {
     this.#storeId = storeId;
+    this.#boot = boot;
     this.#file = file;
-    this.found = decode(bytes, storeId);
+    this.found = decode(bytes, storeId, boot);
     this.record = bytes.subarray(NOTE_BYTES);
   }
 
   /** Opens or creates the file. If the disk fails, nothing is noted until the next start. */
   static async open(disk: Disk, storeId: number): Promise<AppliedFile> {
     const { file, bytes } = await openHint(disk, APPLIED_NAME);
-    return new AppliedFile(storeId, file, bytes);
+    return new AppliedFile(storeId, disk.boot ?? 0, file, bytes);
   }
 
   /** Survives the end of the process at once, and a power failure some time later. */
-  write({ start, applied, durable, term: unsavedTerm }: AppliedNote): void {
+  write(note: AppliedNote): void {
+    const { start, applied, durable, term: unsavedTerm } = note;
+    this.#last = note;
     const writer = this.#writer;
     writer.reset();
     writer.ascii(MAGIC);
@@ -78,17 +95,22 @@ export class AppliedFile {
     }
     writer.u32(writer.crc32(0, 0));
     // Versions up to 0.9 stop reading here. The term fits unless the numbers are huge.
-    if (unsavedTerm > 0 && writer.length + TERM_BYTES_MAX <= NOTE_BYTES) {
+    if (unsavedTerm > 0 && writer.length + TERM_BYTES_MAX <= BOOT_AT) {
       writer.count(unsavedTerm);
       writer.u32(writer.crc32(0, 0));
     }
     writer.raw(PADDING.subarray(writer.length));
+    writer.u32(this.#boot);
     this.#writeAt(0, writer.view());
   }
 
-  /** Makes the last note survive a power failure, unless the disk fails. */
+  /**
+   * Makes the last note survive a power failure. Rejects with `DiskError`, unless the disk is
+   * merely full: then the log waits for a snapshot, and the snapshot for this call.
+   */
   async sync(): Promise<void> {
-    await this.#file?.sync().catch(ignoreDiskError);
+    await this.#file?.sync().catch((error) => this.#failed(error));
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   writeRecord(bytes: Uint8Array): void {
@@ -115,6 +137,8 @@ export class AppliedFile {
   }
 
   async close({ sync }: { readonly sync: boolean }): Promise<void> {
+    this.#boot = 0;
+    if (this.#last !== undefined) this.write(this.#last);
     const file = this.#file;
     this.#file = undefined;
     if (sync) await file?.sync().catch(ignoreDiskError);
@@ -125,8 +149,25 @@ export class AppliedFile {
     try {
       this.#file?.write(position, bytes);
     } catch (error) {
-      ignoreDiskError(error);
+      this.#failed(error);
     }
+  }
+
+  #failed(error: unknown): void {
+    ignoreDiskError(error);
+    if (!isFull(error)) this.#failure ??= error;
+  }
+}
+
+/** The last entry that the note shows to have been durable in the log, or 0. Changes nothing. */
+export async function notedAsDurable(disk: Disk, storeId: number): Promise<Index> {
+  try {
+    const file = await disk.open(APPLIED_NAME);
+    const bytes = await file.read(0, Math.min(file.size, NOTE_BYTES)).finally(() => file.close());
+    return decode(bytes, storeId, 0)?.durable.index ?? 0;
+  } catch (error) {
+    ignoreDiskError(error);
+    return 0;
   }
 }
 
@@ -145,13 +186,14 @@ export async function openHint(
   }
 }
 
-function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
+function decode(bytes: Uint8Array, storeId: number, boot: number): AppliedNote | undefined {
   const reader = new ByteReader(bytes);
   if (reader.ascii(MAGIC.length) !== MAGIC || reader.byte() !== VERSION) return undefined;
   if (reader.count() !== storeId) return undefined;
   const position = (): Position => ({ index: reader.count(), term: reader.count() });
   const note = { start: reader.count(), applied: position(), durable: position() };
   if (!endsWithCrc(reader, bytes)) return undefined;
+  if (![0, boot].includes(new ByteReader(bytes.subarray(BOOT_AT)).u32())) note.start = 0;
   const term = reader.count();
   return { ...note, term: endsWithCrc(reader, bytes) ? term : 0 };
 }

@@ -3,10 +3,19 @@
  * refused with a typed error, never guessed (fault:snapshot-log-gap, E6, E15).
  */
 
-import type { HardState, NodeId, RaftConfig, Restored, SnapshotMeta, Write } from "@holdfast/raft";
+import type {
+  HardState,
+  Index,
+  NodeId,
+  RaftConfig,
+  Restored,
+  SnapshotMeta,
+  Write,
+} from "@holdfast/raft";
 import { NO_NODE, sometimes } from "@holdfast/raft";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
+import { notedAsDurable } from "./applied-file.ts";
 import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";
 import type { Founding } from "./founding.ts";
 import { markedId } from "./founding-mark.ts";
@@ -17,7 +26,7 @@ import type { PatchPacks } from "./packs/patches.ts";
 import { foundsAtStart } from "./phase.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
-import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
+import { ShortLogError, StoreGapError, StoreIncompleteError } from "./store-errors.ts";
 import { KeptEntries, type KeptLimits } from "./wal/kept-entries.ts";
 import { hasWal, openWal, type Recovered } from "./wal/open-wal.ts";
 import { isSegmentError, salvageLog } from "./wal/salvage.ts";
@@ -107,8 +116,9 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
   const onFullWithWholeLog = (): Promise<void> =>
     snapshots.packs.removeUnlisted(() => snapshots.stored);
   const walOptions = { ...options, identity: identity.directory, onFullWithWholeLog };
+  const durable = identity.wasStarted ? await notedAsDurable(disk, identity.storeId) : 0;
   const { wal, recovered, covered } = await withSpaceFrom(snapshots, (mayKeepInPlace) =>
-    openLog(disk, { ...walOptions, mayKeepInPlace }, snapshots.newest()),
+    openLog(disk, { ...walOptions, mayKeepInPlace }, snapshots.newest(), durable),
   );
   const store = { identity, wal, snapshots, covered };
   try {
@@ -146,19 +156,21 @@ async function withSpaceFrom<T>(
   }
 }
 
-/** Opens the log, also if it is damaged where `snapshot` covers it. */
+/** Opens the log, which must reach `durable`, also if it is damaged where `snapshot` covers it. */
 async function openLog(
   disk: Disk,
   options: WalOptions & Pick<StoreOptions, "kept">,
   snapshot: SnapshotMeta | undefined,
+  durable: Index,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered; readonly covered?: Error }> {
   const { kept } = options;
+  const covered = snapshot?.index ?? 0;
   const open = (): ReturnType<typeof openWal> =>
-    openWal(disk, options, kept && new KeptEntries(snapshot?.index ?? 0, kept));
+    openWal(disk, options, kept && new KeptEntries(covered, kept), durable > covered ? durable : 0);
   try {
     return await open();
   } catch (error) {
-    if (!isSegmentError(error) || snapshot === undefined) throw error;
+    if (!isSegmentError(error) || error instanceof ShortLogError || !snapshot) throw error;
     if (!(await salvageLog(disk, options.identity, snapshot))) throw error;
     return { ...(await open()), covered: error };
   }

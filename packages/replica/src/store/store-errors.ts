@@ -31,6 +31,9 @@ export class WalDamagedError extends Error {
   }
 }
 
+/** The log ends before an entry that was durable, so its last write is damaged and not torn. */
+export class ShortLogError extends WalDamagedError {}
+
 /** Describes damage that a node has survived. Its message would give advice that doesn't apply. */
 export function describeDamage(error: Error): string {
   if (error instanceof IdentityDamagedError) return `${error.file} is damaged`;

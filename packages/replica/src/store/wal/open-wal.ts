@@ -11,7 +11,7 @@ import {
 } from "@holdfast/raft";
 import { withData } from "../../bytes/members.ts";
 import { type Disk, isFull } from "../../ports.ts";
-import { WalDamagedError } from "../store-errors.ts";
+import { ShortLogError, WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import type { KeptEntries } from "./kept-entries.ts";
 import { readEntry } from "./read-entries.ts";
@@ -64,12 +64,13 @@ const NOTHING_YET: Omit<ReadBack, "extent" | "segments" | "outline"> = {
  * Opens the log in `disk`, or creates one. Rejects with `WalDamagedError`, `StoreIdentityError` or
  * `StoreVersionError`, having changed nothing, or with a `DiskError`. After a crash at any moment
  * it can be called again. With `kept`, all records are checked, but the result has only the entries
- * that the core needs in memory.
+ * that the core needs in memory. A log that ends before the entry `durable` is damaged.
  */
 export async function openWal(
   disk: Disk,
   options: WalOptions,
   kept?: KeptEntries,
+  durable: Index = 0,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered }> {
   if (!Number.isSafeInteger(options.segmentBytes) || options.segmentBytes <= 0) {
     const rule = "must be a positive whole number";
@@ -82,7 +83,12 @@ export async function openWal(
   if (!back.extent.isWhole) {
     throw olderMissing(back.segments.all[0]?.sequence ?? back.next.sequence);
   }
-  const { start } = back.extent;
+  const { start, last } = back.extent;
+  if (last < durable) {
+    const { sequence, previousEnd } = back.inPlace?.next ?? back.next;
+    const reason = `the log ends at entry ${last}, but entry ${durable} was on disk`;
+    throw new ShortLogError(segmentName(sequence - 1), previousEnd, reason);
+  }
   const log = kept?.isLong
     ? await longLog(disk, back, read, kept.snapshotIndex)
     : await copied(kept?.logOf(start, read) ?? { start, entries: read }, replay);
