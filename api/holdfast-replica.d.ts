@@ -1002,6 +1002,7 @@ class KeyOrders {
     #private;
     adding(container: object, key: unknown): (() => void) | undefined;
     deleting<C extends object>(container: C, kind: Keyed<C>): void;
+    forget(container: object): void;
     end(isDone: boolean): void;
 }
 
@@ -1729,7 +1730,7 @@ class Sessions<R> {
     deadline: number;
     terms: TermStarts;
     format: number;
-    constructor(results: ResultCodec<R> | undefined, onLargeResults?: (bytes: number) => void);
+    constructor(results: ResultCodec<R> | undefined);
     save(index: Index): Uint8Array;
     restore(chunks: AsyncIterable<Uint8Array>, index: Index): Promise<AsyncIterable<Uint8Array>>;
     take(entry: Entry): Uint8Array | undefined;
@@ -2059,6 +2060,7 @@ class Verdicts {
     replayed(check: Check, isConverted: boolean): void;
     judgeReplay(electorate: Electorate, index: Index): void;
     replaced(part: Part, index: Index, isChosen: boolean): void;
+    distrust(index: Index): void;
     wasReplacedAfter(index: Index): boolean;
     sourcesOf(part: Part): readonly NodeId[];
     isSource(part: Part): boolean;
@@ -2602,6 +2604,19 @@ interface DamagedSnapshot {
     readonly error: Error;
 }
 
+interface Definition<S, C, Q> {
+    state(): S;
+    readonly commands: C;
+    readonly queries?: Q;
+    readonly inputs?: Schemas | undefined;
+    readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
+    readonly version?: number | undefined;
+    readonly activation?: "automatic" | "manual" | undefined;
+    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
+    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+}
+
 interface DeleteRangeRequest extends KeyRange {
     readonly prevKv?: boolean | undefined;
 }
@@ -2654,6 +2669,8 @@ interface Disk {
     rename(from: string, to: string): Promise<void>;
     remove(name: string): Promise<void>;
     syncDirectory(): Promise<void>;
+    readonly boot?: number;
+    checkLock?(): void;
     readonly idleFilesMax?: number;
     freeBytes?(): number;
     readMany?(spans: readonly {
@@ -3125,19 +3142,9 @@ interface LostValue extends ValueName {
     readonly replacedAt: number | undefined;
 }
 
-interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
-    state(): S;
-    readonly commands: C;
-    readonly queries?: Q;
-    readonly inputs?: Schemas | undefined;
-    readonly onThrow?: "fail" | "stop" | undefined;
-    readonly atomic?: boolean | undefined;
-    readonly version?: number | undefined;
-    readonly previous?: Machine<Old & object, object, object> | undefined;
-    readonly activation?: "automatic" | "manual" | undefined;
-    upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
-    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
-    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+interface Machine<S, C, Q> extends Definition<S, C, Q> {
+    readonly previous?: Machine<object, object, object> | undefined;
+    upgrade?: Method<[old: unknown, version: number, at?: UpgradeAt], S> | undefined;
 }
 
 interface MachineEvent {

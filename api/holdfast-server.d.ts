@@ -312,6 +312,19 @@ interface Condition {
     readonly isTrouble: boolean;
 }
 
+interface Definition<S, C, Q> {
+    state(): S;
+    readonly commands: C;
+    readonly queries?: Q;
+    readonly inputs?: Schemas | undefined;
+    readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
+    readonly version?: number | undefined;
+    readonly activation?: "automatic" | "manual" | undefined;
+    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
+    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+}
+
 interface DismissOptions extends KvCallOptions {
     readonly dueAt?: number | CalendarDate | undefined;
 }
@@ -471,19 +484,9 @@ interface Logger {
     error(fields: object, text: string): void;
 }
 
-interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
-    state(): S;
-    readonly commands: C;
-    readonly queries?: Q;
-    readonly inputs?: Schemas | undefined;
-    readonly onThrow?: "fail" | "stop" | undefined;
-    readonly atomic?: boolean | undefined;
-    readonly version?: number | undefined;
-    readonly previous?: Machine<Old & object, object, object> | undefined;
-    readonly activation?: "automatic" | "manual" | undefined;
-    upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
-    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
-    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+interface Machine<S, C, Q> extends Definition<S, C, Q> {
+    readonly previous?: Machine<object, object, object> | undefined;
+    upgrade?: Method<[old: unknown, version: number, at?: UpgradeAt], S> | undefined;
 }
 
 interface MachineCalls<C, Q> {

@@ -449,6 +449,19 @@ interface DeclaredMachine<S = unknown, C = object> {
     readonly commands: C;
 }
 
+interface Definition<S, C, Q> {
+    state(): S;
+    readonly commands: C;
+    readonly queries?: Q;
+    readonly inputs?: Schemas | undefined;
+    readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
+    readonly version?: number | undefined;
+    readonly activation?: "automatic" | "manual" | undefined;
+    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
+    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+}
+
 interface Disk {
     list(): Promise<readonly string[]>;
     open(name: string): Promise<DiskFile>;
@@ -456,6 +469,8 @@ interface Disk {
     rename(from: string, to: string): Promise<void>;
     remove(name: string): Promise<void>;
     syncDirectory(): Promise<void>;
+    readonly boot?: number;
+    checkLock?(): void;
     readonly idleFilesMax?: number;
     freeBytes?(): number;
     readMany?(spans: readonly {
@@ -681,19 +696,9 @@ interface Machine<R> {
     position?(): Position | Promise<Position>;
 }
 
-interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
-    state(): S;
-    readonly commands: C;
-    readonly queries?: Q;
-    readonly inputs?: Schemas | undefined;
-    readonly onThrow?: "fail" | "stop" | undefined;
-    readonly atomic?: boolean | undefined;
-    readonly version?: number | undefined;
-    readonly previous?: Machine<Old & object, object, object> | undefined;
-    readonly activation?: "automatic" | "manual" | undefined;
-    upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
-    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
-    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+interface Machine<S, C, Q> extends Definition<S, C, Q> {
+    readonly previous?: Machine<object, object, object> | undefined;
+    upgrade?: Method<[old: unknown, version: number, at?: UpgradeAt], S> | undefined;
 }
 
 interface MachineCalls<C, Q> {

@@ -307,19 +307,9 @@ export interface Logger {
     error(fields: object, text: string): void;
 }
 
-export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: UpgradeAt]> {
-    state(): S;
-    readonly commands: C;
-    readonly queries?: Q;
-    readonly inputs?: Schemas | undefined;
-    readonly onThrow?: "fail" | "stop" | undefined;
-    readonly atomic?: boolean | undefined;
-    readonly version?: number | undefined;
-    readonly previous?: Machine<Old & object, object, object> | undefined;
-    readonly activation?: "automatic" | "manual" | undefined;
-    upgrade?: Method<[old: Old, version: number, ...rest: Rest], S> | undefined;
-    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
-    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
+export interface Machine<S, C, Q> extends Definition<S, C, Q> {
+    readonly previous?: Machine<object, object, object> | undefined;
+    upgrade?: Method<[old: unknown, version: number, at?: UpgradeAt], S> | undefined;
 }
 
 export interface MachineCalls<C, Q> {
@@ -659,16 +649,14 @@ export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
-export function machine<S extends object = any, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Old = unknown, Name extends string = string, Typed = unknown>(definition: {
+export function machine<S extends object = any, C extends object = any, Q extends object = NoCalls, I extends Schemas = NoCalls, Name extends string = string, Typed = unknown>(definition: {
     state(): S;
     readonly inputs?: I | undefined;
-} & Machine<Fixed<S>, Typing<Fixed<S>, I, AfterInput<Name, Typed, I>> & OnceInferred<unknown extends C ? NoCalls : C, C & Sound<C> & Preview<Typed> & Taking<Fixed<S>, I, AfterInput<Name, Typed, I>> & Commands<Fixed<S>, AfterInput<Name, Typed, I>[0]> & {
+} & Definition<Fixed<S>, Typing<Fixed<S>, I, AfterInput<Name, Typed, I>> & OnceInferred<unknown extends C ? NoCalls : C, C & Sound<C> & Preview<Typed> & Taking<Fixed<S>, I, AfterInput<Name, Typed, I>> & Commands<Fixed<S>, AfterInput<Name, Typed, I>[0]> & {
     readonly [Key in Name]?: unknown;
-}>, (Typing<Fixed<S>, I, []> & OnceInferred<Q, Q & Taking<Fixed<S>, I, []> & Queries<Fixed<S>>>) | undefined, Old, [
-    at: UpgradeAt<Fixed<Name>>
-]>): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
+}>, (Typing<Fixed<S>, I, []> & OnceInferred<Q, Q & Taking<Fixed<S>, I, []> & Queries<Fixed<S>>>) | undefined>): Machine<S, Given<C, I, [at: At]>, Given<Q, I, [at?: At]>>;
 
-export function nextVersion<Old extends object, OldC, OldQ, S extends object = never, U extends object = Old & Unset, C = NoCalls, Q = NoCalls, I extends Readonly<Record<string, Schema | null>> = NoCalls, CName extends string = never, QName extends string = never, Field extends Exclude<keyof AnyMachine, "previous"> = never>(previous: Machine<Old, OldC, OldQ>, changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field>): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
+export function nextVersion<Old extends object, OldC, OldQ, S extends object = never, U extends object = Old & Unset, C = NoCalls, Q = NoCalls, I extends Readonly<Record<string, Schema | null>> = NoCalls, CName extends string = never, QName extends string = never, Field extends Exclude<keyof AnyMachine, "previous"> = never, Typed = unknown>(previous: Machine<Old, OldC, OldQ>, changes: Changes<Old, OldC, OldQ, S, U, C, Q, I, CName, QName, Field, Typed>): Machine<NewState<Old, S, U>, Merged<OldC, C, I>, Merged<OldQ, Q, I>>;
 
 export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q, AnyLogger>): Promise<Member<C, Q>>;
 
@@ -746,6 +734,19 @@ interface Candidate {
     resends: number;
     electionAt: number;
     readonly forced: boolean;
+}
+
+interface Definition<S, C, Q> {
+    state(): S;
+    readonly commands: C;
+    readonly queries?: Q;
+    readonly inputs?: Schemas | undefined;
+    readonly onThrow?: "fail" | "stop" | undefined;
+    readonly atomic?: boolean | undefined;
+    readonly version?: number | undefined;
+    readonly activation?: "automatic" | "manual" | undefined;
+    snapshot?: Method<[state: S, resume: () => void], Iterable<Uint8Array> | AsyncIterable<Uint8Array>> | undefined;
+    restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
 }
 
 interface Follower {
@@ -1051,7 +1052,7 @@ type CalendarDate = Date;
 
 type Call<S, In, Rest extends unknown[]> = (state: Fixed<S>, input: In, ...rest: Rest) => unknown;
 
-type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string, Field extends string, Typed = unknown> = {
+type Changes<Old, OldC, OldQ, S, U, C, Q, I, CName extends string, QName extends string, Field extends string, Typed> = {
     readonly [Name in Field]?: unknown;
 } & {
     readonly state?: (() => S) | undefined;

@@ -1,11 +1,10 @@
 /**
  * The lock between processes that can't see each other's sockets, although each has its own, as in
- * two sandboxes of gVisor (fault:second-process).
+ * two sandboxes of gVisor or through two mounts (fault:second-process).
  */
 
 import assert from "node:assert/strict";
 import fs, { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { isolated, type Program, tmpDir, whyNoNamespaces } from "@holdfast/testkit";
@@ -14,21 +13,9 @@ import { start, takeLock } from "./lock-processes.ts";
 
 const skip = whyNoNamespaces();
 const IN_OTHER_CONTAINER = { code: "DIR_IN_USE", message: /process \d+ on .* another container/ };
-const ON_9P = `const { default: fs } = await import("node:fs");
-  fs.statfsSync = () => ({ type: 0x01021997 });
-  (await import("node:module")).syncBuiltinESMExports();`;
 
-function mount9p(t: TestContext): void {
-  const { mock } = t.mock.method(fs, "statfsSync", () => ({ type: 0x01021997 }));
-  syncBuiltinESMExports();
-  t.after(() => {
-    mock.restore();
-    syncBuiltinESMExports();
-  });
-}
-
-async function holderOn9p(t: TestContext, dir: string, launcher: string[] = []): Promise<Program> {
-  const program = start(ON_9P + takeLock(dir), launcher);
+async function holder(t: TestContext, dir: string, launcher: string[] = []): Promise<Program> {
+  const program = start(takeLock(dir), launcher);
   t.after(() => program.child.kill("SIGKILL"));
   await program.prints(/held/);
   return program;
@@ -44,17 +31,14 @@ function pathOf(dir: string, pattern: RegExp): string {
 const CLAIM = /^holdfast\.lock\.\d/;
 const MARK = /\.mark\./;
 
-describe("on 9p", { skip }, () => {
+describe("a mark", { skip }, () => {
   test("a holder whose claim is invisible keeps the directory, until it is dead", async (t) => {
     const dir = tmpDir(t);
-    const first = await holderOn9p(t, dir, [...isolated()]);
+    const first = await holder(t, dir, [...isolated()]);
     rmSync(pathOf(dir, CLAIM));
     writeFileSync(join(dir, "holdfast.lock.host-1"), "");
     const names = readdirSync(dir);
 
-    // This process first has a mount of its own kind, and then the same one as the holder.
-    await assert.rejects(lockDirectory(dir), IN_OTHER_CONTAINER);
-    mount9p(t);
     await assert.rejects(lockDirectory(dir), IN_OTHER_CONTAINER);
     assert.deepEqual(readdirSync(dir), names);
 
@@ -65,7 +49,7 @@ describe("on 9p", { skip }, () => {
 
   test("a dead claim proves that its mark is dead, but only under the same kernel", async (t) => {
     const dir = tmpDir(t);
-    await (await holderOn9p(t, dir)).kill();
+    await (await holder(t, dir)).kill();
     const mark = pathOf(dir, MARK);
     const foreign = mark.replace(/\w+$/, "other");
     // A mark that is watched counts as alive, because it keeps changing.
@@ -75,16 +59,18 @@ describe("on 9p", { skip }, () => {
       20,
     );
     t.after(() => clearInterval(timer));
-    mount9p(t);
 
     renameSync(mark, foreign);
     await assert.rejects(lockDirectory(dir), IN_OTHER_CONTAINER);
     renameSync(foreign, mark);
-    path = mark;
-    const lock = await lockDirectory(dir);
+    // Another container may have the volume at another path.
+    const moved = join(tmpDir(t), "volume");
+    renameSync(dir, moved);
+    path = mark.replace(dir, moved);
+    const lock = await lockDirectory(moved);
 
-    assert.equal(fs.existsSync(mark), false);
-    rmSync(pathOf(dir, MARK));
+    assert.equal(fs.existsSync(path), false);
+    rmSync(pathOf(moved, MARK));
     assert.throws(() => lock.fence?.check(), /lock on .* is gone/);
     await lock.release();
   });

@@ -82,7 +82,9 @@ test("a second container is refused, even while the first is blocked", { skip },
   const beats = new Set<string>();
   const beat = (): string => readFileSync(join(dir, marks[0] ?? ""), "utf8");
   await eventually("its thread has started", () => beats.add(beat()).size > 3);
-  const message = new RegExp(`process ${first.child.pid} on .* in another container: .*Unix sock`);
+  const message = new RegExp(
+    `process ${first.child.pid} on .* in another container.*: .*Unix sock`,
+  );
   await assert.rejects(open({ dir, log: NO_LOG }), { code: "DIR_IN_USE", message });
   await assert.rejects(share({ dir, log: NO_LOG }), { code: "DIR_IN_USE", message });
   assert.deepEqual(marksIn(dir), marks);
@@ -104,9 +106,12 @@ test("of several containers that start together, exactly one runs", { skip }, as
 test("a suspended member that was replaced stops, and changes no file", { skip }, async (t) => {
   const dir = freshDir(t);
   const write = `cluster.kv.put("late", "1").then(() => "written", () => "refused").then(console.log)`;
-  const first = run(t, dir, `process.on("SIGCONT", () => ${write}); ${PUT}`);
+  // It suspends itself, so never between a check and its write, which is a limit of the manual.
+  const suspend = `process.kill(process.pid, "SIGSTOP"); ${write}`;
+  const first = run(t, dir, `${PUT} setTimeout(() => { ${suspend} }, 100);`);
   await first.prints(/ready/);
-  first.child.kill("SIGSTOP");
+  const state = (): string => readFileSync(`/proc/${first.child.pid}/stat`, "utf8");
+  await eventually("it is suspended", () => /\) T /.test(state()));
   const second = await open({ dir, log: NO_LOG });
   await second.kv.put("second", "2", PATIENT);
   await second.close();
@@ -114,7 +119,7 @@ test("a suspended member that was replaced stops, and changes no file", { skip }
   const contents = () => readdirSync(dir).map((name) => [name, readFileSync(join(dir, name))]);
   const before = contents();
   first.child.kill("SIGCONT");
-  await first.prints(/failed: .*another container has taken it/);
+  await first.prints(/failed: .*another process has taken it/);
   await first.prints(/refused/);
   assert.deepEqual(contents(), before);
 });

@@ -1,7 +1,8 @@
 /** What users of the first version fell into. Each of these ends well, or with a clear sentence. */
 
 import assert from "node:assert/strict";
-import { readdir, rename, rm } from "node:fs/promises";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
@@ -259,23 +260,39 @@ test("a second process in a directory is refused, and learns which one uses it",
   assert.equal(await member.do.write("its turn"), 1);
 });
 
-test("a member whose directory was deleted says so, before a restart finds nothing", async (context) => {
-  const dir = tmpDir(context);
-  const { warnings, log } = quiet();
-  await using member = await open({ dir, machine: journal, log });
-  await member.do.write("one");
-  assert.equal(member.status().trouble, undefined);
+const LOSSES: Record<string, (dir: string) => void> = {
+  deleted: (dir) => rmSync(dir, { recursive: true }),
+  emptied: (dir) => {
+    for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true });
+  },
+  "moved and replaced": (dir) => {
+    renameSync(dir, `${dir}-moved`);
+    mkdirSync(dir);
+  },
+};
 
-  await rename(dir, `${dir}-moved`);
-  const isLost = /^has lost its directory, .* put it back/;
-  await eventually("the trouble", () => isLost.test(member.status().trouble ?? ""));
-  await rename(`${dir}-moved`, dir);
-  await eventually("all is well", () => member.status().trouble === undefined);
+for (const [name, lose] of Object.entries(LOSSES)) {
+  for (const call of ["write", "read"]) {
+    test(`a member whose directory was ${name} answers no ${call}, and says why`, async (context) => {
+      const dir = join(tmpDir(context), "data");
+      await using member = await open({ dir, machine: journal, log: quiet().log, onFailure() {} });
+      await member.do.write("one");
 
-  await rm(dir, { recursive: true });
-  await eventually("the warning", () => warnings.some((text) => isLost.test(text)));
-  assert.deepEqual(await member.ask.lines(), ["one"]);
-});
+      lose(dir);
+
+      await assert.rejects(call === "write" ? member.do.write("two") : member.ask.lines());
+      assert.match(
+        member.status().trouble ?? "",
+        /is gone, because the directory was moved or del/,
+      );
+      await eventually("the condition", () =>
+        (member.status().conditions ?? []).some(({ code }) => code === "directory-lost"),
+      );
+      await member.close();
+      assert.deepEqual(existsSync(dir) ? readdirSync(dir) : [], []);
+    });
+  }
+}
 
 test("a second process with the id of a member is kept out, and both sides say why", async (context) => {
   const [one, two, three] = await threeOf(context, { machine: journal });

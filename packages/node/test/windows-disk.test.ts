@@ -104,3 +104,27 @@ for (const code of ["EPERM", "EBUSY", "EACCES"]) {
     assert.equal(fs.readFileSync(join(dir, "c"), "utf8"), "a");
   });
 }
+
+for (const isAllowed of [true, false]) {
+  test(`a directory is flushed through a handle for writing, if that is allowed: ${isAllowed}`, async (t) => {
+    const dir = tmpDir(t);
+    let [writable, flushes] = [-1, 0];
+    const model: FileSystem = {
+      ...nodeFileSystem,
+      async open(path, flags) {
+        const fd = fs.openSync(path, path === dir ? "r" : flags);
+        if (path === dir && flags === "r+") writable = fd;
+        return fd;
+      },
+      async sync(fd) {
+        if (fd === writable && !isAllowed) throw Object.assign(new Error("no"), { code: "EPERM" });
+        if (fd === writable) flushes++;
+      },
+    };
+    const disk = await openDiskOn(model, dir, undefined, true);
+    flushes = 0;
+    await disk.syncDirectory();
+    await disk.close();
+    assert.equal(flushes, isAllowed ? 1 : 0);
+  });
+}

@@ -9,6 +9,7 @@ import type { TargetDisk, TargetFile } from "@holdfast/member";
 import { DiskError } from "@holdfast/replica";
 import { otherOwnerOf } from "../disk/data-owner.ts";
 import { attempt } from "../disk/disk-error.ts";
+import { syncingFolder } from "../disk/folder-sync.ts";
 import { retryWhileHeld } from "../disk/held-files.ts";
 import { FILE_MODE } from "../disk/permissions.ts";
 import { type CallName, type SpareThread, startSpareThread } from "../disk/spare-thread.ts";
@@ -66,16 +67,16 @@ export class ThreadDisk implements TargetDisk {
   }
 
   async syncDirectory(): Promise<void> {
-    // Windows can't sync a directory. See the platforms in docs/reference/stability.md.
-    if (process.platform === "win32") return;
-    await attempt("Cannot sync the directory", async () => {
-      const fd = await this.#call("openSync", this.#dir, READING);
-      try {
-        await this.#call("fsyncSync", fd).catch(unless(NOT_SYNCED));
-      } finally {
-        await this.#call("closeSync", fd);
-      }
-    });
+    await attempt("Cannot sync the directory", () =>
+      syncingFolder(async (flags) => {
+        const fd = await this.#call("openSync", this.#dir, flags === "r" ? READING : flags);
+        try {
+          await this.#call("fsyncSync", fd).catch(unless(NOT_SYNCED));
+        } finally {
+          await this.#call("closeSync", fd);
+        }
+      }),
+    );
   }
 
   /** Doesn't wait for a call in flight. The end of the thread closes its files. */

@@ -1,7 +1,7 @@
 /** Locks a replica's directory against other processes. The lock ends with its process. */
 
 import { createHash } from "node:crypto";
-import { statfsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { shareClasses } from "@holdfast/raft";
 import { codeOf } from "../system/error-code.ts";
@@ -16,15 +16,13 @@ import {
   listening,
   UNKNOWN_HOLDER,
 } from "./directory-claims.ts";
-import { awaitSilence, IN_OTHER_CONTAINER, type Mark, markDirectory } from "./directory-marks.ts";
+import { type Mark, markDirectory, OUT_OF_REACH } from "./directory-marks.ts";
 import { markerWithClaim, markerWithName } from "./mark-scopes.ts";
 import { THIS_PROCESS } from "./signature.ts";
 import { systemPathsOf } from "./system-names.ts";
 
 const NO_SOCKETS_REMEDY =
-  "stop it; containers can share a directory only if they see each other's Unix sockets in it";
-/** The `type` of the file system 9p in Linux. */
-const PLAN_9 = 0x01021997;
+  "stop it; processes can share a directory only if they see each other's Unix sockets in it";
 
 /**
  * The directory is open already. Two members would overwrite each other's log. Stop the process
@@ -56,8 +54,8 @@ export interface DirectoryLock {
    */
   readonly spansContainers: boolean;
   /**
-   * Tells whether that has happened, or whether another sandbox has done the same on 9p. Undefined
-   * if the lock can't be lost, and on Windows.
+   * Tells whether the directory has been taken, moved or deleted. Undefined if this process can't
+   * write in it.
    */
   readonly fence?: Pick<Mark, "check" | "lost"> | undefined;
   /** Releases the lock. Further calls do nothing. */
@@ -71,8 +69,7 @@ export function isLockName(name: string): boolean {
 
 /**
  * Locks an existing directory. Rejects with {@link DirectoryInUseError} if this process or another
- * one on this machine holds it. Doesn't see processes on other machines that share a network file
- * system.
+ * one holds it.
  */
 export async function lockDirectory(dir: string): Promise<DirectoryLock> {
   const releaseName = await takeName(dir);
@@ -91,7 +88,7 @@ export async function lockDirectory(dir: string): Promise<DirectoryLock> {
     else if (releaseName === undefined) {
       throw new Error("its file system has no Unix sockets, use another one");
     }
-    mark = await passMarks(dir, claim);
+    mark = await takeMark(dir, claim);
     claim?.sweep();
     return { spansContainers: claim !== undefined, fence: mark, release };
   } catch (error) {
@@ -119,31 +116,16 @@ export function isOutOfReach(error: unknown): error is DirectoryInUseError {
 
 function remedyFor(holder: string): string {
   if (holder === THIS_PROCESS) return "open it once and share the handle, or close that first";
-  if (holder.endsWith(IN_OTHER_CONTAINER)) return NO_SOCKETS_REMEDY;
+  if (holder.endsWith(OUT_OF_REACH)) return NO_SOCKETS_REMEDY;
   return "stop it, or use another directory; for several workers, call share instead of open";
 }
 
-/** Rejects if another process has a live mark. Returns a mark if others may miss the claim. */
-async function passMarks(dir: string, claim: HeldClaim | undefined): Promise<Mark | undefined> {
-  if (process.platform === "win32") return undefined;
-  const isSeenByAll = claim !== undefined && !mayHideSockets(dir);
+/** Rejects if another process has a live mark. */
+async function takeMark(dir: string, claim: HeldClaim | undefined): Promise<Mark | undefined> {
   const marker = claim ? markerWithClaim(dir, claim) : markerWithName(dir, nameOf(dir));
-  const marking = await (isSeenByAll ? awaitSilence(dir, marker) : markDirectory(dir, marker));
+  const marking = await markDirectory(dir, marker);
   if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
   return marking.kind === "held" ? marking.mark : undefined;
-}
-
-/**
- * A socket on 9p works only under the kernel that has made it. gVisor mounts its volumes as 9p, and
- * each of its sandboxes is a kernel of its own.
- */
-function mayHideSockets(dir: string): boolean {
-  try {
-    return process.platform === "linux" && statfsSync(dir).type === PLAN_9;
-  } catch {
-    // Some file systems have no statistics, but 9p has.
-    return false;
-  }
 }
 
 const CLAIM_WAIT_MS = 100;

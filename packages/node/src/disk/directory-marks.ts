@@ -1,7 +1,7 @@
 /**
- * Keeps containers apart if they can't see each other's claims, because the file system has no Unix
- * sockets, or because each container has a kernel of its own. Then nothing that they all see ends
- * with its process.
+ * Keeps processes apart that can't see each other's claims: the file system has no Unix sockets,
+ * or each process has a mount or a kernel of its own. Then nothing that they all see ends with its
+ * process. No process can tell that this is so, so every directory gets a mark.
  *
  * Each process that holds or wants the directory has a mark in it: a small file that it rewrites
  * several times a second. As with claims, a process publishes its mark first and looks for others
@@ -9,58 +9,55 @@
  *
  * A silent process may be suspended rather than dead. So a holder checks that its mark still exists
  * before each change to the directory and after each sync, and whatever it has acknowledged was
- * written before its successor began to read. One race remains: a process that is suspended between
- * its check and its write still makes that write when it resumes.
+ * written before its successor began to read. The same check shows that the directory was moved or
+ * deleted. One race remains: a process that is suspended between its check and its write still
+ * makes that write when it resumes.
  */
 
-import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  access,
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { Worker } from "node:worker_threads";
 import { DiskError } from "@holdfast/replica";
 import { codeOf } from "../system/error-code.ts";
-import { startThread } from "../system/text-thread.ts";
 import { clearInterval, setInterval, sleep } from "../system/timers.ts";
 import { createForOwner } from "./data-owner.ts";
 import { MARK_PREFIX, removeClaim } from "./directory-claims.ts";
+import { BEAT_MS, keepBeating } from "./mark-beats.ts";
 import type { Marker } from "./mark-scopes.ts";
 import { FILE_MODE } from "./permissions.ts";
 import { isSignature, signerOf } from "./signature.ts";
 
 /** Ends the description of a holder that this process has no way to reach. */
-export const IN_OTHER_CONTAINER = " in another container";
+export const OUT_OF_REACH = ", in another container or through another mount";
 
 /** The name of a mark goes on with its signature, and ends with its scope (`mark-scopes.ts`). */
 const MARK = /^holdfast\.lock\.mark\.(.+)\.(\w+)$/;
 
-const BEAT_MS = 200;
 /** A mark that hasn't changed for this long is removed. */
 const SILENT_MS = 3000;
 /** Clocks may differ, so even a mark that says it is old is watched for this long. */
 const WATCH_MS_MIN = 1000;
 const LOOK_MS = 50;
+const GONE = ["ENOENT", "ESTALE"];
 /** This process can't add files, so it can't run a member either. It finds that out by itself. */
 const READ_ONLY = ["EACCES", "EPERM", "EROFS"];
-
-/** Does the same as `beat`, also while a job blocks the event loop. */
-const THREAD = `
-const { utimesSync, writeFileSync } = require("node:fs");
-const path = require("node:worker_threads").workerData;
-setInterval(() => {
-  try {
-    writeFileSync(path, String(Date.now()), { flag: "r+" });
-  } catch {
-    try { utimesSync(path, new Date(), new Date()); } catch {}
-  }
-}, ${BEAT_MS});
-`;
 
 export type Marking =
   | { readonly kind: "held"; readonly mark: Mark }
   | { readonly kind: "refused"; readonly holder: string }
-  /** No other process has a mark, and this one needs none or can't write one. */
+  /** This process can't write a mark. */
   | { readonly kind: "unmarked" };
 
-/** Takes a few seconds after a crash in another container. */
+/** Takes a few seconds after a reboot, or after a crash in another container or mount. */
 export async function markDirectory(dir: string, marker: Marker): Promise<Marking> {
   const name = `${MARK_PREFIX}${marker.signature}.${marker.scope()}`;
   try {
@@ -74,40 +71,50 @@ export async function markDirectory(dir: string, marker: Marker): Promise<Markin
   try {
     const holder = await contend(dir, marker);
     // This process may have been suspended for so long that another one has removed its mark.
-    if (holder === undefined && mark.exists) return { kind: "held", mark: mark.keepBeating() };
+    if (holder === undefined && mark.exists) return { kind: "held", mark };
     mark.release();
-    return { kind: "refused", holder: holder ?? `a process${IN_OTHER_CONTAINER}` };
+    return { kind: "refused", holder: holder ?? `a process${OUT_OF_REACH}` };
   } catch (error) {
     mark.release();
     throw error;
   }
 }
 
-/** For a holder whose claim is enough. It still must not take the directory from a live mark. */
-export async function awaitSilence(dir: string, marker: Marker): Promise<Marking> {
-  const holder = await contend(dir, marker);
-  return holder === undefined ? { kind: "unmarked" } : { kind: "refused", holder };
-}
-
 export class Mark {
-  /** Resolves soon after a successor has removed the mark, even if the holder writes nothing. */
+  /** Resolves soon after the mark is gone, even if the holder writes nothing. */
   readonly lost: Promise<DiskError>;
   readonly #path: string;
+  readonly #stopBeating: () => void;
   #timer: NodeJS.Timeout | undefined;
-  #thread: Worker | undefined;
+  /** The mark may come back with its directory, but what happened meanwhile is unknown. */
+  #isLost = false;
 
   constructor(path: string) {
     this.#path = path;
-    beat(path);
+    this.#stopBeating = keepBeating(path);
     this.lost = new Promise((resolve) => {
+      let isLooking = false;
       this.#timer = setInterval(() => {
-        if (!beat(path)) resolve(this.#lostError());
+        // A disk that hangs must not block the event loop, or take more than one thread.
+        if (isLooking) return;
+        isLooking = true;
+        access(path, (error) => {
+          isLooking = false;
+          if (error && this.#timer !== undefined && !this.exists) resolve(this.#lostError());
+        });
       }, BEAT_MS).unref();
     });
   }
 
+  /** It opens the mark, because NFS and FUSE answer other calls from their caches. */
   get exists(): boolean {
-    return statSync(this.#path, { throwIfNoEntry: false }) !== undefined;
+    try {
+      closeSync(openSync(this.#path, "r"));
+    } catch (error) {
+      // A process without free descriptors can still look.
+      this.#isLost ||= GONE.includes(codeOf(error)) || !existsSync(this.#path);
+    }
+    return !this.#isLost;
   }
 
   /** Throws `DiskError` if the mark is gone. Its successor may have come and left again. */
@@ -115,45 +122,20 @@ export class Mark {
     if (!this.exists) throw this.#lostError();
   }
 
-  keepBeating(): this {
-    try {
-      this.#thread = startThread(THREAD, this.#path).on("error", () => {});
-      this.#thread.unref();
-    } catch {
-      // Without a thread, a blocked process counts as suspended.
-    }
-    return this;
-  }
-
   release(): void {
     clearInterval(this.#timer);
-    void this.#thread?.terminate();
+    this.#timer = undefined;
+    this.#stopBeating();
     removeClaim(dirname(this.#path), basename(this.#path));
   }
 
   #lostError(): DiskError {
-    const cause = "another container has taken it while this process was suspended";
     return new DiskError(
       "io",
-      `The lock on ${dirname(this.#path)} is gone, probably because ${cause}: ` +
-        "run only one container on this directory, and restart this process",
+      `The lock on ${dirname(this.#path)} is gone, because the directory was moved or deleted, ` +
+        "or another process has taken it while this one was suspended: " +
+        "leave the directory to one member, and restart this process",
     );
-  }
-}
-
-/** Returns false if the mark is gone. It never creates the file again. */
-function beat(path: string): boolean {
-  try {
-    writeFileSync(path, String(Date.now()), { flag: "r+" });
-    return true;
-  } catch {
-    // A full disk, or a process without descriptors, can still change the time of a file.
-  }
-  try {
-    utimesSync(path, new Date(), new Date());
-    return true;
-  } catch (error) {
-    return codeOf(error) !== "ENOENT";
   }
 }
 
@@ -165,7 +147,7 @@ async function contend(dir: string, marker: Marker): Promise<string | undefined>
     const isNewer = signature > marker.signature;
     if (!marker.hasEnded(signature, scope) && (await staysAlive(join(dir, name), isNewer))) {
       const { pid, host } = signerOf(signature);
-      return `process ${pid} on ${host}${IN_OTHER_CONTAINER}`;
+      return `process ${pid} on ${host}${OUT_OF_REACH}`;
     }
     // Only this removal stops a suspended holder, so the start fails if the removal does.
     rmSync(join(dir, name), { force: true });

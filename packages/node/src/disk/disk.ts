@@ -21,7 +21,9 @@ import { asDiskError, attempt } from "./disk-error.ts";
 import { RealFile } from "./disk-file.ts";
 import { fenced } from "./fenced-file-system.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
+import { syncingFolder } from "./folder-sync.ts";
 import { namingOwner } from "./permissions.ts";
+import { bootNumber } from "./place.ts";
 import { readMany } from "./reading-thread.ts";
 import { freeBytesAt } from "./volume.ts";
 import { forWindows } from "./windows-file-system.ts";
@@ -35,7 +37,10 @@ export interface DirectoryDisk extends Disk {
    * namespace) can take the directory while this one is suspended.
    */
   readonly lockSpansContainers: boolean;
-  /** Resolves if that has happened. All changes and syncs then fail with this error. */
+  /**
+   * Resolves if the directory has been taken, moved or deleted. All changes and syncs then fail
+   * with this error.
+   */
   readonly lockLost?: Promise<Error> | undefined;
   /** Releases the directory. Open files stay usable, so close them first. */
   close(): Promise<void>;
@@ -84,8 +89,7 @@ export async function openDiskOn(
   try {
     if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, path));
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
-    // Windows can't flush a directory. See the platforms in docs/reference/stability.md.
-    const names = isWindows ? undefined : await RealFile.open(fs, path, "r");
+    const names = await syncingFolder((flags) => openNames(fs, path, flags), isWindows);
     return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
   } catch (error) {
     fs.release();
@@ -94,10 +98,23 @@ export async function openDiskOn(
   }
 }
 
+/** On Windows, a first sync shows whether the file system can do that. */
+async function openNames(fs: FileSystem, dir: string, flags: "r" | "r+"): Promise<RealFile> {
+  const names = await RealFile.open(fs, dir, flags);
+  try {
+    if (flags === "r+") await names.sync();
+    return names;
+  } catch (error) {
+    await names.close();
+    throw error;
+  }
+}
+
 class RealDisk implements DirectoryDisk {
   readonly dir: string;
   readonly lockSpansContainers: boolean;
   readonly lockLost: Promise<Error> | undefined;
+  readonly boot = bootNumber();
   private readonly fs: ReservingFileSystem;
   private readonly lock: DirectoryLock;
   private readonly names: RealFile | undefined;
@@ -126,6 +143,10 @@ class RealDisk implements DirectoryDisk {
   get idleFilesMax(): number {
     if (this.fs.isReserveUsed()) return 0;
     return this.hasManyDescriptors ? 1024 : 64;
+  }
+
+  checkLock(): void {
+    this.lock.fence?.check();
   }
 
   freeBytes(): number {
@@ -220,18 +241,18 @@ const NOT_SYNCED = ["EACCES", "EPERM", "EINVAL", "ENOTSUP"];
  * this.
  */
 async function syncNamesAbove(fs: FileSystem, dir: string): Promise<void> {
-  if (process.platform === "win32" || namesIn(fs, dir).length > 0) return;
+  if (namesIn(fs, dir).length > 0) return;
   for (let at = dir; at !== dirname(at); at = dirname(at)) {
     try {
-      await syncPath(fs, dirname(at));
+      await syncingFolder((flags) => syncPath(fs, dirname(at), flags));
     } catch (error) {
       if (!NOT_SYNCED.includes(codeOf(error))) throw error;
     }
   }
 }
 
-async function syncPath(fs: FileSystem, path: string): Promise<void> {
-  const fd = await fs.open(path, "r");
+async function syncPath(fs: FileSystem, path: string, flags: string): Promise<void> {
+  const fd = await fs.open(path, flags);
   try {
     await fs.sync(fd);
   } finally {

@@ -21,9 +21,12 @@ export interface Marker {
 
 const UNKNOWN = "unknown";
 
-/** The scope is the kernel, under which a dead claim proves that its mark is dead too. */
+/**
+ * The scope is the kernel and the directory's inode, where a dead claim proves that its mark is
+ * dead too. The path doesn't count, because each container may have the volume at another one.
+ */
 export function markerWithClaim(dir: string, claim: HeldClaim): Marker {
-  const scope = (): string => scopeOf(dir, () => `claim ${kernelId()}`);
+  const scope = (): string => scopeOf(dir, () => `claim ${kernelId()}`, "");
   return {
     signature: claim.signature,
     scope,
@@ -39,7 +42,9 @@ export function markerWithClaim(dir: string, claim: HeldClaim): Marker {
  * only the other form, and removes every mark in its scope. So Node 20 has a scope of its own.
  */
 export function markerWithName(dir: string, name: string): Marker {
-  const namespace = (): string => `${bootId()} ${readlinkSync("/proc/self/ns/net")}`;
+  // Windows has one set of names for the whole host.
+  const namespace = (): string =>
+    process.platform === "win32" ? hostname() : `${bootId()} ${readlinkSync("/proc/self/ns/net")}`;
   const [usual, padded] = [scopeOf(dir, namespace), scopeOf(dir, () => `padded ${namespace()}`)];
   return {
     signature: newSignature(),
@@ -49,9 +54,9 @@ export function markerWithName(dir: string, name: string): Marker {
   };
 }
 
-function scopeOf(dir: string, id: () => string): string {
+function scopeOf(dir: string, id: () => string, path?: string): string {
   try {
-    return placeOf(dir, id());
+    return placeOf(dir, id(), path);
   } catch {
     return UNKNOWN;
   }

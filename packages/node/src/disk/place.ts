@@ -1,13 +1,13 @@
 /** Identifies a directory under one start of one kernel. */
 
 import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
+import { createHash, randomInt } from "node:crypto";
 import { readFileSync, realpathSync, statSync } from "node:fs";
 
-/** Differs on another machine, after a reboot, in a copy, and after a move. */
-export function placeOf(dir: string, boot: string): string {
+/** Differs on another machine, after a reboot, in a copy, and under another `path`. */
+export function placeOf(dir: string, boot: string, path: string = realpathSync(dir)): string {
   const { dev, ino } = statSync(dir, { bigint: true });
-  const place = `${boot} ${dev} ${ino} ${realpathSync(dir)}`;
+  const place = `${boot} ${dev} ${ino} ${path}`;
   return createHash("sha256").update(place).digest("hex").slice(0, 32);
 }
 
@@ -20,4 +20,13 @@ export function bootId(): string {
   // A container may mask the file with an empty one.
   if (id.length < 32) throw new Error("The system has no boot id");
   return id.toString();
+}
+
+/** See `Disk.boot`. Without a boot id, any start may follow a power failure. */
+export function bootNumber(): number {
+  try {
+    return createHash("sha256").update(bootId()).digest().readUInt32LE() || 1;
+  } catch {
+    return randomInt(1, 2 ** 32);
+  }
 }

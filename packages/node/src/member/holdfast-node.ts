@@ -1,6 +1,5 @@
 /** The running node that `openNode` returns. */
 
-import { stat } from "node:fs/promises";
 import {
   type Administration,
   type Condition,
@@ -43,7 +42,6 @@ import type { NodeStatus } from "../observing/node-status.ts";
 import { StallWatch, TICK_MS } from "../observing/stall-watch.ts";
 import type { TraceFile } from "../observing/trace-file.ts";
 import { systemClock } from "../system/clock.ts";
-import { codeOf } from "../system/error-code.ts";
 import { performance } from "../system/performance.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
@@ -81,9 +79,7 @@ const CHECK_MS = 1000;
 /** Workers report what a stall has cost them within this time after its end. */
 const RECENT_STALL_MS = 5000;
 
-const DIR_GONE =
-  "has lost its directory, which was deleted or moved: put it back, or restart this member while the " +
-  "others run";
+const DIR_GONE = "has lost its directory, which was deleted, moved or taken: restart this member";
 const POOL_FULL =
   "waits for libuv's thread pool, which other work in this process fills: limit that work, or " +
   "raise UV_THREADPOOL_SIZE";
@@ -110,14 +106,12 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
-  #dirNumber: number | undefined;
   readonly #application: ApplicationHost | undefined;
   readonly #machineCalls: Member["application"] | undefined;
   readonly #backups: Member["backups"];
   #tickedAt: number = performance.now();
   #lastStall = { endedAt: 0, forMs: 0 };
   #isDirGone = false;
-  #isLookingForDir = false;
   /** Removes the listener from the abort signal. */
   #removeAbortListener: () => void = () => {};
   #closing: Promise<void> | undefined;
@@ -134,6 +128,9 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const peers = peerAccess(network.call.bind(network));
     const health = hosted?.member.health ?? new Health({ replica });
     health.ofHost = (status) => this.#hostConditions(status);
+    void parts.disk.lockLost?.then(() => {
+      this.#isDirGone = true;
+    });
     this.administration = hosted?.member ?? createAdministration({ replica, health, clock, peers });
     this.roster = new Roster(replica, network, parts.disk.dir);
     this.inspector = hosted && this.#inspectorOf(hosted);
@@ -165,7 +162,6 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     });
     this.#checks = [
       setInterval(() => {
-        void this.#lookForDir();
         metrics.samplePings(numbered(network.stats(), "peer"));
         const status = this.status();
         log.check(status, this.hasDiscovery ? replica.members.learners : []);
@@ -378,21 +374,6 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  /** Files that were deleted can still be written, so the replica doesn't notice. */
-  async #lookForDir(): Promise<void> {
-    // A disk that hangs must not take more than one thread.
-    if (this.#isLookingForDir) return;
-    this.#isLookingForDir = true;
-    try {
-      const { ino } = await stat(this.#parts.disk.dir);
-      this.#dirNumber ??= ino;
-      this.#isDirGone = ino !== this.#dirNumber;
-    } catch (error) {
-      this.#isDirGone = codeOf(error) === "ENOENT";
-    }
-    this.#isLookingForDir = false;
   }
 
   #hostConditions({ diskWaitMs }: CoreStatus): readonly Condition[] {
