@@ -132,12 +132,13 @@ test("lock: files left by killed processes and older releases are removed, and n
 }, async () => {
   const dir = freshDir();
   await kill(await holder(dir));
-  assert.equal(readdirSync(dir).length, 1);
+  assert.equal(readdirSync(dir).length, 2, "its claim and its mark");
   for (const name of ["holdfast.lock", "holdfast.lock-0123abcd", "identity.dat"])
     writeFileSync(join(dir, name), "");
   const lock = await lockDirectory(dir);
-  const [mine = "", ...others] = readdirSync(dir);
+  const [mine = "", mark = "", ...others] = readdirSync(dir);
   assert.ok(statSync(join(dir, mine)).isSocket());
+  assert.ok(mark.includes(`.${process.pid}.`));
   assert.deepEqual(others, ["identity.dat"]);
   await lock.release();
 });
