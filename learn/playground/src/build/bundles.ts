@@ -33,6 +33,7 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   [/store.packs.checkpoint\.js$/, []],
   [/upkeep.outgoing-snapshot\.js$/, []],
   [/store.snapshots.read-chunk\.js$/, []],
+  [/store.snapshots.incoming-snapshot\.js$/, ["isContentError"]],
   [/sessions.snapshot-part\.js$/, []],
   // Each replica constructs a backlog, but only a member with leases uses it.
   [/replica.dist.src.requests.backlog\.js$/, ["Backlog"]],
