@@ -14,6 +14,11 @@ export const PROGRESS_DIR = "HOLDFAST_TEST_PROGRESS";
 export const RUNNER_PID = "HOLDFAST_TEST_RUNNER";
 
 const LOOKS_PER_LIMIT = 10;
+/** Node runs the test of this name when all others have ended. */
+const ROOT = "<root>";
+const LINGER_MS = 120_000;
+/** Tests may replace the global functions. */
+const { setTimeout, clearTimeout } = globalThis;
 
 /** Returns a function that notes the start of a test. It does nothing in other processes. */
 export function progressNotes(): (test: string) => void {
@@ -26,7 +31,18 @@ export function progressNotes(): (test: string) => void {
   const note = (place: string): void => void writeSync(file, `${notes++} ${place}\n`, 0);
   note(program);
   process.once("exit", () => writeSync(file, "\n", 0));
-  return (test) => note(`${program}, at ${JSON.stringify(test)}`);
+  let lingering: NodeJS.Timeout | undefined;
+  return (test) => {
+    note(`${program}, at ${JSON.stringify(test)}`);
+    clearTimeout(lingering);
+    if (test === ROOT) lingering = setTimeout(endLingering, LINGER_MS).unref();
+  };
+}
+
+/** A hang would end the whole run, and hide the failed test that has left something open. */
+function endLingering(): void {
+  console.error(`All tests have ended, but not: ${process.getActiveResourcesInfo().join(", ")}`);
+  process.exit(1);
 }
 
 /** Calls `onHang` if a process has noted nothing for `hangMs`. Returns a function that stops it. */
