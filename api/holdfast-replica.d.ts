@@ -4661,6 +4661,7 @@ type Cursor = readonly number[];
 type Defeat = Writes & ({
     readonly to: "rival";
     readonly number: number;
+    readonly lead?: number;
 } | {
     readonly to: "origin";
     readonly clusterId: number;

@@ -139,7 +139,10 @@ test("restore-3 a restored replica that has served stays, also beside a newer ba
     await scene.until(() => late.failures.length > 0);
 
     assert.equal(Object(late.failures[0]).code, "RESTORED_TWICE");
-    assert.match(`${late.failures[0]}`, /start this one with an empty directory.* joins member 2/);
+    assert.match(
+      `${late.failures[0]}`,
+      /newer data than member 2.* with an empty one.* joins member 2/,
+    );
     await scene.stop(late);
     await assertBack(scene, [early, ...(await scene.startAll(1, 3))], 9);
   }));
@@ -193,8 +196,32 @@ test("restore-3 of two that have served while DNS hid them, one stops and says s
 
     const failures = pods.flatMap((pod) => pod.failures);
     assert.equal(failures.length, 1);
-    assert.match(`${failures[0]}`, /may have served calls too, so keep a copy of its directory/);
+    assert.match(
+      `${failures[0]}`,
+      /the same data, and this one may have served calls too. Keep a copy/,
+    );
   }));
+
+for (const [late, sentence] of [
+  [0, /member 1 was restored from newer data\. Keep a copy/],
+  [1, /this one was restored from newer data than member 1\. Keep a copy/],
+] as const) {
+  test(`restore-3 a member that starts late hears whose data is newer: ${sentence}`, () =>
+    withDiscovery(async (scene) => {
+      const folders = await lose(scene, 7, 8);
+      const diskOf = (nth: number, host: number) =>
+        restored(scene, folders[nth] ?? newFolder(), host);
+      const first = await scene.start(1, 1, { disk: await diskOf(1 - late, 1) });
+      await scene.until(() => troubleOf(first) === "");
+
+      const failure = await scene.start(2, 2, { disk: await diskOf(late, 2) }).then(
+        (pod) => scene.until(() => pod.failures.length > 0).then(() => pod.failures[0]),
+        (error) => error,
+      );
+
+      assert.match(`${failure}`, sentence);
+    }));
+}
 
 test("restore-3 a restored replica doesn't serve beside the empty cluster of the others", () =>
   withDiscovery(async (scene) => {

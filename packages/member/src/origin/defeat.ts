@@ -14,7 +14,12 @@ interface Writes {
 
 export type Defeat = Writes &
   (
-    | { readonly to: "rival"; readonly number: number }
+    | {
+        readonly to: "rival";
+        readonly number: number;
+        /** How many more entries than the rival this cluster has taken from the earlier one. */
+        readonly lead?: number;
+      }
     | { readonly to: "origin"; readonly clusterId: number; readonly addresses: readonly string[] }
   );
 
@@ -69,14 +74,22 @@ export function errorOf(defeat: Defeat): Error {
     return new OldClusterAliveError(clusterId, addresses, mayHaveWrites, newerSide(defeat));
   }
   const winner = listed([defeat.number]);
-  const keep = mayHaveWrites
-    ? `this one ${defeat.ours ? "has" : "may have"} served calls too, so keep a copy of its directory, and `
+  const served = mayHaveWrites
+    ? `, and this one ${defeat.ours ? "has" : "may have"} served calls too`
     : "";
   return new RestoredTwiceError(
     defeat.number,
-    `${keep}start this one with an empty directory, so that it joins ${winner}. To use this ` +
-      `cluster's data instead, stop the other cluster, and delete ${NAME}.dat on each member of this one`,
+    `${newerRestore(defeat.lead, winner)}${served}. Keep a copy of its directory, and start it with an ` +
+      `empty one, so that it joins ${winner}. To use this cluster's data instead, stop the other ` +
+      `cluster, and delete ${NAME}.dat on each member of this one`,
   );
+}
+
+/** `lead` is undefined if version 0.10 has found the defeat. */
+function newerRestore(lead: number | undefined, winner: string): string {
+  if (lead === 0) return "both were restored from the same data";
+  if (lead !== undefined && lead < 0) return `${winner} was restored from newer data`;
+  return `this one ${lead === undefined ? "may have been" : "was"} restored from newer data than ${winner}`;
 }
 
 function newerSide({ ours, theirs }: Writes): string {

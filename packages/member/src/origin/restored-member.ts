@@ -85,7 +85,8 @@ export class RestoredMember {
       if (own === undefined || winner === undefined) return undefined;
       // Once the cluster serves, another member may acknowledge a write before it hears of this.
       const ours = own.stage === "held" ? false : hasWrites(own) || undefined;
-      return { to: "rival", number: winner.number, ours, theirs: hasWrites(winner) };
+      const lead = own.index - winner.index;
+      return { to: "rival", number: winner.number, lead, ours, theirs: hasWrites(winner) };
     };
     const found = defeat();
     if (found === undefined) return false;

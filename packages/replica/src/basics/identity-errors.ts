@@ -87,8 +87,8 @@ export class SecondClusterError extends Error {
 
 /**
  * This member and another one of its deployment were both restored, so each is a cluster of its
- * own, and the other one stays. Start this member with an empty directory. If the message says that
- * it has served calls, keep a copy of its directory first.
+ * own, and the other one stays. The message says whose data is newer. Keep a copy of this member's
+ * directory, and start it with an empty one.
  */
 export class RestoredTwiceError extends Error {
   readonly code = "RESTORED_TWICE";
