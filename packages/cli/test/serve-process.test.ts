@@ -200,7 +200,6 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
   const base = await freeBasePort(1);
   const program = startCli(t, single(dir, base));
   await program.prints(READY);
-  // New log files can't be created any more, but the open one can still be written.
   // Deleting the directory would race with the server, which still creates files in it.
   renameSync(dir, `${dir}-gone`);
   const value = "x".repeat(1 << 20);
@@ -211,7 +210,10 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
     if (outcome.kind !== "acknowledged") code = await ended;
   }
   assert.equal(code, 1);
-  assert.match(program.stderr, /^holdfast serve: member 1 has stopped: Failed while .*\n$/);
+  assert.match(
+    program.stderr,
+    /^holdfast serve: member 1 has stopped: .*The lock on .* is gone.*\n$/,
+  );
 });
 
 test("an invalid command line gives a one-line error and exit code 2", async (t) => {

@@ -57,7 +57,7 @@ export interface DirectoryLock {
    * Tells whether the directory has been taken, moved or deleted. Undefined if this process can't
    * write in it.
    */
-  readonly fence?: Pick<Mark, "check" | "lost"> | undefined;
+  readonly fence?: Pick<Mark, "check" | "confirm" | "lost"> | undefined;
   /** Releases the lock. Further calls do nothing. */
   release(): Promise<void>;
 }

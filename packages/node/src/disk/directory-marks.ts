@@ -106,20 +106,26 @@ export class Mark {
     });
   }
 
-  /** It opens the mark, because NFS and FUSE answer other calls from their caches. */
   get exists(): boolean {
-    try {
-      closeSync(openSync(this.#path, "r"));
-    } catch (error) {
-      // A process without free descriptors can still look.
-      this.#isLost ||= GONE.includes(codeOf(error)) || !existsSync(this.#path);
-    }
+    this.#isLost ||= !existsSync(this.#path);
     return !this.#isLost;
   }
 
   /** Throws `DiskError` if the mark is gone. Its successor may have come and left again. */
   check(): void {
     if (!this.exists) throw this.#lostError();
+  }
+
+  /** Like `check`, before an answer. It opens the mark, as NFS and FUSE cache other calls. */
+  confirm(): void {
+    try {
+      closeSync(openSync(this.#path, "r"));
+      if (!this.#isLost) return;
+    } catch (error) {
+      this.#isLost ||= GONE.includes(codeOf(error));
+    }
+    // A process without free descriptors can still look.
+    this.check();
   }
 
   release(): void {

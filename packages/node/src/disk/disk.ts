@@ -146,7 +146,7 @@ class RealDisk implements DirectoryDisk {
   }
 
   checkLock(): void {
-    this.lock.fence?.check();
+    this.lock.fence?.confirm();
   }
 
   freeBytes(): number {

@@ -9,11 +9,11 @@ import type { FileSystem } from "./file-system.ts";
  */
 export function fenced(fs: FileSystem, { fence }: Pick<DirectoryLock, "fence">): FileSystem {
   if (fence === undefined) return fs;
-  const check = (): void => fence.check();
+  const confirm = (): void => fence.confirm();
   const checked =
     <A extends unknown[], R>(change: (...args: A) => R) =>
     (...args: A): R => {
-      check();
+      fence.check();
       return change(...args);
     };
   return {
@@ -24,8 +24,8 @@ export function fenced(fs: FileSystem, { fence }: Pick<DirectoryLock, "fence">):
     truncate: checked(fs.truncate),
     rename: checked(fs.rename),
     remove: checked(fs.remove),
-    sync: (fd) => fs.sync(fd).then(check),
-    syncData: (fd) => fs.syncData(fd).then(check),
-    syncDataNow: (fd) => Promise.resolve(fs.syncDataNow(fd)).then(check),
+    sync: (fd) => fs.sync(fd).then(confirm),
+    syncData: (fd) => fs.syncData(fd).then(confirm),
+    syncDataNow: (fd) => fs.syncDataNow(fd)?.then(confirm) ?? void confirm(),
   };
 }
