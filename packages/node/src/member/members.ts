@@ -68,7 +68,8 @@ export class ClusterMembers {
 
   /**
    * Lets an empty directory take the place of this node at once, also at another address. Only for
-   * a node that won't come back: its directory is refused from now on.
+   * a node that won't come back: its directory is refused from now on. Rejects if the node is
+   * running, and the other voters are not a majority without it.
    */
   replace(id: NodeId, address?: string): Promise<void> {
     return this.change({ do: "replace", id, ...(address !== undefined && { address }) });
