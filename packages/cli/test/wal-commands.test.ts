@@ -98,6 +98,9 @@ test("an entry that changes the members is printed with them", async (t) => {
 test("a write that a crash has torn is not damage, because a start removes it", async (t) => {
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, `value-${LAST}`);
+  // Only the note shows that this write was whole once.
+  assert.match((await holdfast("wal verify", dir)).stderr, /but entry 60 was on disk/);
+  rmSync(join(dir, "applied.dat"));
   for (const command of ["wal inspect", "wal verify"]) {
     const { code, stdout } = await holdfast(command, dir);
     assert.equal(code, 0);

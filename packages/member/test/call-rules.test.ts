@@ -122,9 +122,9 @@ test("the long time limit after a member's start ends with its first success", (
     const { cluster } = await stage.start(1, before);
     const first = cluster.do.old(0);
     await stage.clock.sleep(20_000);
-    await stage.start(2, before);
+    for (const id of [2, 3]) await stage.start(id, before);
     await first;
-    await stage.crash(2);
+    for (const id of [2, 3]) await stage.crash(id);
     const calledAt = stage.clock.now();
     await assert.rejects(cluster.kv.get("key"), { name: "NotDone" });
     assert.equal(Math.round((stage.clock.now() - calledAt) / 1000), 5);

@@ -111,7 +111,7 @@ test("a watch that has no answer yet ends at once when its member closes or fail
     const broken = new Error("The disk is gone");
     two.cluster.fail(broken);
     const closed = one.cluster.close();
-    await assert.rejects(async () => failing, broken);
+    await assert.rejects(async () => failing, { name: "NotDone", cause: broken });
     assert.equal((await closing)?.done, true);
     assert.equal(stage.clock.now(), begun);
     await closed;

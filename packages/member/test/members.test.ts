@@ -165,7 +165,7 @@ test("people may start the members one after the other: calls wait for them", ()
     const early = cluster.do.pay({ from: "ann", euros: 1 });
     const lock = cluster.lock("till");
     await stage.clock.sleep(30_000);
-    await stage.start(2, bank);
+    for (const id of [2, 3]) await stage.start(id, bank);
     assert.equal(await early, 9);
     assert.equal((await lock).signal.aborted, false);
   }));

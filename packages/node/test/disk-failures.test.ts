@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { openDirectoryDisk } from "@holdfast/node";
 import { DiskError, type DiskErrorCode } from "@holdfast/replica";
+import { eventually } from "@holdfast/testkit";
 import { openDiskOn } from "../src/disk/disk.ts";
 import type { FileSystem } from "../src/disk/file-system.ts";
 import { type Call, failingFileSystem } from "./file-systems.ts";
@@ -59,7 +60,9 @@ for (const { errno, code, calls } of FAULTS) {
       // The disk works without its reserve of descriptors, which it opens and closes synchronously.
       const isSilent = code === undefined || hit === undefined || /Sync$/.test(hit);
       assert.equal(failures.length, isSilent ? 0 : 1, `${hit} at ${failAt}: ${failures.join()}`);
-      assert.deepEqual(openDescriptors(), before, `${hit} at ${failAt}`);
+      // The thread that has rewritten the mark ends in the background.
+      const isClosed = () => openDescriptors().join() === before.join();
+      await eventually(`all is closed after ${hit} at ${failAt}`, isClosed);
     }
     t.diagnostic(`${failAt - 2} calls`);
     assert.ok(failAt > (errno === "EINTR" ? 1 : 5));

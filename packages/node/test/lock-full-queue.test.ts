@@ -7,7 +7,7 @@ import net from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, missing, tmpDir } from "@holdfast/testkit";
-import { claimDirectory, holderOf } from "../src/disk/directory-claims.ts";
+import { claimDirectory, holderOf, MARK_PREFIX } from "../src/disk/directory-claims.ts";
 import { holder, kill, start, takeLock } from "./lock-processes.ts";
 
 const skip = process.platform === "linux" ? missing("ps") : "the model is made of Linux";
@@ -57,7 +57,10 @@ async function assertFree(dir: string): Promise<void> {
   assert.ok(claim.kind === "held");
   claim.sweep();
   await claim.release();
-  assert.deepEqual(readdirSync(dir), []);
+  assert.deepEqual(
+    readdirSync(dir).filter((name) => !name.startsWith(MARK_PREFIX)),
+    [],
+  );
 }
 
 test("a suspended process keeps the directory, even if the host was renamed", {

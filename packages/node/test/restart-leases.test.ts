@@ -31,6 +31,8 @@ async function holding(context: TestContext, dir: string): Promise<() => Promise
     }`);
   context.after(() => program.child.kill("SIGKILL"));
   await program.prints(/held/);
+  // Otherwise it would stop by itself if its directory is moved.
+  program.child.kill("SIGSTOP");
   return () => kill(program.child);
 }
 
@@ -55,7 +57,7 @@ test("locks-14 a copy or a moved directory frees nothing", { skip }, async (cont
   const home = tmpDir(context);
   const [dir, moved] = [join(home, "data"), join(home, "moved")];
   const stop = await holding(context, dir);
-  // The copy takes the path of the original, which still runs.
+  // The copy takes the path of the original, whose process is still there.
   renameSync(dir, moved);
   cpSync(moved, dir, { recursive: true, filter: (path) => !path.includes("holdfast.lock") });
   assert.deepEqual(await leftIn(dir), ALL);
