@@ -72,12 +72,13 @@ test("the clock and the random numbers are the entry's with frozen intrinsics to
   const code = `import { Member } from "${new URL("lone-machine.js", import.meta.url)}";
     const member = new Member({ state: () => ({}), commands: { run: ${run} } }).founded();
     console.log(member.do("run").join());`;
-  const [plain, frozen] = [[], ["--frozen-intrinsics"]].map((flags) => {
+  const hardened = ["--import=data:text/javascript,Object.freeze(Date.prototype)"];
+  const [plain, ...frozen] = [[], ["--frozen-intrinsics"], hardened].map((flags) => {
     const args = [...flags, "--no-warnings", "--input-type=module", "--eval", code];
     return execFileSync(process.execPath, args, { encoding: "utf8" });
   });
   assert.match(`${plain}`, new RegExp(`^${DATE},\\d+\\n$`));
-  assert.equal(frozen, plain);
+  assert.deepEqual(frozen, [plain, plain]);
 });
 
 test("entries before format 7 replay with the real clock and crypto", () => {

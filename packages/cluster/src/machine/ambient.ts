@@ -61,7 +61,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
   // Node's flag `--frozen-intrinsics` leaves only the global variables open.
   const isFrozen = !Object.isExtensible(realMath);
   const math = isFrozen ? OPEN_MATH.for(realMath) : realMath;
-  const dateClass = isFrozen ? undefined : prototype.constructor;
+  const dateClass = Object.isExtensible(prototype) ? prototype.constructor : undefined;
   const { random } = math;
   const secrets = secretsOf(HOST.crypto);
   const { randomUUID, getRandomValues } = secrets;
