@@ -1,7 +1,7 @@
 /** A program for `full-disk.test.ts`: the host changes while the small file system is full. */
 
 import assert from "node:assert/strict";
-import { rmSync, writeFileSync } from "node:fs";
+import { linkSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "@holdfast/testkit";
 import { share } from "holdfast";
@@ -14,6 +14,9 @@ const worker = await share(options);
 await worker.kv.put("before", "1", PATIENT);
 const filler = join(volume, "filler");
 assert.throws(() => writeFileSync(filler, Buffer.alloc(32 << 20)), { code: "ENOSPC" });
+// The block of the host's mark would be enough for the next start.
+const mark = readdirSync(options.dir).find((name) => name.includes(".mark.")) ?? assert.fail();
+linkSync(join(options.dir, mark), join(volume, "mark"));
 await host.close();
 const { member } = worker.status();
 await eventually("the worker reports the disk", () => {

@@ -1,12 +1,20 @@
 /** What users of the first version fell into. Each of these ends well, or with a clear sentence. */
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
-import { eventually, freeAddresses, freePorts, nodeEval, Program, tmpDir } from "@holdfast/testkit";
+import {
+  eventually,
+  freeAddresses,
+  freePorts,
+  missingOnWindows,
+  nodeEval,
+  Program,
+  tmpDir,
+} from "@holdfast/testkit";
 import { fromEnv, type Logger, machine, type OpenOptions, open, Refused } from "holdfast";
 import { useMockedTimers } from "./mock-timers.ts";
 
@@ -293,6 +301,26 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     });
   }
 }
+
+test("a member keeps its directory while a link in its path changes", {
+  skip: missingOnWindows("symbolic links"),
+}, async (context) => {
+  const root = tmpDir(context);
+  const [current, first, next] = [join(root, "current"), join(root, "first"), join(root, "next")];
+  for (const folder of [first, next, join(next, "data")]) mkdirSync(folder);
+  symlinkSync(first, current);
+  const options = { machine: journal, log: quiet().log, snapshot: { everyEntries: 2 } };
+  const member = await open({ dir: join(current, "data"), ...options });
+  rmSync(current);
+  await member.do.write("without the link");
+  symlinkSync(next, current);
+  await member.do.write("with another link");
+  await member.close();
+
+  assert.deepEqual(readdirSync(join(next, "data")), []);
+  await using again = await open({ dir: join(first, "data"), ...options });
+  assert.equal((await again.ask.lines()).length, 2);
+});
 
 test("a second process with the id of a member is kept out, and both sides say why", async (context) => {
   const [one, two, three] = await threeOf(context, { machine: journal });

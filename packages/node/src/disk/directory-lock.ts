@@ -1,7 +1,7 @@
 /** Locks a replica's directory against other processes. The lock ends with its process. */
 
 import { createHash } from "node:crypto";
-import { statSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { shareClasses } from "@holdfast/raft";
 import { codeOf } from "../system/error-code.ts";
@@ -17,7 +17,7 @@ import {
   UNKNOWN_HOLDER,
 } from "./directory-claims.ts";
 import { type Mark, markDirectory, OUT_OF_REACH } from "./directory-marks.ts";
-import { markerWithClaim, markerWithName } from "./mark-scopes.ts";
+import { type Marker, markerWithClaim, markerWithName } from "./mark-scopes.ts";
 import { THIS_PROCESS } from "./signature.ts";
 import { systemPathsOf } from "./system-names.ts";
 
@@ -48,6 +48,8 @@ export class DirectoryInUseError extends Error {
 shareClasses({ DirectoryInUseError });
 
 export interface DirectoryLock {
+  /** The path without symbolic links, which a deployment may replace or point elsewhere. */
+  readonly realDir: string;
   /**
    * False if the file system has no Unix sockets. Then a process in another container (network
    * namespace) can take the directory while this one is suspended.
@@ -72,6 +74,7 @@ export function isLockName(name: string): boolean {
  * one holds it.
  */
 export async function lockDirectory(dir: string): Promise<DirectoryLock> {
+  const realDir = realpathSync(dir);
   const releaseName = await takeName(dir);
   let claim: HeldClaim | undefined;
   let mark: Mark | undefined;
@@ -82,15 +85,17 @@ export async function lockDirectory(dir: string): Promise<DirectoryLock> {
     await releaseName?.();
   };
   try {
-    const claiming = await claimDirectory(dir);
+    const claiming = await claimDirectory(realDir);
     if (claiming.kind === "refused") throw new DirectoryInUseError(dir, claiming);
     if (claiming.kind === "held") claim = claiming;
     else if (releaseName === undefined) {
       throw new Error("its file system has no Unix sockets, use another one");
     }
-    mark = await takeMark(dir, claim);
+    const marking = await markDirectory(realDir, markerOf(realDir, claim));
+    if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
+    if (marking.kind === "held") mark = marking.mark;
     claim?.sweep();
-    return { spansContainers: claim !== undefined, fence: mark, release };
+    return { realDir, spansContainers: claim !== undefined, fence: mark, release };
   } catch (error) {
     await release();
     throw error;
@@ -120,12 +125,8 @@ function remedyFor(holder: string): string {
   return "stop it, or use another directory; for several workers, call share instead of open";
 }
 
-/** Rejects if another process has a live mark. */
-async function takeMark(dir: string, claim: HeldClaim | undefined): Promise<Mark | undefined> {
-  const marker = claim ? markerWithClaim(dir, claim) : markerWithName(dir, nameOf(dir));
-  const marking = await markDirectory(dir, marker);
-  if (marking.kind === "refused") throw new DirectoryInUseError(dir, marking);
-  return marking.kind === "held" ? marking.mark : undefined;
+function markerOf(dir: string, claim: HeldClaim | undefined): Marker {
+  return claim ? markerWithClaim(dir, claim) : markerWithName(dir, nameOf(dir));
 }
 
 const CLAIM_WAIT_MS = 100;

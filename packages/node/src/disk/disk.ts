@@ -87,9 +87,10 @@ export async function openDiskOn(
   });
   let fs = withReserve(fenced(fileSystem, lock));
   try {
-    if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, path));
+    const { realDir } = lock;
+    if (isWindows) fs = await attempt(`Cannot open ${path}`, () => forWindows(fs, realDir));
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
-    const names = await syncingFolder((flags) => openNames(fs, path, flags), isWindows);
+    const names = await syncingFolder((flags) => openNames(fs, realDir, flags), isWindows);
     return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
   } catch (error) {
     fs.release();
@@ -150,12 +151,12 @@ class RealDisk implements DirectoryDisk {
   }
 
   freeBytes(): number {
-    return freeBytesAt(this.dir);
+    return freeBytesAt(this.lock.realDir);
   }
 
   async list(): Promise<readonly string[]> {
     this.checkOpen();
-    return attempt(`Cannot list ${this.dir}`, () => namesIn(this.fs, this.dir));
+    return attempt(`Cannot list ${this.dir}`, () => namesIn(this.fs, this.lock.realDir));
   }
 
   async open(name: string): Promise<DiskFile> {
@@ -217,7 +218,7 @@ class RealDisk implements DirectoryDisk {
     if (/^\.{0,2}$|[/\\\0]/.test(name) || isLockName(name)) {
       throw new DiskError("io", `Name ${JSON.stringify(name)} is not a valid file name`);
     }
-    return join(this.dir, name);
+    return join(this.lock.realDir, name);
   }
 
   private checkOpen(): void {

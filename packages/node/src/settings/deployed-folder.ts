@@ -29,7 +29,7 @@ export function checkFirstStart(dir: string, cwd: () => string = () => process.c
   const place = isInRelease ? "the folder of one release" : "the output of a build";
   throw new NodeConfigError(
     "dir",
-    `leads to ${shown(real)} in ${place}, where each deployment would start without data: ` +
+    `leads to ${shown(real)} in ${place}, where a deployment may lose its data: ` +
       "give it (HOLDFAST_DIR) an absolute path that all deployments share, and move any data there",
   );
 }
