@@ -54,10 +54,10 @@ export class GuideHost {
   }
 
   /** Writes a release with the guide's files, and points `current` to it. */
-  release(number: number, edits: readonly Edit[] = []): void {
+  release(number: number, edits: readonly Edit[] = [], name = `releases/${number}`): void {
     const steps = [...stepsOf("start.md"), ...stepsOf(PAGE), ...stepsOf("tools.md", "Express")];
     const files = new Map(steps.flatMap((one) => ("code" in one ? [[one.name, one.code]] : [])));
-    const folder = `${this.#root}/srv/app/releases/${number}`;
+    const folder = `${this.#root}/srv/app/${name}`;
     const all: readonly Edit[] = [
       ["server.mjs", /^await app\.listen/m, `${ADDITIONS.replace("RELEASE", `${number}`)}$&`],
       ["server.mjs", "PORT = 3000", `PORT = ${this.#ports.web}`],
@@ -73,7 +73,7 @@ export class GuideHost {
       assert.notEqual(code.replace(from, to), code, `${file} lacks ${from}`);
       files.set(file, code.replace(from, to));
     }
-    for (const [name, code] of files) save(this.#scene, `${folder}/${name}`, code);
+    for (const [file, code] of files) save(this.#scene, `${folder}/${file}`, code);
     const link = this.#local("/srv/app/current");
     rmSync(link, { force: true });
     symlinkSync(join(this.#scene.dir, folder), link);

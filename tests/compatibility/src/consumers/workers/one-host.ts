@@ -177,7 +177,8 @@ async function grow(first: GuideHost, others: readonly GuideHost[]): Promise<voi
 /** As during development, the data is in the project. */
 async function watch(host: GuideHost): Promise<void> {
   const route = '$&\napp.get("/", (_request, response) => response.send("Before"));';
-  host.release(8, [["web.mjs", /^\}\);/m, route]]);
+  // A first start with the default directory would be refused in the folder of a release.
+  host.release(8, [["web.mjs", /^\}\);/m, route]], "project");
   host.exports.splice(0, 1, "unset HOLDFAST_DIR HOLDFAST_BACKUP_DIR");
   // The daemon would pass the variables of its first shell on to the workers.
   await host.run(`pm2 kill\n${linesIn("pm2 and node:cluster", "tools.md").join("\n")}`);
