@@ -210,10 +210,8 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
     if (outcome.kind !== "acknowledged") code = await ended;
   }
   assert.equal(code, 1);
-  assert.match(
-    program.stderr,
-    /^holdfast serve: member 1 has stopped: .*The lock on .* is gone.*\n$/,
-  );
+  // A file that was being opened during the move fails before the lock is checked again.
+  assert.match(program.stderr, /^holdfast serve: member 1 has stopped: .*(is gone|ENOENT).*\n$/);
 });
 
 test("an invalid command line gives a one-line error and exit code 2", async (t) => {
