@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { chmodSync, chownSync, cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, Program } from "@holdfast/testkit";
+import { eventually, Program, TEST_SECRET } from "@holdfast/testkit";
 import type { Scene } from "../../scene.ts";
 import { Journal } from "../journal.ts";
 import { describeTraits, type Traits, type User } from "./traits.ts";
@@ -95,8 +95,11 @@ export class Fleet {
       ...[this.#node, join(project, "unlike.mjs"), JSON.stringify(orders)],
     ];
     this.journal.add({ kind: "started", pid: orders.id, values: [describeTraits(traits)] });
+    // A worker with an address must accept those of 0.10, as in the first round of an upgrade.
+    const secret = traits.hasFixedPort ? `none,${TEST_SECRET}` : TEST_SECRET;
+    const env = { ...process.env, HOLDFAST_SECRET: secret };
     // It gets a process group, so that a signal reaches the program inside a container.
-    const options = { cwd: this.dir, hasChannel: true, detached: true };
+    const options = { cwd: this.dir, env, hasChannel: true, detached: true };
     const one = { ...orders, program: new Program(command, options) };
     this.started.push(one);
     this.#running.add(one);
