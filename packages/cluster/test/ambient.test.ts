@@ -11,7 +11,14 @@ function memberWith(run: (state: { when?: Date }, at: At) => unknown) {
   return new Member(machine({ state: (): { when?: Date } => ({}), commands }));
 }
 
-const globals = () => [Date, Date.now, Date.prototype.constructor, Math.random, crypto.randomUUID];
+const globals = () => [
+  Date,
+  Date.now,
+  Date.prototype.constructor,
+  Math.random,
+  crypto.randomUUID,
+  Map.prototype.get,
+];
 
 test("a command reads the date of its entry, and other dates work as ever", () => {
   class Day extends Date {}
@@ -29,6 +36,21 @@ test("a command reads the date of its entry, and other dates work as ever", () =
 
   assert.deepEqual(member.machine.state, { when: new Date(DATE) });
   assert.deepEqual(globals(), before);
+});
+
+test("a map of classes finds a date's constructor, wherever the map was filled", () => {
+  const kinds = () =>
+    new Map<unknown, string>([
+      [Date, "date"],
+      [Array, "list"],
+    ]);
+  const outside = kinds();
+  const member = memberWith(() =>
+    [outside, kinds()].map((map) => [new Date(), [], {}].map((one) => map.get(one.constructor))),
+  ).founded();
+
+  const found = ["date", "list", undefined];
+  assert.deepEqual(member.do("run"), [found, found]);
 });
 
 test("Math.random is the same on every member, and doesn't advance at.random", () => {

@@ -12,6 +12,7 @@ import { ATOMIC_FORMAT, type Occasion } from "./command-context.ts";
 import { fractionOf, type Words, wordsAt } from "./random.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
+type MapGet = (key: unknown) => unknown;
 interface Secrets {
   randomUUID?: AnyFunction;
   getRandomValues?: AnyFunction;
@@ -50,6 +51,7 @@ const RANDOM = new Replacement((real: () => number) => () => (running ? draw(run
 const OPEN_MATH = new Replacement(
   (real: Math): Math => Object.create(real, { random: { value: real.random, writable: true } }),
 );
+const LOOK_UP = new Replacement(findingDate);
 const UUID = new Replacement(refusing("randomUUID"));
 const VALUES = new Replacement(refusing("getRandomValues"));
 
@@ -63,6 +65,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
   const math = isFrozen ? OPEN_MATH.for(realMath) : realMath;
   const dateClass = Object.isExtensible(prototype) ? prototype.constructor : undefined;
   const { random } = math;
+  const { get } = Map.prototype;
   const secrets = secretsOf(HOST.crypto);
   const { randomUUID, getRandomValues } = secrets;
   const [outer, outerWords, outerReads] = [running, words, reads];
@@ -72,7 +75,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
   try {
     HOST.Date = DATE.for(date);
     // Libraries test `value.constructor === Date`.
-    if (dateClass === date) prototype.constructor = HOST.Date;
+    if (dateClass === date) setDateClass(HOST.Date, LOOK_UP.for(get));
     if (isFrozen) HOST.Math = math;
     math.random = RANDOM.for(random);
     if (randomUUID) secrets.randomUUID = UUID.for(randomUUID);
@@ -83,12 +86,18 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
     words = outerWords;
     reads = outerReads;
     HOST.Date = date;
-    if (dateClass === date) prototype.constructor = date;
+    if (dateClass === date) setDateClass(date, get);
     if (isFrozen) HOST.Math = realMath;
     math.random = random;
     if (randomUUID) secrets.randomUUID = randomUUID;
     if (getRandomValues) secrets.getRandomValues = getRandomValues;
   }
+}
+
+/** Sets the `constructor` of all dates, and the function with which a map looks it up. */
+function setDateClass(date: DateConstructor, get: MapGet): void {
+  Object(date.prototype).constructor = date;
+  if (Object.isExtensible(Map.prototype)) Map.prototype.get = get;
 }
 
 /** The object that has the functions: their class, unless a runtime or a test has its own way. */
@@ -111,6 +120,19 @@ function fixedDate(real: DateConstructor): DateConstructor {
   const own = { name: { value: real.name }, prototype: { value: real.prototype } };
   Object.defineProperties(Fixed, { ...own, now: { value: now, writable: true } });
   return Object.setPrototypeOf(Fixed, real);
+}
+
+/**
+ * Copiers such as rfdc look a value's `constructor` up in a map that they have filled outside of
+ * the command. There the stand-in for `Date` must find the entry of the real class, or they would
+ * copy a date as an empty object.
+ */
+function findingDate(real: MapGet): MapGet {
+  return function get(this: unknown, key) {
+    const found = real.call(this, key);
+    if (found !== undefined || key !== HOST.Date) return found;
+    return real.call(this, Object.getPrototypeOf(key));
+  };
 }
 
 /** The sequence isn't that of `at.random`, which a logger on one member must not advance. */
