@@ -17,7 +17,7 @@ export const BEAT_MS = 200;
  */
 const THREAD = `
 const { utimesSync, writeFileSync } = require("node:fs");
-let timer;
+let paths = [];
 function beat(path) {
   try {
     writeFileSync(path, String(Date.now()), { flag: "r+" });
@@ -25,11 +25,8 @@ function beat(path) {
     try { utimesSync(path, new Date(), new Date()); } catch {}
   }
 }
-require("node:worker_threads").parentPort.on("message", (paths) => {
-  clearInterval(timer);
-  timer = setInterval(() => paths.forEach(beat), ${BEAT_MS});
-  paths.forEach(beat);
-});
+require("node:worker_threads").parentPort.on("message", (all) => (paths = all));
+setInterval(() => paths.forEach(beat), ${BEAT_MS});
 `;
 
 const paths = new Set<string>();
