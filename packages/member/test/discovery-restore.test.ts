@@ -198,13 +198,13 @@ test("restore-3 of two that have served while DNS hid them, one stops and says s
     assert.equal(failures.length, 1);
     assert.match(
       `${failures[0]}`,
-      /the same data, and this one may have served calls too. Keep a copy/,
+      /the same data, and this member may have served calls too. Keep a copy/,
     );
   }));
 
 for (const [late, sentence] of [
   [0, /member 1 was restored from newer data\. Keep a copy/],
-  [1, /this one was restored from newer data than member 1\. Keep a copy/],
+  [1, /this member was restored from newer data than member 1\. Keep a copy/],
 ] as const) {
   test(`restore-3 a member that starts late hears whose data is newer: ${sentence}`, () =>
     withDiscovery(async (scene) => {

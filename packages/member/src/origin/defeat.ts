@@ -75,11 +75,11 @@ export function errorOf(defeat: Defeat): Error {
   }
   const winner = listed([defeat.number]);
   const served = mayHaveWrites
-    ? `, and this one ${defeat.ours ? "has" : "may have"} served calls too`
+    ? `, and this member ${defeat.ours ? "has" : "may have"} served calls too`
     : "";
   return new RestoredTwiceError(
     defeat.number,
-    `${newerRestore(defeat.lead, winner)}${served}. Keep a copy of its directory, and start it with an ` +
+    `${newerRestore(defeat.lead, winner)}${served}. Keep a copy of this member's directory, and start it with an ` +
       `empty one, so that it joins ${winner}. To use this cluster's data instead, stop the other ` +
       `cluster, and delete ${NAME}.dat on each member of this one`,
   );
@@ -89,7 +89,7 @@ export function errorOf(defeat: Defeat): Error {
 function newerRestore(lead: number | undefined, winner: string): string {
   if (lead === 0) return "both were restored from the same data";
   if (lead !== undefined && lead < 0) return `${winner} was restored from newer data`;
-  return `this one ${lead === undefined ? "may have been" : "was"} restored from newer data than ${winner}`;
+  return `this member ${lead === undefined ? "may have been" : "was"} restored from newer data than ${winner}`;
 }
 
 function newerSide({ ours, theirs }: Writes): string {

@@ -23,7 +23,8 @@ import { Route } from "./route.ts";
 /** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
 const WARN_AFTER_MS = 5000;
 const NO_HOST = "start a process that calls share or open there, or correct the option dir";
-const OUT_OF_REACH = "only processes that see its Unix sockets can use it, so connect by members";
+const OUT_OF_REACH =
+  "start it again, or connect by members if it runs where this process can't see its Unix sockets";
 
 export class DirectoryClient {
   /** The host name in the member's certificate. The client may dial it at a loopback address. */
@@ -119,7 +120,7 @@ export class DirectoryClient {
 function absenceIn(dir: string): string {
   try {
     if (readdirSync(dir).some((name) => name.startsWith(MARK_PREFIX))) {
-      return `the member in ${shown(dir)} has crashed, or runs in another container; ${OUT_OF_REACH}`;
+      return `the member in ${shown(dir)} has crashed or is out of reach: ${OUT_OF_REACH}`;
     }
   } catch (error) {
     if (codeOf(error) !== "ENOENT") return unreadable(dir, namingOwner(error, dir));

@@ -54,7 +54,7 @@ export interface RestoredNode {
 /** One caller that answers is enough, because it names the other voters. */
 const CALLERS_MAX = 8;
 
-const KEEP_ONE = "keep a copy of each, and start the others with empty directories";
+const KEEP_ONE = "keep a copy of each directory, and start the others with empty ones";
 
 export class RestoredFounder {
   /** Undefined if the host can't call other nodes. Then any rival stops this node. */
