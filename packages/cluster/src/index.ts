@@ -81,6 +81,7 @@ export {
   encodeAnswer,
   encodeRefusal,
   encodeUnvalidated,
+  isResult,
   readAnswer,
   textOf,
 } from "./machine/answer-bytes.ts";

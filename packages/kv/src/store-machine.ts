@@ -142,6 +142,13 @@ export class StoreMachine {
     this.#recent.clear();
   }
 
+  /** @internal See `Store.startOver`. */
+  startOver(revision: number): void {
+    this.store.startOver(revision);
+    this.#recent.clear();
+    this.#clean();
+  }
+
   *snapshot(resume: () => void): Generator<Uint8Array, void> {
     for (const chunk of this.snapshotViews(resume)) yield chunk.slice();
   }

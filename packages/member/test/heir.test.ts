@@ -8,10 +8,10 @@ import { type Electorate, tallyOf } from "../src/consistency/tally.ts";
 /** Members 1 to 3 have saved their states at entry 10. Member 4 doesn't report. */
 function heirWith(others: Pick<Electorate, "departed">): number | undefined {
   const past = { answered: 10, reserve: 10, isHeld: false };
-  const own = { marks: new Map(), basis: "changed", ahead: 0, past } as const;
+  const own = { marks: new Map(), basis: "changed", ahead: 0, past, format: 7 } as const;
   const reports: Check["reports"] = new Map([["state", new Map([2, 3].map((id) => [id, own]))]]);
   const electorate = { self: 1, voters: [1, 2, 3], peers: [2, 3, 4], ...others };
-  return tallyOf({ reports, ahead: 0 } as Check, "state", own, electorate).heir;
+  return tallyOf({ reports, ahead: 0 } as Check, "state", own, electorate).heirs[0];
 }
 
 test("application-20 only a departed learner that can't have answered more isn't awaited", () => {

@@ -13,7 +13,6 @@ const HEALTHY: Situations = {
   doubtfulReplay: false,
   unchecked: false,
   differing: false,
-  contested: false,
   copying: false,
   unversioned: false,
   converted: false,
@@ -21,18 +20,18 @@ const HEALTHY: Situations = {
 
 /** One letter for each situation above: R refuses, D defers, and a dot allows the snapshot. */
 const TABLE: Record<Reason, string> = {
-  "log-limit": "RR.......",
-  "space-retry": "RR.......",
-  repair: "RR.......",
-  space: "RR.RR....",
-  interval: "DD.DD...D",
-  "pin-state": "DDD...DDD",
-  "state-file": ".....R.RR",
-  "large-state": "RR...R.RR",
-  "scheduled-backup": "RR.DR...R",
-  backup: "RR......R",
-  defragment: "RR......R",
-  caller: "RR......R",
+  "log-limit": "RR......",
+  "space-retry": "RR......",
+  repair: "RR......",
+  space: "RR.RR...",
+  interval: "DD.DD..D",
+  "pin-state": "DDD..DDD",
+  "state-file": "......RR",
+  "large-state": "RR....RR",
+  "scheduled-backup": "RR.DR..R",
+  backup: "RR.....R",
+  defragment: "RR.....R",
+  caller: "RR.....R",
 };
 
 test("application-17 each reason gets the strictest ruling of the situations that hold", () => {

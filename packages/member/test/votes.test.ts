@@ -119,7 +119,7 @@ test("votes-4 a learner that reports a flaw gets no vote", () =>
   withDiscovery(async (stage) => {
     const [first, , third, fourth] = await startByInit(stage, 1, 2, 3, 4);
     await untilMembers(stage, first, "1 2 3 +4");
-    const [problem] = raise("differs-suspect", "differs");
+    const [problem] = raise("differs-quarantined", "differs");
     const differing = mock.getter(fourth.member.machine, "problems", () => [problem]);
     await stage.stop(third);
     await stage.clock.sleep(MINUTE_MS);

@@ -26,9 +26,11 @@ export const state: Command = {
   async run(settings, [path = ""]) {
     const request = { call: "state", path: stepsIn(path), isIndented: !settings.has("json") };
     let isMixed = false;
+    let owner: number | undefined;
     try {
-      await readMachine<StateChunk>(settings, request, ({ text, hasChanged }) => {
+      await readMachine<StateChunk>(settings, request, ({ text, hasChanged, disputedBy }) => {
         isMixed = hasChanged;
+        owner = disputedBy;
         return write(harmlessJson(text));
       });
     } catch (error) {
@@ -37,9 +39,14 @@ export const state: Command = {
       return EXIT_NOT_FOUND;
     }
     if ((await write("\n")) && isMixed) printError(`holdfast state: ${CHANGED}`);
+    if (owner !== undefined) printError(`holdfast state: ${disputed(owner)}`);
     return 0;
   },
 };
+
+function disputed(id: number): string {
+  return `This is the state of member ${id}, and the members differ: see holdfast status`;
+}
 
 /** The first dot is optional. Throws `UsageError`. */
 function stepsIn(path: string): readonly (string | number)[] {

@@ -6,7 +6,7 @@
 import { CommandFailed, isRefused, NotDone, Refused, ValidatorFailed } from "../errors.ts";
 import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueError } from "../values/value-errors.ts";
-import { ANSWER_DEPTH_MAX } from "../values/value-format.ts";
+import { ANSWER_DEPTH_MAX, ARRAY } from "../values/value-format.ts";
 import { encodeList, encodeListUpTo } from "../values/value-list.ts";
 
 const RESULT: Purpose = {
@@ -112,6 +112,11 @@ export function readAnswer(bytes: Uint8Array): unknown {
   }
   const [path, reason] = content as readonly [string, string];
   throw new ValueError(path, `${reason} (the command was carried out)`);
+}
+
+/** Whether the answer has a result, which is a list of one value. It doesn't decode that value. */
+export function isResult(bytes: Uint8Array): boolean {
+  return bytes[0] === ARRAY && bytes[1] === 1;
 }
 
 /** The message of whatever was thrown. Never throws. */

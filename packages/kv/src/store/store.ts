@@ -243,6 +243,15 @@ export class Store {
     this.#watches.replaced(last + 1);
   }
 
+  /**
+   * @internal Continues at `revision` or above, and compacts all history before it. So a watch that
+   * resumes from an earlier revision is refused, whichever member has given that revision out.
+   */
+  startOver(revision: number): void {
+    this.skipTo(Math.max(revision, this.revision + 1));
+    this.#keys.compact(this.revision);
+  }
+
   /** Whether {@link skipTo} has left out revisions. */
   get hasGaps(): boolean {
     return this.#keys.gaps.length > 0;

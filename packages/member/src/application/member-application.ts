@@ -12,6 +12,7 @@ import {
   firesWithin,
   type Holder,
   inputIn,
+  isResult,
   type JoinedSignal,
   NotDone,
   noTimeout,
@@ -95,7 +96,7 @@ export class MemberApplication implements ApplicationPort {
     const isReady = this.isReady(name, this.#order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
-      return (await this.#proposals.propose(bytes, options)) as Uint8Array;
+      return this.answered(name, await this.#proposals.propose(bytes, options));
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
@@ -118,7 +119,14 @@ export class MemberApplication implements ApplicationPort {
     })();
     this.#preparing.add(proposed);
     const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
-    return (await answer) as Uint8Array;
+    return this.answered(name, await answer);
+  }
+
+  /** Counts the answer to a command, which is about to leave this member, and returns it. */
+  answered(name: string, answer: unknown): Uint8Array {
+    const bytes = answer as Uint8Array;
+    if (isResult(bytes)) this.#machine.agreement.counts.noteAcknowledged(name);
+    return bytes;
   }
 
   get runningVersion(): number {

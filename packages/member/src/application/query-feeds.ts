@@ -138,7 +138,7 @@ export class QueryFeeds {
   }
 
   get #mayTrack(): boolean {
-    return this.#calls.barrier.why === undefined && this.#trackingShare.waitMs === 0;
+    return this.#calls.barrier.isOpen && this.#trackingShare.waitMs === 0;
   }
 
   #onChange(isReplaced: boolean): void {
@@ -163,7 +163,7 @@ export class QueryFeeds {
   }
 
   #visit(feed: Feed): number | "free" {
-    const isWanted = this.#calls.barrier.why === undefined && feed.waiting.size > 0;
+    const isWanted = this.#calls.barrier.isOpen && feed.waiting.size > 0;
     return isWanted ? this.refresh(feed) : this.#wake(feed) * DELIVERY_MS;
   }
 

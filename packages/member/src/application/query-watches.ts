@@ -107,7 +107,7 @@ export class QueryWatches {
     // An older answer could show work that the reader has just done.
     let oldest = this.#feeds.changes;
     while (!hasFired(signal)) {
-      if (barrier.why !== undefined) {
+      if (!barrier.isOpen) {
         await barrier.wait(clock, signal);
         oldest = this.#feeds.changes;
         continue;

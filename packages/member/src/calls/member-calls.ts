@@ -104,8 +104,7 @@ export class MemberCalls {
         const { result } = await this.replica.propose(bytes, deadline);
         this.#starting.until = STARTED;
         this.#timeouts?.answered("writes");
-        if (this.barrier.isHeld) await this.untilCompared(deadline);
-        return this.barrier.pass(result);
+        return this.barrier.isOpen ? result : await this.onceCompared(result, deadline);
       } catch (error) {
         this.#noteFailure("writes", error, deadline, limitMs);
         await this.#beforeRetry(error, deadline, tries, nth, error === held);
@@ -133,14 +132,23 @@ export class MemberCalls {
     }
   }
 
-  /** Resolves when the barrier no longer holds answers back, or when the call has to end. */
-  async untilCompared(options: CallOptions): Promise<void> {
+  /**
+   * Resolves with the result of a command once the barrier no longer holds it back. Rejects with
+   * `Unknown` if the result may be wrong, or if the call has to end first.
+   */
+  async onceCompared<T>(
+    result: T,
+    options: CallOptions,
+    replacements: number = this.barrier.replacements,
+  ): Promise<T> {
     const deadline = this.deadlineOf(options);
     const mayWait = (): boolean =>
       deadline.timeoutMs > TIMER_SLACK_MS &&
       deadline.signal?.aborted !== true &&
       this.replica.status().state === "running";
     while (this.barrier.isHeld && mayWait()) await this.#until(this.barrier.opens, deadline);
+    const outcome = (): Promise<T> => this.onceCompared(result, noTimeout(undefined), replacements);
+    return this.barrier.pass(result, replacements, outcome);
   }
 
   /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
@@ -206,7 +214,7 @@ export class MemberCalls {
       await this.#until(barrier.opens, deadline);
     }
     if (deadline.timeoutMs > TIMER_SLACK_MS) return;
-    throw new NotDone(DIFFERS, "This member was being repaired: try again");
+    throw new NotDone(DIFFERS, "This member was comparing its state with the others: try again");
   }
 
   #callError(error: unknown): unknown {
@@ -214,8 +222,7 @@ export class MemberCalls {
     return callError(error, async (unknown) => {
       try {
         const { result } = await this.replica.outcome(unknown);
-        await this.untilCompared(noTimeout(undefined));
-        return this.barrier.pass(result);
+        return await this.onceCompared(result, noTimeout(undefined));
       } catch (cause) {
         throw this.#callError(cause);
       }

@@ -217,15 +217,14 @@ export class AnswerRecord {
 
   #compareState(samples: readonly Hashes[]): void {
     const { index } = this;
-    if (this.spans.differsAt(index))
-      this.#options.contradicted({ subject: "state", index, commands: this.commands });
+    const place = () => ({ index, commands: this.commands, isOfState: true });
+    if (this.spans.differsAt(index)) this.#options.contradicted({ subject: "state", ...place() });
     for (const [nth, hashes] of samples.entries()) {
       if (index !== hashes.index) continue;
       const marks = this.#samples[nth]?.marks();
       const names = marks === undefined ? ["state"] : namesUnlike(marks, hashes);
       const subject = names.find((name) => name !== "state") ?? names[0];
-      if (subject !== undefined)
-        this.#options.contradicted({ subject, index, commands: this.commands });
+      if (subject !== undefined) this.#options.contradicted({ subject, ...place() });
     }
   }
 }

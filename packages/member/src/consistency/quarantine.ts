@@ -1,4 +1,4 @@
-/** Keeps callers away from a state that this member knows to be wrong (application-15). */
+/** Keeps callers away from a state that may be wrong (application-15). */
 
 import { firesWithin, JoinedSignal, NotDone, Unknown } from "@holdfast/cluster";
 import type { Clock, Signal } from "@holdfast/replica";
@@ -10,7 +10,8 @@ export const DIFFERS = "differs";
 /** `state` is closed whenever `store` is. */
 export type Quarantine = Readonly<Record<Part, Barrier>>;
 
-const HELD = "This member has just started, and is comparing its state with the others: try again";
+const HELD = "This member is comparing its state with the others: try again";
+const REPLACED = "Another state has replaced the one that has computed it";
 
 type Mode = Partial<Pick<Barrier, "isFinal" | "isHeld">>;
 
@@ -19,8 +20,10 @@ export class Barrier {
   why: string | undefined;
   /** It stays closed until an operator acts, and no other member would serve. Calls don't wait. */
   isFinal = false;
-  /** Commands may run, but answers wait for the first comparison since the start. */
+  /** Commands may run, but answers wait for a comparison. It is false while `why` is set. */
   isHeld = false;
+  /** Counts the copies that have replaced the part. A result from before one may be undone. */
+  replacements = 0;
   #opens = new JoinedSignal();
 
   /** Fires when the calls that wait have to look again. */
@@ -34,7 +37,9 @@ export class Barrier {
   }
 
   /** `problem` is the predicate of a sentence about this member. Undefined opens the barrier. */
-  set(problem: string | undefined, { isFinal = false, isHeld = false }: Mode = {}): void {
+  set(problem: string | undefined, mode: Mode = {}): void {
+    const isHeld = mode.isHeld === true && problem === undefined;
+    const isFinal = mode.isFinal === true;
     const isOpening = this.why !== undefined && problem === undefined;
     const isNews = isOpening || isFinal !== this.isFinal || isHeld !== this.isHeld;
     this.why =
@@ -53,9 +58,9 @@ export class Barrier {
     return this.isHeld ? new NotDone("no-answer", HELD) : undefined;
   }
 
-  /** Resolves when `opens` or the signal fires. Undefined unless it is closed. */
+  /** Resolves when `opens` or the signal fires. Undefined while it is open. */
   wait(clock: Clock, signal: Signal | undefined): Promise<unknown> | undefined {
-    return this.why === undefined ? undefined : firesWithin(clock, this.#opens, { signal });
+    return this.isOpen ? undefined : firesWithin(clock, this.#opens, { signal });
   }
 
   /** Throws `NotDone` while it is closed. */
@@ -63,9 +68,15 @@ export class Barrier {
     if (this.why !== undefined) throw new NotDone(DIFFERS, this.why);
   }
 
-  /** Throws `Unknown` if it has closed while the command with this result was in flight. */
-  pass<T>(result: T): T {
-    if (this.isOpen) return result;
-    throw new Unknown(`The command was applied, but its result may be wrong. ${this.why ?? HELD}`);
+  /**
+   * Throws `Unknown` if it has closed since the command with this result was proposed, or if the
+   * part was replaced since `replacements` was read. `outcome` waits for an answer that is held.
+   */
+  pass<T>(result: T, replacements: number, outcome: () => Promise<T>): T {
+    const isReplaced = replacements !== this.replacements;
+    if (this.isOpen && !isReplaced) return result;
+    const why = isReplaced ? REPLACED : (this.why ?? HELD);
+    const options = this.isHeld && !isReplaced ? { outcome } : {};
+    throw new Unknown(`The command was applied, but its result may be wrong. ${why}`, options);
   }
 }

@@ -1,57 +1,58 @@
 /**
- * Compares what replaying the log has led to with what this member had reported before its restart,
- * and with the other members (application-14).
+ * Collects what speaks against the state that a member has computed since its start, until it has
+ * caught up (application-14). The evidence is in its own files, and in the reports in the log.
  */
 
 import type { NodeId } from "@holdfast/raft";
 import type { Place } from "./difference.ts";
-import { type Check, differenceOf } from "./digests.ts";
-import { isWrong } from "./lineage.ts";
-import type { Tally } from "./tally.ts";
+import { type Check, differenceOf, type Report } from "./digests.ts";
+import { isWrong } from "./ledger-entries.ts";
 
-export interface Unlike extends Place {
-  /** The states differ there, and no other member has had this one. */
-  readonly isNew: boolean;
-}
+export class ReplayEvidence {
+  /** Where the replay differs from the files of this member. */
+  #noted: Place | undefined;
+  /** By member, as this one may not know its id yet: the first report that the replay is unlike. */
+  readonly #unlike = new Map<NodeId, Place>();
+  /** The first check at which members have served another state, and none has served this one. */
+  #unbacked: Place | undefined;
 
-/**
- * Adds the first place at which each member had reported something else, as this one may not know
- * its id yet. A later version that has converted nothing must arrive where the version of that time
- * did.
- */
-export function noteUnlike(
-  unlike: Map<NodeId, Unlike>,
-  { index, own, reports, ahead }: Check,
-  isConverted: boolean,
-): void {
-  const versions = isConverted ? [ahead] : [ahead, 0];
-  for (const [aspect, marks] of own) {
-    const subjects = [...(reports.get(aspect) ?? [])]
-      .filter(([, one]) => !isWrong(one.basis) && one.past?.isHeld !== true)
-      .filter(([, one]) => versions.includes(one.ahead))
-      .map(([member, one]) => ({ member, subject: differenceOf(marks, one.marks) }));
-    const isNew = aspect === "state" && subjects.every(({ subject }) => subject !== undefined);
-    for (const { member, subject } of subjects) {
-      const known = unlike.get(member);
-      if (subject === undefined || (known !== undefined && (known.isNew || !isNew))) continue;
-      unlike.set(member, { subject, index, isNew });
+  /** A file of this member shows that the replay has differed. */
+  contradicted(place: Place): void {
+    this.#noted = { ...place, isOfState: place.isOfState || this.#noted?.isOfState };
+  }
+
+  /**
+   * Compares a check with its reports. `isConverted`: an `upgrade` without `previous` has run. A
+   * later version that has converted nothing must arrive where the version of that time did.
+   * `isOpaque`: the machine has its own `snapshot`, so results are all that shows its state.
+   */
+  noteCheck({ index, own, reports, ahead }: Check, isConverted: boolean, isOpaque: boolean): void {
+    const versions = isConverted ? [ahead] : [ahead, 0];
+    for (const [aspect, marks] of own) {
+      if (aspect === "store") continue;
+      const served = [...(reports.get(aspect) ?? [])]
+        .filter(([, one]) => wasServed(one) && versions.includes(one.ahead))
+        .map(([member, one]) => ({ member, one, subject: differenceOf(marks, one.marks) }));
+      for (const { member, subject } of served)
+        if (subject !== undefined && !this.#unlike.has(member))
+          this.#unlike.set(member, { subject, index });
+      const subject = served.find(({ one }) => one.ahead === ahead)?.subject;
+      const isUnbacked = served.every((one) => one.subject !== undefined);
+      if (subject !== undefined && isUnbacked && (aspect === "state" || isOpaque))
+        this.#unbacked ??= { subject, index };
     }
+  }
+
+  /** Where the replay has differed; undefined if it hasn't. */
+  foundBy(self: NodeId): (Place & { readonly evidence: "own" | "peer" }) | undefined {
+    const reported = this.#unlike.get(self);
+    const own = this.#noted === undefined ? reported : { ...this.#noted, ...reported };
+    if (own === undefined) return this.#unbacked && { ...this.#unbacked, evidence: "peer" };
+    // If a report shows another past too, the code has changed, and the members had agreed.
+    return { ...own, isOfState: own.isOfState && this.#unlike.size === 0, evidence: "own" };
   }
 }
 
-/** Whether a round shows that the replay has led to the right state after all. */
-export function isVindicated(round: readonly Tally[]): boolean {
-  return round.every(
-    ({ isConfirmed, isBacked, others }) => isConfirmed || (isBacked && others.length === 0),
-  );
-}
-
-/** The members that may still have the earlier state. `isBlind`: equal digests prove nothing. */
-export function holdersIn(round: readonly Tally[], isBlind: boolean): readonly NodeId[] {
-  const peersThat = (test: (id: NodeId, tally: Tally) => boolean): NodeId[] => [
-    ...new Set(round.flatMap((tally) => tally.unchanged.filter((id) => test(id, tally)))),
-  ];
-  const differing = peersThat((id, { others }) => others.includes(id));
-  const possible = peersThat((id, { same }) => isBlind || !same.includes(id));
-  return differing.length > 0 ? differing : possible;
+function wasServed({ basis, past }: Report): boolean {
+  return !isWrong(basis) && past?.isHeld !== true;
 }

@@ -16,6 +16,7 @@ import {
   PACKET_BYTES_MAX,
   type PortCallOptions,
   SETTLED,
+  textOf,
 } from "@holdfast/cluster";
 import { decodeCommand, decodeKnownCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv";
 import {
@@ -214,9 +215,10 @@ export class ClientAnswers {
     if (this.machineVersion !== undefined) {
       this.#cluster.application.noteClientCall(text(args[4]), this.machineVersion);
     }
-    if (command instanceof Uint8Array) return this.#propose(place, command, signal);
+    const name = text(args[4]);
+    if (command instanceof Uint8Array) return this.#propose(place, command, signal, name);
     return command.then(
-      (checked) => this.#propose(place, checked, signal),
+      (checked) => this.#propose(place, checked, signal, name),
       (error: unknown) => this.#refuse(place, error, signal),
     );
   }
@@ -232,11 +234,12 @@ export class ClientAnswers {
     }
   }
 
-  /** Without `command`, it settles the place. */
+  /** Without `command`, it settles the place. `name` is that of a command of the application. */
   async #propose(
     { client, session, seq, floor }: Place,
     command: Uint8Array | undefined,
     signal: Signal,
+    name?: string,
   ): Promise<unknown> {
     const isOwn = this.#isOwn(client, session);
     if (isOwn !== true && !(await isOwn)) return resultOf({ kind: "expired" });
@@ -248,16 +251,20 @@ export class ClientAnswers {
     const result = resultOf(await this.#proposeEntry(entry, signal));
     // The store's results are objects, and don't depend on the application's state.
     const isSafe = this.#cluster.store.quarantine.state.isOpen || !(result instanceof Uint8Array);
-    return isSafe ? result : await this.#onceCompared(result, signal);
+    const answer = isSafe ? result : await this.#onceCompared(result, signal);
+    return name === undefined ? answer : this.#cluster.application.answered(name, answer);
   }
 
   async #onceCompared(result: unknown, signal: Signal): Promise<unknown> {
     const { calls, store } = this.#cluster;
     const barrier = store.quarantine.state;
-    await calls.behind(barrier).untilCompared(noTimeout(signal));
-    if (barrier.isOpen) return result;
-    // The client asks the next member, unless that has no better answer.
-    throw new NotDone(barrier.isFinal ? LOST : "closed", barrier.why ?? "The member has stopped");
+    try {
+      return await calls.behind(barrier).onceCompared(result, noTimeout(signal));
+    } catch (error) {
+      // The client asks the next member, unless that has no better answer.
+      const isLost = barrier.isFinal || barrier.isOpen;
+      throw new NotDone(isLost ? LOST : "closed", barrier.why ?? textOf(error));
+    }
   }
 
   #proposeEntry(entry: ClientCommand, signal: Signal): Promise<ClientAnswer<unknown>> {

@@ -114,7 +114,7 @@ export class PeerPort implements ClientHost {
     }
     if (call.access === "data") {
       // Over plain TCP, everybody who reaches the port could read all data.
-      const why = isTrusted ? this.cluster?.store.quarantine.state.why : UNTRUSTED;
+      const why = isTrusted ? this.#whyNoData(request.call) : UNTRUSTED;
       if (why !== undefined) throw new CallError("CALL_REFUSED", why);
     }
     const { membership, preferred } = this.#administration;
@@ -128,5 +128,11 @@ export class PeerPort implements ClientHost {
     const { discovery, restorer } = this.cluster ?? {};
     const parts = { preferred, discovery, restorer, store: this.cluster?.store };
     return await call.answer(request, { ...parts, ...context, ...this.#answers });
+  }
+
+  /** If no other member would answer either, the operator may look at what this one has. */
+  #whyNoData(call: unknown): string | undefined {
+    const { state, store } = this.cluster?.store.quarantine ?? {};
+    return state?.isFinal === true && call !== "snapshot" ? store?.why : state?.why;
   }
 }

@@ -6,7 +6,6 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { MemberCalls } from "../calls/member-calls.ts";
-import { isQuarantined } from "../consistency/effects.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
 /** Between two looks at whether a quarantined member has become the leader. */
@@ -25,7 +24,11 @@ export class QuarantineTransfer {
 
   /** Asks for a transfer if one is needed, and returns when to look again. */
   look(now: number, isLeader: boolean, self: NodeId | undefined): number {
-    const halts = this.#machine.agreement.verdicts.differences.filter(isQuarantined);
+    const { verdicts, disputes } = this.#machine.agreement;
+    // In a dispute, or among members that have all just started, no other member would do better.
+    const halts = [...verdicts.halts].flatMap(([part, halt]) =>
+      disputes.has(part) || halt.evidence === "starting" ? [] : [halt],
+    );
     if (halts.length === 0 || !isLeader) this.#tries = 0;
     if (halts.length === 0) return Number.POSITIVE_INFINITY;
     if (!isLeader) return now + LOOK_MS;
@@ -37,7 +40,7 @@ export class QuarantineTransfer {
     const right = bestFirst(halts.flatMap(({ others }) => others));
     // The members with the right state may be gone. Then any voter will do that isn't halted too.
     const rest = halts.flatMap(({ changed }) =>
-      changed ? replica.members.voters.filter((id) => id !== self && !changed.includes(id)) : [],
+      replica.members.voters.filter((id) => id !== self && !changed.includes(id)),
     );
     const first = this.#tries++ % Math.max(1, right.length);
     const successors = [...right.slice(first), ...right.slice(0, first), ...bestFirst(rest)];

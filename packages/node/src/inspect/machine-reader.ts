@@ -2,6 +2,7 @@
 
 import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster";
 import type { MemberCalls, MemberMachine } from "@holdfast/member";
+import { numberOf } from "@holdfast/replica";
 import { nextTurn } from "../system/timers.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { partAt } from "./state-path.ts";
@@ -10,6 +11,8 @@ export interface StateChunk {
   readonly text: string;
   /** Commands have run since the first chunk was read. */
   readonly hasChanged: boolean;
+  /** Set during a dispute: the member whose state this is. Others have another one. */
+  readonly disputedBy?: number;
 }
 
 /** `input` is `required` if the function declares a second parameter without a default. */
@@ -33,7 +36,7 @@ const NO_MACHINE = "This member runs no state machine: for its keys, use holdfas
 
 /** The names in the version that runs now. Rejects with `CallError` or `NotDone`. */
 export function readNames(member: ReadMember, request: OperatorRequest): Promise<MachineNames> {
-  return read(member, request, () => {
+  return read(member, request, member.machine.agreement.quarantine.state, () => {
     const { commands, queries, inputs } = member.machine.application.current.version;
     const listed = (calls: typeof commands) =>
       [...calls]
@@ -54,7 +57,11 @@ export async function* readState(
 ): AsyncGenerator<StateChunk, void> {
   const { machine, calls } = member;
   const steps = Array.isArray(request["path"]) ? request["path"] : malformed();
-  const { chunks, first, changes, state } = await read(member, request, () => {
+  // To end a dispute, an operator has to see the states.
+  const isDisputed = machine.agreement.disputes.has("state");
+  const barrier = isDisputed ? calls.barrier : machine.agreement.quarantine.state;
+  const origin = isDisputed && { disputedBy: numberOf(calls.replica.status().id) };
+  const { chunks, first, changes, state } = await read(member, request, barrier, () => {
     const { state } = machine.application;
     const chunks = jsonChunks(partAt(state, steps), request["isIndented"] === true);
     return { chunks, first: chunks.next(), changes: machine.changes, state: new WeakRef(state) };
@@ -67,27 +74,28 @@ export async function* readState(
   while (next.done !== true) {
     const timer = calls.clock.setTimer(IDLE_MS_MAX, drop);
     try {
-      yield { text: next.value, hasChanged };
+      yield { text: next.value, hasChanged, ...origin };
     } finally {
       timer.cancel();
     }
     await nextTurn();
     if (isDropped) throw new CallError("CALL_REFUSED", IDLE);
-    machine.agreement.quarantine.state.check();
+    barrier.check();
     if (machine.application.state !== state.deref()) throw new CallError("CALL_REFUSED", REPLACED);
     hasChanged = machine.changes !== changes;
     next = calls.peek(() => chunks.next());
   }
-  yield { text: next.value, hasChanged };
+  yield { text: next.value, hasChanged, ...origin };
 }
 
 /** A linearizable read, like that of a query. */
 async function read<T>(
   { calls, machine }: ReadMember,
   { timeoutMs }: OperatorRequest,
+  barrier: MemberCalls["barrier"],
   look: () => T,
 ): Promise<T> {
   if (machine.application.version === 0) throw new CallError("CALL_REFUSED", NO_MACHINE);
   const limit = typeof timeoutMs === "number" && timeoutMs > 0 ? { timeoutMs } : {};
-  return await calls.behind(machine.agreement.quarantine.state).read(look, limit);
+  return await calls.behind(barrier).read(look, limit);
 }

@@ -1,0 +1,117 @@
+/**
+ * A dispute is a difference between members that callers may have seen (application-11). Either
+ * side may have acknowledged a write that the other lacks, so no majority can decide it. Whoever
+ * finds one appends it to the log, and all members stop serving that part until an operator adopts
+ * one copy. Which disputes are open follows from the log alone, and snapshots keep it.
+ */
+
+import { ATOMIC_FORMAT } from "@holdfast/cluster";
+import type { Index, NodeId } from "@holdfast/raft";
+import { type Check, differenceOf } from "./digests.ts";
+import { type AccountEntry, type DisputeEntry, PARTS, type Part } from "./ledger-entries.ts";
+
+/** Earlier releases skip the entries of a dispute and serve on, so disputes need this format. */
+export const DISPUTE_FORMAT: number = ATOMIC_FORMAT;
+
+export interface Dispute {
+  /** The entry that has opened it, and its place in the log. */
+  readonly finding: DisputeEntry;
+  readonly index: Index;
+  /** What each member has said about its own answers. */
+  readonly accounts: Map<NodeId, AccountEntry>;
+}
+
+/** The disputes in a snapshot. */
+export type SavedDisputes = readonly [open: readonly Dispute[], endedAt: Record<Part, Index>];
+
+export class Disputes {
+  /** The disputes in the log that haven't ended. */
+  readonly open: Map<Part, Dispute> = new Map();
+  /** The disputes that this member has found, and that the log doesn't have yet. */
+  readonly found: Map<Part, DisputeEntry> = new Map();
+  /** A check since the store's dispute began at which all stores were equal; 0 if there is none. */
+  equalAt: Index = 0;
+  /** A finding about an earlier check is outdated, however late it reaches the log. */
+  readonly #endedAt = { state: 0, store: 0 };
+
+  /** Undefined unless there has ever been a dispute or an adoption. */
+  get saved(): SavedDisputes | undefined {
+    const isBlank = this.open.size === 0 && PARTS.every((part) => this.#endedAt[part] === 0);
+    const open = Array.from(this.open.values(), (one) => copyOf(one, one.index));
+    return isBlank ? undefined : [open, { ...this.#endedAt }];
+  }
+
+  /** Takes over the snapshot at `index`. In a restored cluster, the log begins again there. */
+  restore(saved: SavedDisputes | undefined, index: Index): void {
+    const [open = [], endedAt] = saved ?? [];
+    this.open.clear();
+    for (const one of open) this.open.set(one.finding.part, copyOf(one, index));
+    for (const part of PARTS) this.#endedAt[part] = Math.min(endedAt?.[part] ?? 0, index);
+    for (const finding of this.found.values())
+      if (!this.#isNews(finding)) this.found.delete(finding.part);
+  }
+
+  has(part: Part): boolean {
+    return this.open.has(part) || this.found.has(part);
+  }
+
+  /** This member has found a dispute, and stops serving before the log has it. */
+  find(finding: DisputeEntry): void {
+    if (this.#isNews(finding) && !this.found.has(finding.part))
+      this.found.set(finding.part, finding);
+  }
+
+  /**
+   * Finds a dispute in the reports alone. This also runs in a replay, because the members that had
+   * seen these reports may have crashed before they could append the dispute.
+   */
+  findIn({ index, reports }: Check): void {
+    for (const part of PARTS) {
+      const served = [...(reports.get(part) ?? [])].filter(
+        ([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT,
+      );
+      const [member, last] = served.at(-1) ?? [];
+      if (member === undefined || last === undefined) continue;
+      for (const [other, { ahead, marks }] of served) {
+        const subject = ahead === last.ahead ? differenceOf(marks, last.marks) : undefined;
+        if (subject === undefined) continue;
+        const members = [other, member];
+        this.find({ kind: "dispute", part, check: index, aspect: part, subject, members });
+      }
+    }
+  }
+
+  /** Applies the entry at `index`. Returns the dispute if the entry opens it. */
+  begin(finding: DisputeEntry, index: Index): Dispute | undefined {
+    if (!this.#isNews(finding)) return undefined;
+    const dispute = { finding, index, accounts: new Map() };
+    this.found.delete(finding.part);
+    this.open.set(finding.part, dispute);
+    return dispute;
+  }
+
+  noteAccount(account: AccountEntry): void {
+    for (const { index, accounts } of this.open.values())
+      if (index === account.dispute) accounts.set(account.member, account);
+  }
+
+  /** Whether equal stores at this check end a dispute. */
+  isEndedBy(check: Index): boolean {
+    return check > (this.open.get("store")?.index ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** From this entry on, all members have the same part. */
+  end(part: Part, index: Index): void {
+    this.#endedAt[part] = index;
+    this.open.delete(part);
+    this.found.delete(part);
+  }
+
+  #isNews({ part, check }: DisputeEntry): boolean {
+    return check >= this.#endedAt[part] && !this.open.has(part);
+  }
+}
+
+function copyOf({ finding, index, accounts }: Dispute, indexMax: Index): Dispute {
+  return { finding, index: Math.min(index, indexMax), accounts: new Map(accounts) };
+}
