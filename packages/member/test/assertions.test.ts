@@ -32,13 +32,12 @@ const PLACES: Record<string, (one: One, two: One, stage: ClientScene) => Promise
     parts.digests.check = fail;
     return two.cluster.do.add();
   },
-  "while it takes a copy"({ parts, state }, two) {
-    parts.agreement.lineage.takeCopy = fail;
-    state.count = 99;
-    return two.cluster.do.add();
+  "while it takes a copy"({ parts }, two) {
+    parts.agreement.verdicts.replaced = fail;
+    return two.port.repairs.adopt(2);
   },
   "in the timer that compares states"({ parts }, two) {
-    parts.agreement.lineage.confirm = fail;
+    parts.agreement.verdicts.judge = fail;
     return two.cluster.do.add();
   },
   "in the timer of priorities"({ port }) {

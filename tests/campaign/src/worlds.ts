@@ -28,6 +28,7 @@ export const WORLDS: readonly World[] = [
   world("library", LIBRARY_ENGINE, [
     "api",
     "careless",
+    "disputes",
     "deploys",
     "history",
     "links",

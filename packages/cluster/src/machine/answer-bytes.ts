@@ -116,7 +116,8 @@ export function readAnswer(bytes: Uint8Array): unknown {
 
 /** Whether the answer has a result, which is a list of one value. It doesn't decode that value. */
 export function isResult(bytes: Uint8Array): boolean {
-  return bytes[0] === ARRAY && bytes[1] === 1;
+  // The first byte names the format of values.
+  return bytes[1] === ARRAY && bytes[2] === 1;
 }
 
 /** The message of whatever was thrown. Never throws. */

@@ -79,16 +79,12 @@ function callsOf(side: Side): string {
   return calls.join(", ") || "no command";
 }
 
-/** The only side that has acknowledged commands, or else the only one that may have. */
+/** The side that may have acknowledged commands, unless there are several or none. */
 function bestOf(sides: readonly Side[]): Side | undefined {
-  const having = (test: (one: AccountEntry) => boolean): readonly Side[] =>
-    sides.filter((side) => side.some(test));
-  const certain = having(({ counts }) => (counts?.acknowledged.size ?? 0) > 0);
-  const possible = having(({ counts, hasChanged }) => {
-    return counts === undefined && (hasChanged || certain.length === 0);
-  });
-  const all = new Set([...certain, ...possible]);
-  return all.size === 1 ? [...all][0] : undefined;
+  const [first, second] = sides.filter((side) =>
+    side.some(({ counts }) => counts?.acknowledged.size !== 0),
+  );
+  return second === undefined ? first : undefined;
 }
 
 /** A member whose replay has differed no longer has the state from which it has answered. */

@@ -7,7 +7,7 @@
 
 import { ATOMIC_FORMAT } from "@holdfast/cluster";
 import type { Index, NodeId } from "@holdfast/raft";
-import { type Check, differenceOf } from "./digests.ts";
+import { type Check, differenceOf, type Report } from "./digests.ts";
 import { type AccountEntry, type DisputeEntry, PARTS, type Part } from "./ledger-entries.ts";
 
 /** Earlier releases skip the entries of a dispute and serve on, so disputes need this format. */
@@ -22,7 +22,11 @@ export interface Dispute {
 }
 
 /** The disputes in a snapshot. */
-export type SavedDisputes = readonly [open: readonly Dispute[], endedAt: Record<Part, Index>];
+export type SavedDisputes = readonly [
+  open: readonly Dispute[],
+  endedAt: Record<Part, Index>,
+  found: readonly DisputeEntry[],
+];
 
 export class Disputes {
   /** The disputes in the log that haven't ended. */
@@ -36,19 +40,20 @@ export class Disputes {
 
   /** Undefined unless there has ever been a dispute or an adoption. */
   get saved(): SavedDisputes | undefined {
-    const isBlank = this.open.size === 0 && PARTS.every((part) => this.#endedAt[part] === 0);
+    const isBlank = PARTS.every((part) => !this.has(part) && this.#endedAt[part] === 0);
     const open = Array.from(this.open.values(), (one) => copyOf(one, one.index));
-    return isBlank ? undefined : [open, { ...this.#endedAt }];
+    return isBlank ? undefined : [open, { ...this.#endedAt }, [...this.found.values()]];
   }
 
   /** Takes over the snapshot at `index`. In a restored cluster, the log begins again there. */
   restore(saved: SavedDisputes | undefined, index: Index): void {
-    const [open = [], endedAt] = saved ?? [];
+    const [open = [], endedAt, found = []] = saved ?? [];
     this.open.clear();
     for (const one of open) this.open.set(one.finding.part, copyOf(one, index));
     for (const part of PARTS) this.#endedAt[part] = Math.min(endedAt?.[part] ?? 0, index);
-    for (const finding of this.found.values())
-      if (!this.#isNews(finding)) this.found.delete(finding.part);
+    const findings = [...this.found.values(), ...found];
+    this.found.clear();
+    for (const finding of findings) this.find(finding);
   }
 
   has(part: Part): boolean {
@@ -62,16 +67,20 @@ export class Disputes {
   }
 
   /**
-   * Finds a dispute in the reports alone. This also runs in a replay, because the members that had
-   * seen these reports may have crashed before they could append the dispute.
+   * Finds a dispute as soon as a report shows it, so that no further answer leaves. `self` is this
+   * member if it serves that part. This also runs in a replay, because the members that had seen
+   * these reports may have crashed before they could append the dispute.
    */
-  findIn({ index, reports }: Check): void {
+  findIn(check: Check, self: (part: Part) => NodeId | undefined): void {
+    const { index } = check;
     for (const part of PARTS) {
-      const served = [...(reports.get(part) ?? [])].filter(
-        ([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT,
-      );
+      const served: [NodeId, Pick<Report, "ahead" | "marks">][] = [
+        ...(check.reports.get(part) ?? []),
+      ].filter(([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT);
       const [member, last] = served.at(-1) ?? [];
       if (member === undefined || last === undefined) continue;
+      const [id, own] = [self(part), check.own.get(part)];
+      if (id !== undefined && own) served.push([id, { ahead: check.ahead, marks: own }]);
       for (const [other, { ahead, marks }] of served) {
         const subject = ahead === last.ahead ? differenceOf(marks, last.marks) : undefined;
         if (subject === undefined) continue;

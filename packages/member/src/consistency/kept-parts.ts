@@ -42,7 +42,7 @@ export class KeptParts {
    * the replay has differed from the saved state, that one gets a file too. A failure stops
    * nothing: all members must apply the entry alike. No other entry may be applied meanwhile.
    */
-  async keep(part: Part, index: Index): Promise<string> {
+  async keep(part: Part, index: Index, own: Machines = this.#own): Promise<string> {
     const { files } = this;
     if (files === undefined) return "";
     const reserve = part === "state" ? this.#saved.reserve : undefined;
@@ -54,14 +54,14 @@ export class KeptParts {
       this.#names.add(name);
       return `; ${what} is in ${files.pathOf(name)}`;
     };
-    const own = await write("its own", `${part}-${index}`, this.#own);
-    if (reserve === undefined) return own;
-    return own + (await write("the one from before its restart", `state-${index}-saved`, reserve));
+    const where = await write("its own", `${part}-${index}`, own);
+    if (reserve === undefined) return where;
+    return where + (await write("the one from before its restart", `state-${index}-saved`, reserve));
   }
 
   /** Like `keep`, and tells the operator. */
-  async setAside(part: Part, index: Index): Promise<void> {
-    const text = `waits for an operator to choose a ${part}${await this.keep(part, index)}`;
+  async setAside(part: Part, index: Index, own?: Machines): Promise<void> {
+    const text = `waits for an operator to choose a ${part}${await this.keep(part, index, own)}`;
     this.#observe({ kind: "set-aside", subject: `${part} ${index}`, text });
   }
 }

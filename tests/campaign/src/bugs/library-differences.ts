@@ -5,7 +5,7 @@ import { inLibrary } from "./checks.ts";
 
 const LOST = "members: no repair replaces the true state";
 const NOT_KEPT = "members: a replaced state is kept";
-const ANSWERS = "members: an outvoted one answers nothing";
+const ANSWERS = "members: a halted one answers nothing";
 const READY = "members: a changed replay isn't ready";
 
 function change(file: string, find: string, put: string): Change {
@@ -109,14 +109,14 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
       change("peer-port/served-client", "why === undefined || isOperator", "true || isOperator"),
       change("peer-port/served-client", "?? this.#whyNoClients", ""),
     ],
-    ...inLibrary("differences", ["members: an outvoted one loses its clients"]),
+    ...inLibrary("differences", ["members: a halted one loses its clients"]),
   },
   {
     name: "outvoted-member-leads",
     title: "A leader that is outvoted doesn't hand over",
     cites: ["application-15"],
     changes: [change("upkeep/quarantine-transfer", "successors.some(", "[].some(")],
-    ...inLibrary("differences", ["members: an outvoted one stops leading"]),
+    ...inLibrary("differences", ["members: a halted one stops leading"]),
   },
   {
     name: "first-replaced-state-removed",

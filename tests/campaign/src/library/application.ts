@@ -25,6 +25,8 @@ export interface State {
   stray: number;
   /** The commands that changed code has carried out differently. */
   edited: number[];
+  /** The commands that have read a time zone, with that zone. The first of them adds it. */
+  zoned?: [id: number, zone: number][];
   /** After an upgrade with `previous`: the number of lines at that entry. */
   legacy?: number;
   /** The first command that changes the stock adds it. */
@@ -193,7 +195,9 @@ export function applicationOf(
 ): Application {
   const writeHere: Commands["write"] = (of, line) => {
     if (quirks.isEdited) of.edited.push(line.id);
-    of.stray += quirks.zone();
+    const zone = quirks.zone();
+    of.stray += zone;
+    if (zone !== 0) of.zoned = [...(of.zoned ?? []), [line.id, zone]];
     return write(of, line);
   };
   const commands = {

@@ -23,7 +23,7 @@ export class Divergence {
     const { faults, cacheBytes } = scene.world.plan;
     if (!faults.includes("flip")) return;
     this.#spawn(() => this.#put(CANARY));
-    // This value leaves memory, so comparisons and repairs have to read the disk.
+    // This value leaves memory, so comparisons and copies have to read the disk.
     if (cacheBytes !== undefined)
       this.#spawn(() => this.#put(`${CANARY}-long`, CANARY_VALUE.repeat(4)));
   }
@@ -41,7 +41,6 @@ export class Divergence {
       if (member.isHalted) return;
       member.machine.ask("count", undefined);
       member.state.stray += amount;
-      this.#scene.trueState.applied(program);
     });
   }
 
@@ -55,7 +54,6 @@ export class Divergence {
     // Flipping that bit back would give one member the true store, so clear the lowest set bit.
     const byte = value[at] ?? 0;
     value[at] = byte & (byte - 1);
-    this.#scene.trueState.applied(program);
   }
 
   /** From now on, a command isn't deterministic on this machine. */

@@ -348,12 +348,11 @@ export class Faults {
     const dice = this.#dice;
     const all = this.#members().map(({ node }) => node);
     const voters = dice.some(all, dice.between(Math.max(1, all.length - 2), all.length));
-    const { world, trueState } = this.#scene;
+    const { world } = this.#scene;
     // An upgrade doesn't wait for a member that has left, which then can't return with old code.
     const isOld = (id: number): boolean =>
       world.plan.upgrade !== "none" && world.hosts[id - 1]?.program?.version !== 2;
     const learners = all.filter((id) => !voters.includes(id) && (isOld(id) || dice.chance(50)));
-    for (const id of all) if (![...voters, ...learners].includes(id)) trueState.removed.add(id);
     this.#scene.calm.disturb();
     this.#onLeader((replica) => this.#changeMembers(replica, voters, learners));
   }

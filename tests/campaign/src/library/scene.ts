@@ -5,6 +5,7 @@ import type { Scheduler } from "@holdfast/virtual";
 import { ScheduledBackups } from "./backups/scheduled-backups.ts";
 import { Calls } from "./checks/calls.ts";
 import { Calm, LAG_MS } from "./checks/calm.ts";
+import { CoveredWrites } from "./checks/covered-writes.ts";
 import { Halts } from "./checks/halts.ts";
 import { Heritage, type Kept } from "./checks/heritage.ts";
 import { Holders } from "./checks/holders.ts";
@@ -68,6 +69,7 @@ export class Scene {
   onPriority: NonNullable<WorldEvents["observed"]> = () => {};
   onClosing: (program: Program) => void = () => {};
   readonly #halts: Halts;
+  readonly #covered: CoveredWrites;
   readonly #leaseTimes: LeaseTimes;
   readonly #views = new Map<string, KeyView>();
   readonly #beganAt: number;
@@ -88,7 +90,8 @@ export class Scene {
       applied: (...what) => {
         this.heritage.applied(...what);
         this.truth.applied(...what);
-        this.trueState.applied(what[0]);
+        this.trueState.applied();
+        this.#covered.applied(what[0], what[1], what[2].index);
         this.timerDates.applied(...what);
         this.backups?.applied(what[1], what[2].index);
         this.onApplied(...what);
@@ -112,7 +115,10 @@ export class Scene {
         else this.machineState.observed(program, event);
         this.trueState.observed(program, event);
       },
-      asked: (program) => this.#halts.asked(program),
+      asked: (program) => {
+        this.#halts.asked(program);
+        if (program.member !== undefined) this.#covered.asked(program, program.member);
+      },
       tap: (program, network) => plan.hasMalformed && sendMalformed(program, network, judge),
       folderOf: (program) => this.trueState.folderOf(program),
       backupsOf: (host, program) => this.backups?.optionsOf(host, program),
@@ -130,6 +136,7 @@ export class Scene {
     this.trueState = new TrueState(this.world, judge, this.truth);
     this.machineState = new MachineState(this.world, judge, this.truth, this.calm, this.trueState);
     this.timerDates = new TimerDates(this.world, judge, this.calm);
+    this.#covered = new CoveredWrites(plan, judge, this.trueState);
     this.#halts = new Halts(this.world, judge, this.calm, this.trueState);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     if (plan.backupEveryMs !== undefined)

@@ -6,6 +6,7 @@ import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
 import { playCareless } from "./careless/run.ts";
 import type { Setting } from "./checks/checker.ts";
+import { DisputesRun } from "./disputes/run.ts";
 import { playHistory } from "./history/run.ts";
 import { playLinks } from "./links/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
@@ -28,6 +29,7 @@ export const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void
   api: playApi,
   versions: (setting) => new VersionsRun(setting).play(),
   rollouts: (setting) => new RolloutsRun(setting).play(),
+  disputes: (setting) => new DisputesRun(setting).play(),
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,

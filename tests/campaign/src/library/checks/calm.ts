@@ -50,7 +50,9 @@ export class Calm {
 
   /** Whether all has been well for this process from `sinceMs` until now. */
   isSince(program: Program, sinceMs: number): boolean {
-    return Math.max(this.#steadySince, program.steadySince) + SETTLE_MS <= sinceMs;
+    const wasSteady = Math.max(this.#steadySince, program.steadySince) + SETTLE_MS <= sinceMs;
+    // A dispute may have begun since the last tick.
+    return wasSteady && this.#isServing;
   }
 
   isFor(program: Program, ms: number): boolean {
@@ -77,8 +79,7 @@ export class Calm {
       replicas.length === plan.members &&
       replicas.every(({ members }) => members.voters.length === plan.members);
     const isLed = isWhole && this.faults === 0 && leader !== undefined;
-    const isServing = programs.every(({ member }) => member?.isHalted !== true);
-    const isSteady = isLed && isServing && this.#isFollowed(leader, statuses);
+    const isSteady = isLed && this.#isServing && this.#isFollowed(leader, statuses);
     if (isSteady) this.ledMs += TICK_MS;
     this.#steadySince = isSteady ? Math.min(this.#steadySince, now) : NEVER;
     for (const program of programs) {
@@ -86,6 +87,10 @@ export class Calm {
         program.isAwake && !program.isLeaving && (program.node > 0 || this.#isConnected(program));
       program.steadySince = isWell ? Math.min(program.steadySince, now) : NEVER;
     }
+  }
+
+  get #isServing(): boolean {
+    return this.#world.programs.every(({ member }) => member?.isHalted !== true);
   }
 
   #isFollowed({ id, term }: ReplicaStatus, statuses: readonly ReplicaStatus[]): boolean {

@@ -7,12 +7,13 @@ import type { Calm } from "./calm.ts";
 import type { Judge } from "./judge.ts";
 import { CANARY, isSoundCanary, type TrueState } from "./true-state.ts";
 
-const SILENT = "members: an outvoted one answers nothing";
+const SILENT = "members: a halted one answers nothing";
 /** For clients to leave a member that doesn't serve, and for its leadership to move. */
 const LEAVE_MS = 2000;
 
 const isFinal = ({ text }: { readonly text: string }): boolean =>
-  text.includes("doesn't serve that state");
+  /doesn't serve that state|either may be right/.test(text);
+const isDispute = ({ text }: { readonly text: string }): boolean => text.includes("members differ");
 
 export class Halts {
   readonly #world: World;
@@ -57,8 +58,10 @@ export class Halts {
     const others = this.#world.members.filter((one) => one.member !== member);
     const successorAt = this.#noteSuccessor(program, others);
     // If all refuse their replays, clients and leadership stay, because the store goes on.
-    const mayStay =
-      others.every((one) => one.member.isHalted) && member.machine.problems.some(isFinal);
+    const { problems } = member.machine;
+    const isAlone = others.every((one) => one.member.isHalted) && problems.some(isFinal);
+    const mayStay = isAlone || problems.some(isDispute);
+    if (problems.some(isDispute)) judge.situations.add("members are in a dispute");
     if (!member.isHalted || !isAllUp || program.isClosing || mayStay)
       this.#haltedAt.delete(program);
     else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
@@ -67,12 +70,12 @@ export class Halts {
       ({ client, isAwake }) => isAwake && client?.member === `member${program.node}:1`,
     );
     const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
-    judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
+    judge.expect("members: a halted one loses its clients", isLeft, program, () => "a client");
     // The leader learns only from its next comparison that a halted peer serves again.
     if (now < successorAt + LEAVE_MS) return;
     // An election or an operator may give it the leadership back for a moment.
     const isLeading = replica?.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
-    judge.expect("members: an outvoted one stops leading", !isLeading, program, () => "it leads");
+    judge.expect("members: a halted one stops leading", !isLeading, program, () => "it leads");
   }
 
   /** Returns since when this member has had a successor, or infinity. */
@@ -84,13 +87,13 @@ export class Halts {
     return this.#successorAt.get(program) ?? Number.POSITIVE_INFINITY;
   }
 
-  /** The answer may come from a repaired store, but not from the one that is outvoted now. */
+  /** The answer may come from an adopted store, but not from the one that is disputed now. */
   #readCanary(program: Program, member: Member): void {
-    const isOutvoted = (): boolean =>
-      member.machine.problems.some(({ text }) => /in the store .* before it serves/.test(text));
-    if (!isOutvoted()) return;
+    const isDisputed = (): boolean =>
+      member.machine.problems.some(({ text }) => text.includes("differ in the store"));
+    if (!isDisputed()) return;
     const check = (item: { readonly value: unknown } | undefined): void => {
-      const isRight = isSoundCanary(String(item?.value)) || !isOutvoted();
+      const isRight = isSoundCanary(String(item?.value)) || !isDisputed();
       this.#judge.expect(SILENT, isRight, program, () => "a get");
     };
     program.after(0, () =>
@@ -105,7 +108,7 @@ export class Halts {
     if (!isUndisturbed || !this.#trueState.hasRewritten(program)) return;
     // Only a member that hasn't restarted is evidence about entries that no check has covered.
     const live = members.filter(
-      ({ member: one }) => one.machine.agreement.lineage.basis.state === "live",
+      ({ member: one }) => one.machine.agreement.verdicts.basis.state === "live",
     );
     const canTell =
       live.length > 0 &&

@@ -1,7 +1,7 @@
 /** The timers of the application, and what members say and do about differences between them. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { MachineEvent } from "@holdfast/cluster";
+import { type MachineEvent, NotDone, Unknown } from "@holdfast/cluster";
 import { describeStock, newStock, restock } from "../stock.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
@@ -15,6 +15,8 @@ import type { Truth } from "./truth.ts";
 const NOTICE_MS = 10_000;
 /** An operator gives members this long to end a difference by themselves. */
 const PATIENCE_MS = 12_000;
+
+const LASTING = /its restart|members differ in (?!the store)/;
 
 export class MachineState {
   /** When a member was made to differ; Infinity if none was. */
@@ -31,7 +33,10 @@ export class MachineState {
   readonly #reporters = new Map<string, Program>();
   /** Since when members have had a reason to report a difference, or have had none. */
   #waits: { readonly isDue: boolean; readonly since: number } | undefined;
-  #adoption: "none" | "running" | "done" = "none";
+  /** The process that an operator has asked to adopt a state, until it answers. */
+  #adopter: Program | undefined;
+  /** When an operator reacts to the dispute that is open, although faults go on. */
+  #reactsAt = Number.POSITIVE_INFINITY;
 
   constructor(world: World, judge: Judge, truth: Truth, calm: Calm, trueState: TrueState) {
     this.#trueState = trueState;
@@ -61,6 +66,7 @@ export class MachineState {
   tick(): void {
     this.#checkTimers();
     this.#checkStocks();
+    this.#reactToDispute();
     const members = this.#world.members;
     const [first] = members;
     const isDue = this.#world.scheduler.now > this.strayedAt + NOTICE_MS;
@@ -88,7 +94,7 @@ export class MachineState {
 
   /** Why the members aren't known to be equal yet. If that lasts, an operator chooses one. */
   disagreement(): string | undefined {
-    if (this.#adoption === "running") return "adopt";
+    if (this.#isAdopting) return "adopt";
     const members = this.#world.members;
     const late = members.find(
       ({ member }) => member.parts?.replica.status().applied !== this.#truth.index,
@@ -98,8 +104,8 @@ export class MachineState {
       member.machine.problems.map(({ text }) => `${program.name}, which ${text}`),
     );
     const { now } = this.#world.scheduler;
-    // A changed replay is reported until an operator accepts it.
-    const isDue = unlike !== undefined || said.some((text) => text.includes("its restart"));
+    // A changed replay and a dispute are reported until an operator has chosen a state.
+    const isDue = unlike !== undefined || said.some((text) => LASTING.test(text));
     if (isDue !== this.#waits?.isDue) this.#waits = { isDue, since: now };
     const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;
     const check = "members: a report of a difference ends";
@@ -110,18 +116,39 @@ export class MachineState {
     return said[0] ?? unlike;
   }
 
+  get #isAdopting(): boolean {
+    return this.#adopter?.process.isAlive === true;
+  }
+
+  /** Otherwise the rest of the faults would hit a machine that takes no calls. */
+  #reactToDispute(): void {
+    const { members, scheduler, dice } = this.#world;
+    const open = members.filter(({ program }) => program.handle !== undefined && program.isAwake);
+    const isSaid = open.some(({ member }) =>
+      member.machine.problems.some(({ text }) => text.includes("members differ")),
+    );
+    if (!isSaid) this.#reactsAt = Number.POSITIVE_INFINITY;
+    else if (!Number.isFinite(this.#reactsAt))
+      this.#reactsAt = scheduler.now + dice.spread(500, PATIENCE_MS);
+    else if (scheduler.now > this.#reactsAt) this.#adopt(open);
+  }
+
   #adopt(members: readonly Running[]): void {
     const chosen = members.find(({ program }) => this.#trueState.isHeldBy(program)) ?? members[0];
-    const asked = this.#world.dice.pick(members).member.parts;
     const id = chosen?.member.parts?.replica.status().id;
-    if (this.#adoption !== "none" || id === undefined) return;
-    this.#adoption = "running";
+    if (this.#isAdopting || id === undefined) return;
+    const { program, member } = this.#world.dice.pick(members);
+    this.#adopter = program;
     this.#trueState.isChosen = true;
     this.#judge.say(chosen?.program, "is chosen by the operator");
     this.#judge.situations.add("an operator chooses the state");
     const adopt = async (): Promise<void> => {
-      await asked?.port.repairs.adopt(id);
-      this.#adoption = "done";
+      await member.parts?.port.repairs.adopt(id).catch((error: unknown) => {
+        // A fault may be in the way. The operator tries again.
+        if (!(error instanceof NotDone || error instanceof Unknown)) throw error;
+      });
+      this.#adopter = undefined;
+      this.#reactsAt = Number.POSITIVE_INFINITY;
       this.#waits = undefined;
     };
     this.#judge.spawn(adopt());

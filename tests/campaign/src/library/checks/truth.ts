@@ -154,6 +154,11 @@ export class Truth {
       this.#gaps.push({ after: Math.max(after ?? 1, inherited), before, isVague });
       this.revision = before;
     }
+    // After an adoption, the store goes on from a new revision, without its history.
+    if (store.compactedRevision > this.revision + 1) {
+      this.#gaps.push({ after: this.revision, before: store.compactedRevision, isVague: false });
+      this.revision = store.compactedRevision;
+    }
     if (store.revision > this.revision) this.#readChanges(store);
     for (const id of lines.slice(this.lines.length)) {
       const isNew = !this.#places.has(id);

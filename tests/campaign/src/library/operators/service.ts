@@ -5,10 +5,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type ClusterHandle, callMember, type OperatorRequest } from "@holdfast/cluster";
-import { budgetFor, type CopyFolder, type Member, troubleIn } from "@holdfast/member";
+import { budgetFor, type Member, troubleIn } from "@holdfast/member";
 import { assert } from "@holdfast/raft";
 import type { Application } from "../application.ts";
 import { PATIENT, type Setting } from "../checks/checker.ts";
+import { folderIn } from "../world/copy-folder.ts";
 import { programOf, ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Caller, Host } from "../world/world.ts";
 import {
@@ -39,7 +40,7 @@ export class Service {
     this.cluster = new ScriptedCluster(setting, {
       machineOf: () => catalogAt(this.price, before) as unknown as Application,
       budgetOf: () => (setting.plan.cacheBytes === undefined ? budget : onDisk),
-      folderOf: ({ node }) => this.#folderAt(`${node}/`),
+      folderOf: ({ node }) => folderIn(this.files, `${node}/`, () => this.#try("folder")),
     });
     this.#operator = this.cluster.world.newCaller("root");
   }
@@ -123,25 +124,6 @@ export class Service {
 
   #try(step: string): void {
     if (this.failing === step) throw new Error(`the ${step} fails`);
-  }
-
-  #folderAt(path: string): CopyFolder {
-    const { files } = this;
-    return {
-      names: async () =>
-        [...files.keys()].flatMap((one) => (one.startsWith(path) ? one.slice(path.length) : [])),
-      pathOf: (name) => path + name,
-      write: async (name, source) => {
-        const chunks: Uint8Array[] = [];
-        for await (const chunk of source) chunks.push(chunk);
-        this.#try("folder");
-        files.set(path + name, chunks);
-      },
-      async *read(name) {
-        yield* files.get(path + name) ?? [];
-      },
-      remove: async (name) => void files.delete(path + name),
-    };
   }
 }
 

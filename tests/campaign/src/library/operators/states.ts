@@ -18,18 +18,17 @@ const STRAYS: Readonly<Record<string, (state: Catalog) => unknown>> = {
 /** For the members to compare and save their states. */
 const REST_MS = 5000;
 
-/** A member is outvoted, and an operator brings its state back from the file. */
+/** An operator ends a dispute, regrets the choice, and brings the other state back from its file. */
 export async function adoption(service: Service): Promise<void> {
   const { cluster, files } = service;
   const { dice } = cluster;
   const host = dice.pick(cluster.members);
   service.failing = dice.chance(50) ? "folder" : undefined;
-  const outvoted = structuredClone(await stray(service, host));
-  if (service.failing) await service.logged(/its own can't be kept/);
+  const odd = structuredClone(await stray(service, host));
   service.failing = undefined;
-  await service.ready();
+  await overrule(service, host);
   await service.work();
-  const path = [...files.keys()].find((one) => /state-\d+$/.test(one)) ?? "";
+  const path = [...files.keys()].find((one) => one.startsWith(`${host.node}/`)) ?? "";
   const chunks = files.get(path) ?? [];
   const adopt = (file: string) => service.call({ call: "adopt-file", id: host.node, file });
   await service.refused(adopt("state-0"), /isn't among the states.*: state-\d+/);
@@ -46,7 +45,7 @@ export async function adoption(service: Service): Promise<void> {
   await adopt(dice.pick([path, path.replace(/.*\//, "")]));
   if (service.failing) await service.logged(/its own could not be kept/);
   service.failing = undefined;
-  service.model = outvoted;
+  service.model = odd;
   await service.work();
   for (const flaw of dice.shuffled([...FLAWS.keys()])) {
     await service.run("attach", flaw);
@@ -62,7 +61,9 @@ export async function largeState(service: Service): Promise<void> {
   const [text = 1, bytes = 1] = dice.shuffled([1_300_000, 100]);
   await service.run("grow", { items: dice.between(27_000, 45_000), text, bytes });
   await service.work();
-  await stray(service, dice.pick(service.cluster.members));
+  const host = dice.pick(service.cluster.members);
+  await stray(service, host);
+  await overrule(service, host);
 }
 
 /** Of a state above 8 MiB, a single member saves a snapshot, and several save only a hash. */
@@ -107,6 +108,14 @@ async function stray(service: Service, host: Host): Promise<Catalog> {
   const state = memberOf(host).machine.application.state as Catalog;
   change(state);
   await (programOf(host).cluster as unknown as Service["client"]).ask.size();
-  await service.logged(new RegExp(`differs from members .* in state\\.${name}`));
+  if (service.failing) await service.cluster.untilLogged(/its own could not be kept/);
+  await service.logged(new RegExp(`members differ in state\\.${name}`));
   return state;
+}
+
+/** Ends a dispute with the state of another member. */
+async function overrule(service: Service, odd: Host): Promise<void> {
+  const { dice, members } = service.cluster;
+  await service.call({ call: "adopt", id: dice.pick(members.filter((one) => one !== odd)).node });
+  await service.compare();
 }

@@ -12,6 +12,7 @@ import {
   type PeerAccess,
   PeerPort,
   type PeerPortParts,
+  isDifference,
 } from "@holdfast/member";
 import type { Entry, RaftConfig } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";
@@ -119,6 +120,8 @@ export class Member {
         readonly close: () => Promise<void>;
       }
     | undefined;
+  /** The query that runs now is a `peek`. */
+  isPeeking = false;
   /** It takes no more connections. */
   isClosed = false;
   /** When its port was made, by its clock. */
@@ -155,9 +158,9 @@ export class Member {
     return this.machine.application.state as State;
   }
 
-  /** It tells its operator that it doesn't serve its state, as others have a better one. */
+  /** It tells its operator that it doesn't serve its state, alone or in a dispute. */
   get isHalted(): boolean {
-    return this.machine.problems.some(({ text }) => /before it serves|doesn't serve/.test(text));
+    return this.machine.problems.some(isDifference);
   }
 
   /** The snapshots on its disk beyond those that it keeps. One that is unfinished always counts. */
@@ -203,6 +206,7 @@ export class Member {
         onMachine: (machine) => {
           this.#machine = machine;
           this.#countWatches();
+          this.#notePeeks(machine);
           this.#intervals?.ignoreRequestsOf(machine);
         },
         onReplica: (replica) => {
@@ -251,6 +255,18 @@ export class Member {
         applied.then(end, end);
       }
       return applied;
+    };
+  }
+
+  #notePeeks(machine: MemberMachine): void {
+    const peek = machine.peek.bind(machine);
+    machine.peek = (name, input) => {
+      this.isPeeking = true;
+      try {
+        return peek(name, input);
+      } finally {
+        this.isPeeking = false;
+      }
     };
   }
 
