@@ -14,7 +14,7 @@ function shown(seen: readonly (string | Error)[]): readonly string[] {
   return seen.map((one) => (one instanceof Error ? (one as NotDone).reason : one));
 }
 
-/** Makes the store of a follower differ until it is repaired. Returns what adopts its old store. */
+/** Makes the store of a follower differ until an operator overrules it. Returns what adopts its old store. */
 async function setAside({ stage, leader, followerId, sleep }: KeysScene) {
   await stage.close(followerId);
   const { parts, port } = await stage.start(followerId);
@@ -22,7 +22,8 @@ async function setAside({ stage, leader, followerId, sleep }: KeysScene) {
   await sleep(5000);
   parts.store.store.apply({ kind: "put", key: bytesOf("odd"), value: bytesOf("1") }, 0);
   await leader.kv.put("other", "1");
-  await sleep(30_000);
+  await sleep(5000);
+  await port.repairs.adopt((followerId % 3) + 1);
   const names = [...(stage.files.get(followerId)?.keys() ?? [])];
   const file = names.find((name) => /^store-\d+$/.test(name)) ?? assert.fail(`${names}`);
   return () => port.repairs.adoptFile(file);
@@ -34,12 +35,10 @@ test("after the adoption of a file, maps reload, and only the watches of undone 
     const handles = [leader, client];
     await leader.kv.put("flags/old", "1");
     const maps = await Promise.all(handles.map((handle) => handle.map("flags")));
-    const watches = handles.map((handle) =>
-      ["flags/", "brief/", "calm/"].map((prefix) => watched(handle, prefix)),
-    );
-    await leader.kv.put("calm/1", "1");
+    // A client has to connect again after a dispute about the store, which ends its watches.
+    const watches = ["flags/", "brief/", "calm/"].map((prefix) => watched(leader, prefix));
     const adopt = await setAside(scene);
-    // The file has one revision more than the others had, and so has the revision of this put.
+    await sleep(5000);
     await leader.kv.put("flags/late", "1");
     await leader.kv.put("brief/1", "1");
     await leader.kv.delete("brief/1");
@@ -51,17 +50,16 @@ test("after the adoption of a file, maps reload, and only the watches of undone 
     await sleep(1000);
 
     for (const map of maps) assert.deepEqual([...map.keys()], ["old", "new"]);
-    for (const seen of watches) {
-      assert.deepEqual(seen.map(shown), [
-        ["flags/late", "compacted"],
-        ["brief/1", "brief/1", "compacted"],
-        ["calm/1", "calm/2"],
-      ]);
-    }
+    assert.deepEqual(watches.map(shown), [
+      ["flags/late", "compacted"],
+      ["brief/1", "brief/1", "compacted"],
+      ["calm/2"],
+    ]);
   }));
 
-test("after a repair, a map shows another value of the same revision", () =>
-  withKeys(async ({ leader, follower, followerId, stores, sleep }) => {
+test("after an adoption, a map shows another value of the same revision", () =>
+  withKeys(async (scene) => {
+    const { leader, follower, followerId, stores, sleep } = scene;
     const map = await follower.map("flags");
     const calm = watched(follower, "calm/");
     await sleep(5000);
@@ -73,9 +71,34 @@ test("after a repair, a map shows another value of the same revision", () =>
     assert.equal(map.get("k"), 1);
 
     await leader.kv.put("other", "1");
-    await sleep(30_000);
+    await sleep(5000);
+    await scene.adopt((followerId % 3) + 1);
     await leader.kv.put("calm/1", "1");
     await sleep(100);
 
     assert.deepEqual([map.get("k"), shown(calm)], [2, ["calm/1"]]);
+  }));
+
+test("application-12 a client that returns after an adoption is told, and tokens don't go back", () =>
+  withKeys(async ({ stage, leader, client, followerId, stores, sleep, adopt }) => {
+    const map = await client.map("flags");
+    const seen = watched(client, "flags/");
+    const odd = stores[followerId - 1] ?? assert.fail();
+    await sleep(5000);
+    stage.isOpen = false;
+    for (const [connection, ends] of stage.connections) connection.break(ends);
+    for (const store of stores) {
+      for (const key of store === odd ? ["flags/odd", "a", "b"] : ["flags/even"])
+        store.apply({ kind: "put", key: bytesOf(key), value: bytesOf("1") }, 0);
+    }
+    await leader.kv.put("other", "1");
+    await sleep(5000);
+    const token = odd.revision;
+
+    await adopt((followerId % 3) + 1);
+    stage.isOpen = true;
+    await sleep(10_000);
+
+    assert.deepEqual([[...map.keys()], shown(seen)], [["even"], ["compacted"]]);
+    assert.ok((await client.lock("name")).token > token);
   }));

@@ -52,7 +52,7 @@ for (const isOpaque of [false, true]) {
   const outcome = isOpaque
     ? "stop the backups of a machine with its own snapshot"
     : "stop no backup";
-  test(`recovery-8 results that differ ${outcome}, and are reported while they recur`, () =>
+  test(`recovery-8 results that differ ${outcome}`, () =>
     withMembers(async (stage) => {
       const target = new SimDisk({ random: () => 0.5, clock: stage.clock });
       const own = {
@@ -68,19 +68,13 @@ for (const isOpaque of [false, true]) {
         );
       };
       const all = [await start(1), await start(2), await start(3)] as const;
-      const order = () => all[0].cluster.do.order().then(() => stage.clock.sleep(500));
+      const order = () => Promise.allSettled([all[0].cluster.do.order(), stage.clock.sleep(500)]);
       const codes = () => all.map(({ parts }) => parts.problems.map(({ code }) => code).join());
-      for (let nth = 0; nth < 20; nth++) await order();
-
-      for (let nth = 0; nth < 60; nth++) {
-        await order();
-        assert.deepEqual(codes(), ["differs", "differs", "differs"]);
-      }
+      for (let nth = 0; nth < 80; nth++) await order();
 
       for (const { ageMs, failures } of all.map(statusOf)) {
         assert.deepEqual([ageMs < 10_000, failures === 0], [!isOpaque, !isOpaque]);
       }
-      await stage.clock.sleep(20_000);
       assert.deepEqual(codes(), Array(3).fill(isOpaque ? "differs" : ""));
     }));
 }
@@ -429,8 +423,9 @@ test("recovery-8 a wrong state that no comparison has shown yet pushes no backup
     await wait();
     assert.match(
       warningsOf(one),
-      /^can't back up to \/backup\/: .* this member differs .*state\.total/,
+      /^can't back up to \/backup\/: .* members differ in state\.total/,
     );
+    await one.port.repairs.adopt(2);
     await wait();
     assert.deepEqual([one.state.total, target.names()], [1, [good]]);
     assert.equal(statusOf(one).failure, undefined);

@@ -105,7 +105,7 @@ test("application-22 old versions can be dropped after the switch, and new ones 
   }));
 
 for (const isConfirmed of [true, false]) {
-  test(`application-22 a new member without the old versions takes the state ${isConfirmed ? "of the majority" : "that is adopted"}`, () =>
+  test(`application-22 a new member without the old versions takes the state of another (${isConfirmed ? "all" : "two"} have run)`, () =>
     withMembers(async (stage) => {
       stage.founding = undefined;
       stage.options = { addresses: { 1: "1", 2: "2", 3: "3" }, replaceAfterMs: 2000 };
@@ -117,13 +117,9 @@ for (const isConfirmed of [true, false]) {
       stage.disks.delete(3);
 
       const { cluster, failures } = await stage.start(3, dropped);
-      const ask = (): Promise<number> => cluster.with({ timeoutMs: 30_000 }).ask.money();
 
-      if (!isConfirmed) {
-        await assert.rejects(ask(), { reason: "differs" });
-        await one.port.repairs.adopt(1);
-      }
-      assert.deepEqual([await ask(), failures], [701, []]);
+      const money = await cluster.with({ timeoutMs: 30_000 }).ask.money();
+      assert.deepEqual([money, failures, one.parts.problems], [701, [], []]);
     }));
 }
 

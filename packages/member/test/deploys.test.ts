@@ -92,17 +92,16 @@ test("application-20 the log alone has the past afterwards, as a member that joi
     assert.equal(await (await start(stage, 1, 12)).cluster.ask.takings(), 10);
   }));
 
-test("application-20 members in a dispute save nothing, so no restart decides it for one of them", () =>
+test("application-20 no restart with changed code decides a dispute for one of the members", () =>
   withMembers(async (stage) => {
     const one = await start(stage, 1, 10);
     for (const id of [2, 3]) await start(stage, id, 10 * id);
     await one.cluster.do.give();
     await stage.clock.sleep(5000);
-    await one.cluster.do.give();
     await Promise.all([1, 2, 3].map((id) => stage.close(id)));
     const all = await stage.startAll(shopAt(12));
     await stage.clock.sleep(15_000);
-    for (const shop of all) assert.match(String(troubleOf(shop)), /doesn't serve that state/);
+    for (const shop of all) assert.match(String(troubleOf(shop)), /members differ/);
   }));
 
 test("application-20 a client that asks again doesn't get the result that the replay has computed", () =>

@@ -1,4 +1,4 @@
-/** Members that differ notice it, and become alike again. */
+/** Members that differ notice it. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -48,68 +48,75 @@ async function shops(stage: MemberScene, zones: string) {
 type Shop = Awaited<ReturnType<typeof shops>>[0];
 const kindsOf = ({ events }: Shop) => events.map(({ kind }) => kind);
 
-test("application-11 a member that differs from a majority takes its copy, while commands go on", async () => {
-  for (const zones of ["baa", "aba", "aab"]) {
+test("application-11 one member that differs stops the machine on all, wherever it is", async () => {
+  for (const zones of ["baa", "aba", "aab", "abc"]) {
     await withMembers(async (stage) => {
       const all = await shops(stage, zones);
       await all[0].cluster.do.fill(20_000);
       await all[0].cluster.do.open();
-      let visits = 1;
-      for (const until = stage.clock.now() + 10_000; stage.clock.now() < until; visits++) {
-        // A member that is outvoted while the command is in flight has applied it all the same.
-        await all[visits % 3]?.cluster.do.visit().catch((error: Error) => {
-          assert.match(error.message, /^The command was applied, but its result may be wrong/);
-        });
-        await stage.clock.sleep(visits % 40);
+      await stage.clock.sleep(10_000);
+      for (const member of all) {
+        const message = /members differ in state\.opened .*member adopt/;
+        await assert.rejects(member.cluster.ask.visits(), { reason: "differs", message });
+        assert.deepEqual(kindsOf(member), ["set-aside", "differs"]);
       }
-      for (const [nth, member] of all.entries()) {
-        assert.deepEqual([await member.cluster.ask.visits(), member.state.opened], [visits, "a"]);
-        assert.deepEqual(kindsOf(member), zones[nth] === "b" ? ["differs", "adopted"] : []);
-        assert.deepEqual(member.parts.problems, []);
-      }
-      const { text } = all[zones.indexOf("b")]?.events[0] ?? {};
-      assert.match(
-        String(text),
-        /^differs from members \d and \d in state\.opened \(entry \d+\), and takes/,
-      );
+      await all[0].port.repairs.adopt(2);
+      await stage.clock.sleep(10_000);
+      await stage.crash(3);
+      const again = await stage.start(3, shopIn("z"));
+      for (const { cluster, parts } of [all[0], all[1], again])
+        assert.deepEqual([await cluster.ask.opened(), parts.problems], [zones[1], []]);
     });
   }
 });
 
-test("without a majority all say so and go on; one call makes them alike, also after a restart", () =>
+test("an adoption from a member that is down fails, and says so", () =>
   withMembers(async (stage) => {
-    const all = await shops(stage, "abc");
-    await all[0].cluster.do.open();
-    await stage.clock.sleep(10_000);
-    for (const member of all) {
-      await member.cluster.do.visit();
-      const [problem] = member.parts.problems;
-      assert.match(String(problem?.text), /in state\.opened .* no majority agrees.*member adopt/);
-      assert.equal(problem?.isTrouble, false);
-    }
-    await all[0].port.repairs.adopt(2);
-    await stage.clock.sleep(10_000);
-    await stage.crash(3);
-    const again = await stage.start(3, shopIn("c"));
-    await stage.clock.sleep(10_000);
-    for (const { cluster, parts } of [all[0], all[1], again]) {
-      assert.deepEqual([await cluster.ask.opened(), parts.problems], ["b", []]);
-    }
+    const all = await shops(stage, "aaa");
     await stage.crash(2);
-    await assert.rejects(all[0].port.repairs.adopt(2), {
-      code: "UNKNOWN",
-      message: /member 2 has not arrived/,
-    });
+    const failure = { code: "UNKNOWN", message: /member 2 has not arrived/ };
+    await assert.rejects(all[0].port.repairs.adopt(2), failure);
   }));
 
-test("results that differ are reported with their command", () =>
+test("application-11 results that differ are reported, and calls go on once the states prove equal", async () => {
+  for (const items of [0, 100_000]) {
+    await withMembers(async (stage) => {
+      const all = await shops(stage, "aab");
+      await all[0].cluster.do.fill(items);
+      await stage.clock.sleep(5000);
+      // These callers don't wait for each other, so some command always has other results.
+      const calls: Promise<string>[] = [];
+      for (let nth = 0; nth < 500; nth++) {
+        calls.push(all[2].cluster.do.greet());
+        await stage.clock.sleep(10);
+      }
+      assert.deepEqual(new Set(await Promise.all(calls)), new Set("b"));
+      for (const { events, parts } of all) {
+        assert.match(String(events[0]?.text), /in the results of greet .* states proved equal/);
+        assert.deepEqual(parts.problems, []);
+      }
+    });
+  }
+});
+
+test("application-11 results that differ are a dispute if their member never shows its state", (t) =>
   withMembers(async (stage) => {
     const all = await shops(stage, "aab");
-    await stage.clock.sleep(3000);
-    await all[0].cluster.do.greet();
-    await stage.clock.sleep(10_000);
-    assert.deepEqual(all.map(kindsOf), [[], [], ["differs"]]);
-    assert.match(String(all[2].events[0]?.text), /in the results of greet/);
+    await all[0].cluster.do.fill(100_000);
+    await stage.clock.sleep(5000);
+    const { digests } = all[2].parts;
+    const check = digests.check.bind(digests);
+    t.mock.method(digests, "check", (...[entry, index]: Parameters<typeof check>) =>
+      entry.urgentFor === undefined ? check({ ...entry, from: undefined }, index) : undefined,
+    );
+    await all[2].cluster.do.greet();
+    await stage.clock.sleep(5000);
+
+    await assert.rejects(all[0].cluster.ask.visits(), { message: /comparing its state/ });
+    await stage.clock.sleep(30_000);
+
+    const message = /members differ in the results of greet/;
+    await assert.rejects(all[0].cluster.ask.visits(), { reason: "differs", message });
   }));
 
 test("a query that changes the far end of a large state is noticed in an idle cluster", () =>
@@ -123,35 +130,7 @@ test("a query that changes the far end of a large state is noticed in an idle cl
     assert.equal(all[0].replica.status().lastIndex, lastIndex, "an idle cluster stays idle");
     await all[1].cluster.ask.discount(99_999);
     await stage.clock.sleep(10_000);
-    assert.deepEqual(all.map(kindsOf), [[], ["differs", "adopted"], []]);
-    assert.equal(all[1].state.items.get(99_999)?.price, 99_999);
-  }));
-
-test("a member that differs again and again takes copies less and less often", () =>
-  withMembers(async (stage) => {
-    const all = await shops(stage, "aab");
-    for (let second = 0; second < 300; second++) {
-      await all[0].cluster.do.open();
-      await stage.clock.sleep(1000);
-    }
-    const copies = kindsOf(all[2]).filter((kind) => kind === "adopted").length;
-    assert.ok(copies >= 3 && copies <= 6, `${copies} copies`);
-  }));
-
-test("a store that differs is replaced", () =>
-  withMembers(async (stage) => {
-    const all = await shops(stage, "aaa");
-    const [key, value] = [Uint8Array.of(120), Uint8Array.of(1)];
-    await stage.clock.sleep(1000);
-    all[2].parts.store.store.apply({ kind: "put", key, value }, 0);
-    await all[0].cluster.kv.put("color", "red");
-    await stage.clock.sleep(10_000);
-    assert.deepEqual(all.map(kindsOf), [[], [], ["differs", "adopted"]]);
-    const items = await all[2].cluster.kv.list({ prefix: "" });
-    assert.deepEqual(
-      items.map(({ key, revision }) => [key, revision]),
-      [["color", 2]],
-    );
+    await assert.rejects(all[0].cluster.ask.opened(), { message: /differ in state\.items/ });
   }));
 
 test("a store of 9 MB is hashed every 5 s, and a difference shows by then", () =>
@@ -176,8 +155,8 @@ test("a store of 9 MB is hashed every 5 s, and a difference shows by then", () =
       [3, 3, 3],
     );
     for (const one of all) put(one, 0, Uint8Array.of(one === all[2] ? 1 : 0));
-    await writeFor(5);
-    assert.equal(kindsOf(all[2])[0], "differs");
+    await writeFor(5).catch((error) => assert.equal(error.reason, "differs"));
+    assert.match(String(all[2].parts.problems[0]?.text), /differ in the store/);
   }));
 
 test("machine-1 a member lets commands go on before its state is written to a snapshot", () =>
@@ -248,7 +227,7 @@ test("an upgrade that depends on when it runs makes one member unready, but neve
       await stage.clock.sleep(5000);
     }
     const troubles = later.map(({ parts }) => parts.problems.map(({ isTrouble }) => isTrouble));
-    assert.deepEqual([troubles, all[2].events], [[[false], [true]], []]);
+    assert.deepEqual([troubles, all[2].events], [[[], [true]], []]);
   }));
 
 test("a later command that makes the state unstorable is reported with the path", () =>

@@ -18,6 +18,8 @@ export interface KeysScene {
   readonly stores: readonly Store[];
   readonly replicas: readonly MemberReplica[];
   sleep(ms: number): Promise<void>;
+  /** Makes all members take the state and the store of this one. */
+  adopt(id: number): Promise<void>;
   /** What etcdctl, or a process of the first release, does. */
   execute(command: Command): Promise<unknown>;
   stored(): Promise<readonly KeyValue[]>;
@@ -56,6 +58,7 @@ export function withKeys(scene: (keys: KeysScene) => Promise<void>): Promise<voi
       stores: members.map(({ port }) => port.store.local),
       replicas: members.map(({ replica }) => replica),
       sleep: (ms) => new Promise((resolve) => clock.setTimer(ms, resolve)),
+      adopt: (id) => leader.port.repairs.adopt(id),
       execute: (command) => store.execute(command),
       stored: async () => (await store.range({ key: bytesOf("\0"), rangeEnd: bytesOf("\0") })).kvs,
     });

@@ -173,14 +173,15 @@ export class Deploys {
       const isHalted =
         troubleOf(host) !== undefined ||
         judge.excuses("change-not-replayed", isHidden()) ||
-        judge.excuses("only-results-differ", changed === "quote");
+        judge.excuses("only-results-differ", changed === "quote" && isMissed);
       judge.expect("deploy: a rollout halts", isHalted, host.program, () => "it is ready");
       await clock.sleep(LOOK_MS);
     }
-    await this.#rollBack(host);
+    await this.#rollBack(host, changed === "quote" && troubleOf(host) === undefined);
   }
 
-  async #rollBack(host: Host): Promise<void> {
+  /** `hasQuoted`: the changed code has served, with other results. */
+  async #rollBack(host: Host, hasQuoted: boolean): Promise<void> {
     const judge = this.#judge;
     await this.#stop([host], this.#world.dice.pick(["close", "kill"] as const));
     const wrongFrom = this.#wrongFrom;
@@ -190,7 +191,10 @@ export class Deploys {
     const isReady = await this.#becomesReady();
     const restoredAt =
       host.program?.member?.parts?.port.machine.agreement.start?.snapshotIndex ?? 0;
-    const isKept = isReady || judge.excuses("snapshot-of-changed-code", restoredAt >= wrongFrom);
+    const isKept =
+      isReady ||
+      judge.excuses("snapshot-of-changed-code", restoredAt >= wrongFrom) ||
+      judge.excuses("answers-of-changed-code", hasQuoted);
     const detail = (): string => `${this.#members.map(troubleOf)}`;
     judge.expect("deploy: the earlier code is a way out", isKept, undefined, detail);
     const sound = this.#members.find((other) => other !== host);
