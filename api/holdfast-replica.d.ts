@@ -468,6 +468,13 @@ export function openNode<R, M extends Machine<R> = Machine<R>>(options: NodeOpti
 
 // Used above, but not exported:
 
+class Accounts {
+    #private;
+    constructor(options: AccountsOptions);
+    opened(dispute: Dispute, self: NodeId | undefined): void;
+    due(dispute: Dispute, member: NodeId): AccountEntry | undefined;
+}
+
 class Addresses {
     #private;
     bytes: number;
@@ -481,27 +488,47 @@ class Addresses {
 
 class Agreement {
     #private;
-    readonly lineage: Lineage;
     readonly lastWrite: LastWrite;
     readonly quarantine: Quarantine;
+    readonly disputes: Disputes;
+    readonly counts: AnswerCounts;
     readonly shadows: Shadows;
-    readonly replaced: ReplacedCopies;
+    readonly kept: KeptParts;
     readonly verdicts: Verdicts;
     readonly digests: Digests;
     readonly copies: Copies;
     readonly record: AnswerRecord;
     readonly saved: SavedState;
+    readonly accounts: Accounts;
     start: MachineStart | undefined;
     constructor(options: AgreementOptions);
     get problems(): readonly Condition[];
     get isReplaying(): boolean;
     get past(): Past;
+    get freshRevision(): number;
     get note(): {
         readonly saved: Note;
         restored(saved: Note | undefined): void;
     };
+    disputeOf(part: Part): string | undefined;
     beforeReplay(start: MachineStart): Promise<void>;
     restore(index: Index, restore: () => void | Promise<void>): Promise<void>;
+    replayed(check: Check): void;
+    check(entry: CheckEntry, index: Index): Promise<void> | undefined;
+    report(entry: ReportEntry, index: Index): undefined;
+    dispute(entry: DisputeEntry, index: Index): Promise<void> | undefined;
+    account(entry: AccountEntry): undefined;
+    equalStores({ check, revision }: EqualStoresEntry, index: Index): undefined;
+}
+
+class AnswerCounts {
+    #private;
+    get totals(): Counts;
+    noteAcknowledged(name: string): void;
+    noteFailed(): void;
+    noteAgreement(peers: readonly NodeId[], totals: Counts): void;
+    noteAdoption(): void;
+    since(peers: readonly NodeId[]): Counts;
 }
 
 class AnswerRecord {
@@ -620,13 +647,14 @@ class Barrier {
     why: string | undefined;
     isFinal: boolean;
     isHeld: boolean;
+    replacements: number;
     get opens(): Signal;
     get isOpen(): boolean;
-    set(problem: string | undefined, { isFinal, isHeld }?: Mode): void;
+    set(problem: string | undefined, mode?: Mode): void;
     get refusal(): NotDone | undefined;
     wait(clock: Clock, signal: Signal | undefined): Promise<unknown> | undefined;
     check(): void;
-    pass<T>(result: T): T;
+    pass<T>(result: T, replacements: number, outcome: () => Promise<T>): T;
 }
 
 class ByteWriter {
@@ -751,13 +779,9 @@ class CopyFiles {
     #private;
     readonly pathOf: (name: string) => string;
     constructor(folder: CopyFolder, shadows: Shadows);
-    names(part?: Part | ""): Promise<readonly string[]>;
+    names(): Promise<readonly string[]>;
     infoOf(name: string): Promise<Info | undefined>;
-    write(part: Part, name: string, repairedAt: number | undefined): Promise<void>;
-    remove(name: string): Promise<void>;
-    pending(): Promise<readonly string[]>;
-    markPending(name: string): Promise<void>;
-    unmarkPending(name: string): Promise<void>;
+    keep(part: Part, name: string, machines: Machines): Promise<string | undefined>;
     load(file: string, at: Moment, date: number): Promise<{
         part: Part;
         name: string;
@@ -780,7 +804,7 @@ class Digests {
     changes: number;
     hasHistory: boolean;
     wantsRound: boolean;
-    readonly disputed: Set<Part>;
+    areStoresUnlike: boolean;
     sliceMs: number;
     storeHashedAt: number;
     liveAfter: Index;
@@ -789,12 +813,11 @@ class Digests {
     constructor(options: DigestsOptions);
     get next(): Cursor | undefined;
     get hasStoreChanged(): boolean;
-    lastReported(part: Part): Index;
     noteOutcome(name: string, outcome: Outcome): void;
     replaced(): void;
     compareAgain(hasStore: boolean): void;
     check(entry: CheckEntry, index: Index): Promise<void> | undefined;
-    report({ check: index, member, ahead, marks, basis, past }: ReportEntry): void;
+    report(entry: ReportEntry): Check | undefined;
     digest(from: Cursor): Slice;
     digestInTurns(from: Cursor): Slice | Promise<Slice>;
 }
@@ -818,6 +841,22 @@ class Discovery implements Neighborhood {
         readonly restoredFrom: number | undefined;
     }>;
     close(): void;
+}
+
+class Disputes {
+    #private;
+    readonly open: Map<Part, Dispute>;
+    readonly found: Map<Part, DisputeEntry>;
+    equalAt: Index;
+    get saved(): SavedDisputes | undefined;
+    restore(saved: SavedDisputes | undefined, index: Index): void;
+    has(part: Part): boolean;
+    find(finding: DisputeEntry): void;
+    findIn(check: Check, self: (part: Part) => NodeId | undefined): void;
+    begin(finding: DisputeEntry, index: Index): Dispute | undefined;
+    noteAccount(account: AccountEntry): void;
+    isEndedBy(check: Index): boolean;
+    end(part: Part, index: Index): void;
 }
 
 class DnsFinder implements Finder {
@@ -998,6 +1037,16 @@ class JoinedSignal implements Signal {
     removeEventListener(_type: "abort", listener: () => void): void;
 }
 
+class KeptParts {
+    #private;
+    readonly files: CopyFiles | undefined;
+    isBusy: boolean;
+    constructor(files: CopyFiles | undefined, own: Machines, saved: Pick<SavedState, "reserve">, observe: Observe);
+    has(name: string): boolean;
+    keep(part: Part, index: Index, own?: Machines): Promise<string>;
+    setAside(part: Part, index: Index, own?: Machines): Promise<void>;
+}
+
 class KeyOrders {
     #private;
     adding(container: object, key: unknown): (() => void) | undefined;
@@ -1037,21 +1086,6 @@ class LeaseForecast {
     constructor(leases: Leases, commands: Commands, coming: readonly ComingCommand[]);
     keeps({ key, lease }: KeyValue, timeMs: number): boolean;
     responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined;
-}
-
-class Lineage {
-    #private;
-    get basis(): Readonly<Record<Part, Basis>>;
-    get saved(): SavedLineage;
-    get author(): NodeId | undefined;
-    restored(saved: SavedLineage | undefined): void;
-    start(self: NodeId, untouched: readonly Part[]): void;
-    takeCopy(part: Part): void;
-    adopt(part: Part, isLive: boolean): void;
-    failReplay(): void;
-    outvote(part: Part): void;
-    clear(part: Part): void;
-    confirm(part: Part): void;
 }
 
 class Link<T> {
@@ -1160,6 +1194,7 @@ class MemberApplication implements ApplicationPort {
     isReady(name: string, order: CommandOrder): boolean;
     checkKnown(name: string, options: CallOptions): Promise<void>;
     run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
+    answered(name: string, answer: unknown): Uint8Array;
     get runningVersion(): number;
     askVersion(options: CallOptions): Promise<void>;
     get rollout(): string | undefined;
@@ -1192,7 +1227,7 @@ class MemberCalls {
     deadlineOf(options: CallOptions): Deadline;
     propose(bytes: Uint8Array, options: CallOptions): Promise<unknown>;
     read<T>(look: (readIndex: number) => T, options: CallOptions): Promise<T>;
-    untilCompared(options: CallOptions): Promise<void>;
+    onceCompared<T>(result: T, options: CallOptions, replacements?: number): Promise<T>;
     peek<T>(look: () => T): T;
 }
 
@@ -1546,18 +1581,6 @@ class Repairs {
     adoptFile(file: string, check?: () => void): Promise<void>;
 }
 
-class ReplacedCopies {
-    #private;
-    readonly files: CopyFiles | undefined;
-    constructor(files: CopyFiles | undefined, observe: Observe);
-    beforeRepair(part: Part, { index, time }: Moment): Promise<string>;
-    beforeAdoption(part: Part, index: Index): Promise<string>;
-    beforeSnapshot(part: Part, index: Index, isDisputed: boolean): Promise<void>;
-    resume(): Promise<void>;
-    beforeReport(lastReported: (part: Part) => Index): Promise<unknown> | undefined;
-    settled(part: Part, index: Index, isConfirmed: boolean): void;
-}
-
 class Replica<R> {
     #private;
     readonly clients: ClientCommands<R>;
@@ -1702,9 +1725,11 @@ class SavedState {
     #private;
     index: Index;
     reserveAt: Index;
+    checksum: number | undefined;
     isTaken: boolean;
     constructor(options: SavedStateOptions);
     get coversReplay(): boolean;
+    get reserve(): Shadow | undefined;
     open(start: MachineStart): Promise<void>;
     watch(machine: Machine<unknown>): void;
     follow(index: Index, step: (shadow: Shadow) => unknown): void;
@@ -1854,6 +1879,7 @@ class Store {
     get deadlineMs(): number;
     expire(timeMs: number): CommandResponse | undefined;
     skipTo(revision: number, unconfirmed?: number): void;
+    startOver(revision: number): void;
     get hasGaps(): boolean;
     watchableFrom(revision: number): number;
     resume(): CommandResponse | undefined;
@@ -1903,6 +1929,7 @@ class StoreMachine {
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
+    startOver(revision: number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
     snapshotViews(resume: () => void): Generator<Uint8Array, void>;
     snapshotFromDisk(resume: () => void): AsyncGenerator<Uint8Array, void>;
@@ -2040,32 +2067,26 @@ class ValueError extends Error {
 class Verdicts {
     #private;
     isChecking: boolean;
+    needsRound: boolean;
+    readonly halts: Map<Part, Halt>;
     readonly sharedAt: Record<Part, Index>;
-    isHeld: boolean;
-    author: NodeId | undefined;
+    readonly replacedAt: Record<Part, Index>;
     constructor(options: VerdictsOptions);
     get hasCaughtUp(): boolean;
-    get differences(): readonly Difference[];
-    get replay(): (Difference & Place) | undefined;
-    causeOf(situation: "differing" | "unchecked"): Difference | undefined;
-    differsIn(part: Part): boolean;
-    get isContested(): boolean;
-    get suspicion(): (Difference & Place) | undefined;
-    get loneRefusal(): Difference | undefined;
+    get isHeld(): boolean;
+    get basis(): Readonly<Record<Part, Basis>>;
+    get stateHalt(): Halt | undefined;
+    get loneRefusal(): Halt | undefined;
     suspect(electorate: Electorate): void;
     contradicted(place: Place): void;
     exceeded(): void;
-    release(): void;
-    judge(check: Check, view: View): void;
-    replayed(check: Check, isConverted: boolean): void;
+    replayed(check: Check, isConverted: boolean, isOpaque: boolean): void;
     judgeReplay(electorate: Electorate, index: Index): void;
+    judge(check: Check, view: View): void;
     replaced(part: Part, index: Index, isChosen: boolean): void;
-    distrust(index: Index): void;
+    distrust(index: Index, evidence: "snapshot" | "newcomer"): void;
+    isServedSince(part: Part, check: Index): boolean;
     wasReplacedAfter(index: Index): boolean;
-    sourcesOf(part: Part): readonly NodeId[];
-    isSource(part: Part): boolean;
-    isDisputed(part: Part): boolean;
-    mayEnd({ isOpaque, peers }: View): boolean;
 }
 
 class Version {
@@ -2205,39 +2226,6 @@ class WriteGate {
 
 const ALL_NOTED = "noted";
 
-const EFFECTS: {
-    readonly results: {
-        readonly code: "differs";
-        readonly gate: "unchecked";
-        readonly serves: true;
-    };
-    readonly "opaque-results": {
-        readonly code: "differs";
-        readonly gate: "differing";
-        readonly serves: true;
-    };
-    readonly dispute: {
-        readonly code: "differs";
-        readonly gate: "differing";
-        readonly serves: true;
-    };
-    readonly suspect: {
-        readonly code: "differs-suspect";
-        readonly gate: "differing";
-        readonly serves: true;
-    };
-    readonly outvoted: {
-        readonly code: "differs-quarantined";
-        readonly gate: "differing";
-        readonly serves: false;
-    };
-    readonly replay: {
-        readonly code: "differs-quarantined";
-        readonly gate: "differing";
-        readonly serves: false;
-    };
-};
-
 const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
 
 const STAGES: readonly ["held", "alone", "grown"];
@@ -2249,6 +2237,17 @@ const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcome
 interface AccessOptions {
     readonly secret?: string | readonly string[] | undefined;
     readonly tls?: TlsOptions | undefined;
+}
+
+interface AccountEntry {
+    readonly kind: "account";
+    readonly dispute: Index;
+    readonly member: NodeId;
+    readonly hash: number | undefined;
+    readonly counts: Counts | undefined;
+    readonly revision: number;
+    readonly hasChanged: boolean;
+    readonly file: string | undefined;
 }
 
 interface Address {
@@ -2585,6 +2584,8 @@ interface CopyEntry {
     readonly file?: string;
     readonly isSaved?: boolean;
     readonly expires?: boolean;
+    readonly isFirst?: boolean;
+    readonly revision?: number;
 }
 
 interface Core {
@@ -2597,6 +2598,11 @@ interface Core {
     fail(error: Error): void;
     diskFailed(doing: string, cause: unknown): void;
     broken(error: unknown): void;
+}
+
+interface Counts {
+    readonly acknowledged: ReadonlyMap<string, number>;
+    readonly failed: number;
 }
 
 interface DamagedSnapshot {
@@ -2628,17 +2634,6 @@ interface DeleteRangeResponse {
 
 interface Dialer {
     dial(address: string, events: LineEvents): Line;
-}
-
-interface Difference {
-    readonly kind: DifferenceKind;
-    readonly text: string;
-    readonly subject: string;
-    readonly index: Index;
-    readonly others: readonly NodeId[];
-    readonly isFinal?: boolean;
-    readonly offer?: "saved" | "accepted" | undefined;
-    readonly changed?: readonly NodeId[];
 }
 
 interface DiscoveringNode {
@@ -2690,6 +2685,21 @@ interface DiskFile {
     close(): Promise<void>;
 }
 
+interface Dispute {
+    readonly finding: DisputeEntry;
+    readonly index: Index;
+    readonly accounts: Map<NodeId, AccountEntry>;
+}
+
+interface DisputeEntry {
+    readonly kind: "dispute";
+    readonly part: Part;
+    readonly check: Index;
+    readonly aspect: Aspect;
+    readonly subject: string;
+    readonly members: readonly NodeId[];
+}
+
 interface DnsFacts {
     readonly by: "dns";
     readonly hasSeats: boolean;
@@ -2726,6 +2736,12 @@ interface Envelope {
     readonly from: NodeId;
     readonly to: NodeId;
     readonly term: Term;
+}
+
+interface EqualStoresEntry {
+    readonly kind: "equal-stores";
+    readonly check: Index;
+    readonly revision: number;
 }
 
 interface EventsRequest extends WatchRequest {
@@ -2812,6 +2828,12 @@ interface Founding {
     readonly clusterId: number;
     readonly founders: readonly Founder[];
     readonly origin?: Origin;
+}
+
+interface Halt extends Place, Pick<Outlook, "others" | "changed" | "offer"> {
+    readonly evidence: Evidence;
+    readonly text: string;
+    readonly isFinal: boolean;
 }
 
 interface Handicap {
@@ -2926,7 +2948,6 @@ interface Info {
     readonly checksum: number;
     readonly version: number;
     readonly timers: readonly Scheduled[];
-    readonly repairedAt: number | undefined;
 }
 
 interface Issue {
@@ -3380,6 +3401,16 @@ interface Outline {
     readonly more?: number | true;
 }
 
+interface Outlook {
+    readonly self: NodeId;
+    readonly others: readonly NodeId[];
+    readonly silent: readonly NodeId[];
+    readonly changed: readonly NodeId[];
+    readonly code: number;
+    readonly isTemporary: boolean;
+    readonly offer: "saved" | "accepted" | undefined;
+}
+
 interface OversizedResponse {
     readonly kind: "oversized";
     readonly bytesMax: number;
@@ -3507,6 +3538,7 @@ interface PackingMachine {
 interface Past {
     readonly answered: Index;
     readonly reserve: Index;
+    readonly checksum?: number | undefined;
     readonly isHeld: boolean;
 }
 
@@ -3569,12 +3601,6 @@ interface Permission {
     readonly rangeEnd?: Uint8Array | undefined;
 }
 
-interface Place extends Pick<Difference, "subject" | "index"> {
-    readonly isOutvoted?: boolean;
-    readonly isBehind?: boolean;
-    readonly commands?: readonly string[];
-}
-
 interface Place {
     readonly address: string;
     readonly vacantMs: number | undefined;
@@ -3587,6 +3613,13 @@ interface Place {
     readonly start: number;
     readonly keyLength: number;
     readonly valueLength: number;
+}
+
+interface Place {
+    readonly subject: string;
+    readonly index: Index;
+    readonly commands?: readonly string[];
+    readonly isOfState?: boolean | undefined;
 }
 
 interface Point {
@@ -3788,6 +3821,7 @@ interface Remote {
 interface Report extends Pick<ReportEntry, "ahead" | "past"> {
     readonly marks: Marks;
     readonly basis: Basis | undefined;
+    readonly format: number;
 }
 
 interface ReportEntry {
@@ -3799,6 +3833,7 @@ interface ReportEntry {
     readonly basis?: Readonly<Record<Part, Basis>>;
     readonly past?: Past | undefined;
     readonly isUrgent?: boolean;
+    readonly format?: number;
 }
 
 interface Reservation {
@@ -3908,6 +3943,7 @@ interface Round {
 interface Round {
     readonly index: Index;
     length: number | undefined;
+    readonly totals: Counts;
 }
 
 interface Runtime {
@@ -4116,6 +4152,7 @@ interface Start {
 interface StateChunk {
     readonly text: string;
     readonly hasChanged: boolean;
+    readonly disputedBy?: number;
 }
 
 interface StatusPage {
@@ -4355,6 +4392,7 @@ interface Versions {
 
 interface View extends Electorate {
     readonly now: number;
+    readonly format: number;
     readonly isConverted: boolean;
     readonly isOpaque: boolean;
 }
@@ -4571,7 +4609,7 @@ type AuthQuery = {
     readonly kind: "role-list";
 };
 
-type Basis = "live" | "replayed" | "copied" | "changed" | "outvoted";
+type Basis = "live" | "replayed" | "changed" | "copied" | "outvoted";
 
 type Candidacy = Partial<FitnessReport & VoteReport>;
 
@@ -4668,11 +4706,11 @@ type Defeat = Writes & ({
     readonly addresses: readonly string[];
 });
 
-type DifferenceKind = keyof typeof EFFECTS;
-
 type DiskErrorCode = "not-found" | "no-space" | "no-descriptors" | "io" | "closed";
 
 type EntryKind = "command" | "noop" | "members" | "service";
+
+type Evidence = "own" | "peer" | "starting" | "late" | "snapshot" | "newcomer";
 
 type Facts = {
     readonly isAlone: boolean;
@@ -4802,7 +4840,7 @@ type LeaseSignal = typeof globalThis extends {
     readonly reason: unknown;
 };
 
-type LedgerEntry = ReleaseEntry | CheckEntry | ReportEntry | CopyEntry | ChunkEntry | SkipEntry;
+type LedgerEntry = ReleaseEntry | CheckEntry | ReportEntry | DisputeEntry | AccountEntry | EqualStoresEntry | CopyEntry | ChunkEntry | SkipEntry;
 
 type LineFault = "other-protocol" | "resolving";
 
@@ -4838,7 +4876,14 @@ type NoCalls = Readonly<Record<never, never>>;
 
 type NodeId = number;
 
-type Note = readonly [...SavedLineage, results?: Results, lastWrite?: SavedWrite];
+type Note = readonly [
+    author: NodeId,
+    own: readonly Part[],
+    results?: Results,
+    lastWrite?: SavedWrite | undefined,
+    disputes?: SavedDisputes | undefined,
+    isHalted?: boolean
+];
 
 type Observe = (event: MachineEvent) => void;
 
@@ -5065,7 +5110,11 @@ type RoleCommand = {
     readonly kind: "role-revoke-permission";
 } & RoleRevokePermissionRequest);
 
-type SavedLineage = readonly [member: NodeId, own: readonly Part[]];
+type SavedDisputes = readonly [
+    open: readonly Dispute[],
+    endedAt: Record<Part, Index>,
+    found: readonly DisputeEntry[]
+];
 
 type SavedWrite = readonly [index: Index, term: Term, isExact: boolean, originTerm: Term];
 

@@ -66,20 +66,18 @@ async function measure(entries: number, dir: string): Promise<Row> {
   const events = all[2].events();
   await all[0].do.reward(`user ${entries - 1}`);
   const began = performance.now();
-  const seconds = new Map<string, number>();
   const load = setInterval(() => all[0].do.count().catch(() => {}), 5);
-  for await (const { kind } of events) {
-    seconds.set(kind, seconds.get(kind) ?? (performance.now() - began) / 1000);
-    if (kind === "adopted") break;
-  }
+  for await (const { kind } of events) if (kind === "set-aside") break;
+  const noticedAt = performance.now();
+  await all[0].members.adopt(1);
+  const [noticed, adopted] = [(noticedAt - began) / 1000, (performance.now() - noticedAt) / 1000];
   clearInterval(load);
   await Promise.all(all.map((one) => one.close()));
   const state: Accounts = { calls: 0, users: new Map() };
   grow(state, entries);
   const bytes = [...encodeChunks(state)].reduce((sum, { length }) => sum + length, 0);
   const times = [1, 2, 3].flatMap(() => sliceTimes(state));
-  const [noticed = 0, repaired = 0] = [seconds.get("differs"), seconds.get("adopted")];
-  return { entries, bytes, noticed, repaired, slice: median(times), longest: Math.max(...times) };
+  return { entries, bytes, noticed, adopted, slice: median(times), longest: Math.max(...times) };
 }
 
 await inScratchDirectory(async (dir) => {
@@ -87,7 +85,7 @@ await inScratchDirectory(async (dir) => {
   for (const entries of SIZES) rows.push(await measure(entries, dir));
   console.log("differences: the last entry of a Map differs (targets: 10 s and 600 s, 20 ms)");
   printTable(
-    ["entries", "bytes", "noticed s", "repaired s", "slice ms", "longest ms"],
+    ["entries", "bytes", "noticed s", "adopted s", "slice ms", "longest ms"],
     rows.map(({ entries, bytes, ...times }) => [
       grouped(Number(entries)),
       grouped(Number(bytes)),

@@ -71,10 +71,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: The members of {{ $labels.job }} have different states.
+          summary: The members of {{ $labels.job }} have different states, so calls of the state machine fail.
           description: >-
-            Halt any rollout. Run `holdfast status` to see what differs, correct the code, and choose a
-            state with `holdfast member adopt` (docs/reference/comparing.md).
+            Halt any rollout, and restart no member. Run `holdfast status`, which says which members have
+            acknowledged what, and names the command to run, such as `holdfast member adopt 1`. Each state
+            is kept in a file, so you can undo that (docs/reference/comparing.md).
 
       - alert: HoldfastQuotaNear
         expr: max by (cluster, namespace, job) (holdfast_store_bytes / (holdfast_store_quota_bytes > 0)) > 0.8

@@ -3,7 +3,14 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { bytesOf, decodeChunks, encodeChunks, machine, nextVersion, Refused } from "@holdfast/cluster";
+import {
+  bytesOf,
+  decodeChunks,
+  encodeChunks,
+  machine,
+  nextVersion,
+  Refused,
+} from "@holdfast/cluster";
 import {
   type Bank,
   bankAt,

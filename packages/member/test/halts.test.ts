@@ -3,7 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { type Bank, bankAt, banks, codesOf, deposit, hasTrouble, idOf, said } from "./bank-scene.ts";
+import {
+  type Bank,
+  bankAt,
+  banks,
+  codesOf,
+  deposit,
+  hasTrouble,
+  idOf,
+  said,
+} from "./bank-scene.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 /** A member whose short log has forced a snapshot during its halt needs the state of another. */

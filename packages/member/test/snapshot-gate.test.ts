@@ -20,18 +20,18 @@ const HEALTHY: Situations = {
 
 /** One letter for each situation above: R refuses, D defers, and a dot allows the snapshot. */
 const TABLE: Record<Reason, string> = {
-  "log-limit": "RR......",
+  "log-limit": "RR...R..",
   "space-retry": "RR......",
   repair: "RR......",
-  space: "RR.RR...",
-  interval: "DD.DD..D",
+  space: "RR.RRD..",
+  interval: "DD.DDD.D",
   "pin-state": "DDD..DDD",
   "state-file": "......RR",
   "large-state": "RR....RR",
-  "scheduled-backup": "RR.DR..R",
-  backup: "RR.....R",
-  defragment: "RR.....R",
-  caller: "RR.....R",
+  "scheduled-backup": "RR.DRD.R",
+  backup: "RR...D.R",
+  defragment: "RR...D.R",
+  caller: "RR...D.R",
 };
 
 test("application-17 each reason gets the strictest ruling of the situations that hold", () => {

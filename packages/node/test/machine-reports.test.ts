@@ -94,8 +94,8 @@ test("members that differ say so, stay ready, and take the state that an operato
   await all[0]?.do.open();
   for (const member of all) {
     await eventually("it differs", () => /^holdfast_differs 1$/m.test(member.metrics()));
-    assert.match(member.explain().join(), /Member \d differs from member.* in state\.opened/);
-    assert.doesNotMatch(String(member.status().trouble), /differs/);
+    assert.match(member.explain().join(), /Member \d serves no call .* differ in state\.opened/);
+    assert.doesNotMatch(String(member.status().trouble), /differ/);
   }
   assert.ok(lines.some((line) => line.includes("holdfast member adopt")));
 

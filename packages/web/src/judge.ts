@@ -50,6 +50,8 @@ export function judge({ cluster, events, problems = [], totals, silentMs }: Evid
   }
   const { leader } = cluster;
   if (leader === undefined || !isAnnounced(cluster, events)) return judgeStopped(cluster);
+  const dispute = judgeDispute(cluster);
+  if (dispute !== undefined) return dispute;
   const gone = cluster.servers.filter(({ fault }) => fault !== undefined);
   const late = cluster.servers.find((one) => one.fault === undefined && isCatchingUp(one));
   if (gone.length > 0) return judgeGone(cluster, gone, late, takeoverOf(cluster, gone, events));
@@ -177,6 +179,20 @@ function judgeLate(cluster: Cluster, late: KnownServer): Verdict {
   return {
     headline: `Member ${late.id} is catching up.`,
     reason: `${restOf(cluster, late)} ${riskOf(cluster, late)}`,
+  };
+}
+
+/** A dispute stops the state machine on all members, so it matters more than a missing member. */
+function judgeDispute({ servers }: Cluster): Verdict | undefined {
+  const conditions = servers.flatMap(({ view }) => view.status?.conditions ?? []);
+  const text = conditions.find((one) => one.text.startsWith("serves no call"))?.text;
+  if (text === undefined) return undefined;
+  const [, command] = /`(holdfast member adopt [^`]+)`/.exec(text) ?? [];
+  return {
+    headline: "The members differ, and wait for you to choose.",
+    reason: `Each member ${text.replaceAll("`", "")}.`,
+    isTrouble: true,
+    ...(command !== undefined && { step: { kind: "command", text: command } }),
   };
 }
 

@@ -36,6 +36,16 @@ test("a healthy cluster invites to kill its leader", () => {
   assert.deepEqual(step, { kind: "server", id: 1, action: "kill", label: "Kill the leader" });
 });
 
+test("a dispute is the headline, with the command that ends it", () => {
+  const text =
+    "serves no call of the state machine: keep it with `holdfast member adopt 1`, and so on";
+  const conditions = [{ code: "differs", text, remedy: "", isTrouble: false }];
+  const { headline, reason, step } = verdictWith({ status: { conditions } });
+  assert.equal(headline, "The members differ, and wait for you to choose.");
+  assert.match(String(reason), /^Each member serves no call of the state machine/);
+  assert.deepEqual(step, { kind: "command", text: "holdfast member adopt 1" });
+});
+
 test("the headline names an overdue job, unless a member is missing", () => {
   const cluster = running();
   const verdictWithJobs = (...names: readonly string[]): Verdict => {

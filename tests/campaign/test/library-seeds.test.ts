@@ -38,6 +38,7 @@ for (const [recipe, check] of [
   ["requests", "requests: the history is the model's"],
   ["waits", "watch: a busy worker wakes"],
   ["careless", "kv.write: overlapping keys keep their order"],
+  ["disputes", "disputes: no accepted order is lost"],
   ["malformed", "malformed: a message is refused"],
 ] as const) {
   test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {

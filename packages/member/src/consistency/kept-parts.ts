@@ -56,7 +56,9 @@ export class KeptParts {
     };
     const where = await write("its own", `${part}-${index}`, own);
     if (reserve === undefined) return where;
-    return where + (await write("the one from before its restart", `state-${index}-saved`, reserve));
+    return (
+      where + (await write("the one from before its restart", `state-${index}-saved`, reserve))
+    );
   }
 
   /** Like `keep`, and tells the operator. */

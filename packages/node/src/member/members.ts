@@ -92,9 +92,9 @@ export class ClusterMembers {
   }
 
   /**
-   * Makes all members take the state of this one, and set theirs aside: for members that differ
-   * while no majority agrees. Resolves when this member has it. Also rejects with `NotDone` or
-   * `Unknown`; calling it again does no harm.
+   * Makes all members take the state of this one, and set theirs aside: for members that differ.
+   * Resolves when this member has it. Also rejects with `NotDone` or `Unknown`; calling it again
+   * does no harm.
    *
    * With `file`, they take a state or a store that this member has set aside in its folder
    * `differing`. It lacks the commands that were applied since.

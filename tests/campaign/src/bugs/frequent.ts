@@ -11,7 +11,7 @@ const NAMES = `
   client-stays-at-follower codec-32-bits codec-term-difference command-renumbered commit-old-term
   commit-quorum-even commit-quorum-short compacted-events-dropped compacted-prev-refused
   conflict-not-cut conversion-loses-changes damaged-directory-keeps-its-id deadline-ignored
-  deleted-key-unnoticed deletions-not-in-snapshot difference-never-repaired
+  deleted-key-unnoticed deletions-not-in-snapshot
   earlier-answers-dropped ended-lease-writes entries-after-snapshot-lost expiry-not-awaited
   failed-wait-keeps-key floor-above-missing-answer forward-applied-twice founding-without-all
   group-commit-wakes-all half-a-revision half-command-read hard-state-after-entries

@@ -96,8 +96,9 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     ["catching-up-is-served", "A member answers before its first comparison", "application-19"],
-    ["verdicts", "this.isHeld = true;", ""],
+    ["agreement", "isHeld: verdicts.isHeld", "isHeld: false"],
     PAST,
+    "deploy: the earlier code is a way out",
   ),
   bug(
     ["peek-before-the-verdict", "A replay is judged only once there is a leader", "application-19"],

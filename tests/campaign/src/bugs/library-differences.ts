@@ -1,109 +1,107 @@
-/** Planted bugs in how members compare and repair their states. */
+/** Planted bugs in how members compare their states, and stop when those differ. */
 
 import type { Change, PlantedBug } from "./bug.ts";
 import { inLibrary } from "./checks.ts";
 
-const LOST = "members: no repair replaces the true state";
+const STAYS = "members: a compared write stays";
 const NOT_KEPT = "members: a replaced state is kept";
 const ANSWERS = "members: a halted one answers nothing";
 const READY = "members: a changed replay isn't ready";
+const ORDER = "disputes: no accepted order is lost";
 
 function change(file: string, find: string, put: string): Change {
   return { file: `member/${file}.js`, find, put };
 }
 
+/** For a bug that needs a history which is too rare for the simulator. */
+function coveredBy(file: string, name: string): Pick<PlantedBug, "seedsMax" | "coveredBy"> {
+  return { seedsMax: 2000, coveredBy: { file: `packages/member/test/${file}.test.ts`, name } };
+}
+
 export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
   {
-    name: "difference-never-repaired",
-    title: "A member that differs from the majority doesn't take its copy",
+    name: "adopted-state-not-taken",
+    title: "A member keeps its own state although an operator has chosen another",
     cites: ["application-12"],
     changes: [change("consistency/copies", "application.take(shadow.application);", ";")],
     ...inLibrary("differences", ["members:"]),
   },
   {
-    name: "snapshot-is-a-vote",
-    title: "A state that came by snapshot or copy counts as a second vote",
-    cites: ["application-14"],
+    name: "majority-serves-on",
+    title: "Only the odd member stops, and the majority serves on without its write",
+    cites: ["application-11"],
     changes: [
-      change(
-        "consistency/lineage",
-        '!== "changed")\n            this.#basis[part] = "copied"',
-        '!== "changed")\n            this.#basis[part] = "replayed"',
-      ),
+      change("consistency/verdicts", "view.format >= DISPUTE_FORMAT)", "false)"),
+      change("consistency/agreement", "this.disputes.findIn(check, self);", ";"),
     ],
-    ...inLibrary("differences", [LOST, NOT_KEPT]),
+    ...inLibrary("differences", [STAYS]),
   },
   {
-    name: "restart-makes-a-copy-a-vote",
-    title: "After a restart, a member takes the leader's snapshot for its own",
-    cites: ["application-14"],
-    changes: [change("consistency/lineage", "author === self", "true")],
-    ...inLibrary("differences", [LOST, NOT_KEPT]),
+    name: "snapshot-ends-a-dispute",
+    title: "A snapshot doesn't keep the open dispute, so a restart ends it",
+    cites: ["application-11"],
+    changes: [change("consistency/agreement", "restore(savedDisputes,", "restore(undefined,")],
+    ...inLibrary("differences", [STAYS, "members: states are equal"]),
+    ...coveredBy(
+      "disputes",
+      "application-11 neither snapshots nor restarts nor an emptied directory end a dispute",
+    ),
   },
   {
-    name: "restarted-members-outvote",
-    title: "Members that have all replayed their logs outvote one that never stopped",
-    cites: ["application-14"],
-    changes: [change("consistency/tally", "isMajority && votes.some(isLive)", "isMajority")],
-    ...inLibrary("differences", [LOST, NOT_KEPT, READY]),
-    seedsMax: 2000,
-    coveredBy: {
-      file: "packages/member/test/repair.test.ts",
-      name: "application-14 members that restart with a changed command outvote no one, and aren't ready",
-    },
+    name: "dispute-names-the-wrong-member",
+    title: "The message of a dispute recommends a member that has acknowledged nothing",
+    cites: ["application-11"],
+    changes: [
+      change("consistency/dispute-text", "acknowledged.size !== 0", "acknowledged.size === 0"),
+    ],
+    ...inLibrary("disputes", [ORDER]),
+  },
+  {
+    name: "dispute-costs-locks",
+    title: "In a dispute, all members turn their clients away",
+    cites: ["application-15"],
+    changes: [change("consistency/agreement", "isFinal = dispute !== undefined ||", "isFinal =")],
+    ...inLibrary("disputes", ["disputes:"]),
   },
   {
     name: "changed-replay-is-ready",
-    title: "A member whose replay has differed reports no trouble, and keeps its vote",
+    title: "A member whose replay has differed reports no trouble",
     cites: ["application-14"],
     changes: [
-      change("consistency/verdicts", "this.#unlike.get(self)", "undefined"),
-      change("consistency/verdicts", "noted = this.#contradicted", "noted = undefined"),
-      change("consistency/verdicts", "this.#isBehind = true;", ""),
-      change("consistency/verdicts", "|| tally.isSuspect", ""),
+      change("consistency/replay", "    foundBy(self) {", "    foundBy(self) { return undefined;"),
+      change("consistency/verdicts", "if (this.halts.has(part))", "if (this.isChecking)"),
+      change("consistency/verdicts", "this.#judgeStart(index, tally, view);", ";"),
     ],
-    ...inLibrary("differences", [READY]),
-  },
-  {
-    name: "changed-replay-is-repaired",
-    title: "A member whose replay has differed takes a copy, so the rollout goes on",
-    cites: ["application-14"],
-    changes: [
-      change("consistency/verdicts", "this.#options.lineage.failReplay();", ""),
-      change("consistency/verdicts", 'lineage.clear("state");', ";"),
-      change("consistency/verdicts", 'isChanged === this.#differences.has("replay")', "true"),
-    ],
-    ...inLibrary("differences", [READY]),
+    ...inLibrary("differences", [READY, STAYS]),
   },
   {
     name: "ready-before-the-check",
     title: "A member is ready before it has compared its replay with the others",
     cites: ["application-14"],
-    changes: [change("upkeep/upkeep", "calls.replica.releases.size > 0", "false")],
-    ...inLibrary("differences", [READY]),
-    seedsMax: 2000,
-    coveredBy: {
-      file: "packages/member/test/repair.test.ts",
-      name: "application-14 after a start, a member is ready only once all slices are compared",
-    },
+    changes: [change("upkeep/upkeep", "hasData && view.peers.length > 0", "false")],
+    ...inLibrary("differences", [READY, STAYS]),
+    ...coveredBy(
+      "halts",
+      "application-14 after a start, a member is ready only once all slices are compared",
+    ),
   },
   {
-    name: "outvoted-state-answers",
-    title: "A member answers queries from a state that is outvoted",
+    name: "disputed-state-answers",
+    title: "A member answers queries from a state that is disputed",
     cites: ["application-15"],
-    changes: [change("consistency/verdicts", "store ?? state ??", "store ??")],
+    changes: [change("consistency/agreement", "set(dispute ?? halt?.text", "set(halt?.text")],
     ...inLibrary("differences", [ANSWERS]),
   },
   {
-    name: "outvoted-store-answers",
-    title: "A member answers reads from a store that is outvoted",
+    name: "disputed-store-answers",
+    title: "A member answers reads from a store that is disputed",
     cites: ["application-15"],
-    changes: [change("consistency/verdicts", "store.set(store)", "store.set(undefined)")],
+    changes: [change("consistency/agreement", "set(storeDispute ?? storeHalt", "set(storeHalt")],
     ...inLibrary("differences", [ANSWERS]),
   },
   {
-    name: "outvoted-member-keeps-clients",
-    title: "The clients of a member that is outvoted stay with it",
+    name: "halted-member-keeps-clients",
+    title: "The clients of a member that has stopped alone stay with it",
     cites: ["application-15"],
     changes: [
       change("peer-port/served-client", "why === undefined || isOperator", "true || isOperator"),
@@ -112,38 +110,24 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("differences", ["members: a halted one loses its clients"]),
   },
   {
-    name: "outvoted-member-leads",
-    title: "A leader that is outvoted doesn't hand over",
+    name: "halted-member-leads",
+    title: "A leader that has stopped alone doesn't hand over",
     cites: ["application-15"],
     changes: [change("upkeep/quarantine-transfer", "successors.some(", "[].some(")],
     ...inLibrary("differences", ["members: a halted one stops leading"]),
   },
   {
-    name: "first-replaced-state-removed",
-    title: "Later repairs remove the state that the first one has replaced",
+    name: "disputed-state-not-kept",
+    title: "A member says that it has kept its state in a file, but writes none",
     cites: ["application-16"],
-    changes: [change("consistency/replaced-copies", " && one.endsWith(suffix)", "")],
+    changes: [change("consistency/copy-files", "await this.#write(part, name, machines);", ";")],
     ...inLibrary("differences", [NOT_KEPT]),
   },
   {
-    name: "snapshot-keeps-nothing",
-    title: "A snapshot replaces a state that isn't known to differ, and no file keeps it",
-    cites: ["application-16"],
-    changes: [change("consistency/agreement", "!hasData[part]", "!verdicts.isDisputed(part)")],
-    ...inLibrary("differences", [NOT_KEPT]),
-  },
-  {
-    name: "unconfirmed-snapshot-trusted",
-    title: "The file from before a snapshot is removed when all merely have the same state",
-    cites: ["application-16"],
-    changes: [change("consistency/replaced-copies", "if (isConfirmed)", "if (true)")],
-    ...inLibrary("differences", [NOT_KEPT]),
-  },
-  {
-    name: "difference-reported-forever",
-    title: "A member goes on reporting a difference after all agree",
+    name: "dispute-outlasts-adoption",
+    title: "A member goes on reporting a dispute after an operator has ended it",
     cites: ["application-11"],
-    changes: [change("consistency/verdicts", "!tallies.every(isAgreed)", "known !== undefined")],
-    ...inLibrary("differences", ["members: a report of a difference ends"]),
+    changes: [change("consistency/disputes", "this.open.delete(part);", ";")],
+    ...inLibrary("differences", ["members: recover after the faults", "members: states are equal"]),
   },
 ];

@@ -61,8 +61,8 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "member/state/snapshot-gate.js",
-        find: '["contested", "unversioned", "converted"]',
-        put: '["contested"]',
+        find: '["unversioned", "converted"]',
+        put: "[]",
       },
     ],
     ...IN_DEPLOYS,

@@ -136,7 +136,7 @@ export class Scene {
     this.trueState = new TrueState(this.world, judge, this.truth);
     this.machineState = new MachineState(this.world, judge, this.truth, this.calm, this.trueState);
     this.timerDates = new TimerDates(this.world, judge, this.calm);
-    this.#covered = new CoveredWrites(plan, judge, this.trueState);
+    this.#covered = new CoveredWrites(this.world, judge, this.trueState);
     this.#halts = new Halts(this.world, judge, this.calm, this.trueState);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     if (plan.backupEveryMs !== undefined)

@@ -144,8 +144,8 @@ async function checkWork(scene: Scene, prometheus: Prometheus, shop: Shop): Prom
 async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): Promise<void> {
   const [{ member } = assert.fail()] = shop;
   await scene.check("members differ, and a command throws", async () => {
-    await member.do.open();
     await assert.rejects(member.do.sell(), /sold out/);
+    await member.do.open();
     await prometheus.fires("HoldfastMembersDiffer shop", "HoldfastCommandsThrow shop");
     await member.members.adopt(1);
     await prometheus.fires();

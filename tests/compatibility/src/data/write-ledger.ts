@@ -60,20 +60,22 @@ async function useFirstVersion(name: string, port: number): Promise<void> {
   await Promise.all(members.map((one) => one.close()));
 }
 
-/** Resolves with members that have three different states. */
-async function diverge(name: string, port: number): Promise<Three> {
+/** Resolves with members that have three different states. `last` still gets its commands done. */
+async function diverge(name: string, port: number, last?: typeof addWhatEndsSoon): Promise<Three> {
   await useFirstVersion(name, port);
   const members = await start(name, port, countedSeats);
-  const [member, , third] = members;
+  const [member] = members;
   await member.do.hold({ seat: "bought", forMs: DAY_MS });
   await member.do.buy("bought");
   await member.do.hold({ seat: "of the second version", forMs: DAY_MS });
   await member.do.stray([3]);
-  await until(async () => (await third?.ask.all())?.strays.length === 0);
+  await until(() => members.every(differs));
+  await member.members.adopt(1);
   await until(() => members.every((one) => !differs(one)));
 
-  await member.do.stray([1, 2, 3]);
   await member.do.hold({ seat: "before the adopt", forMs: DAY_MS });
+  await last?.(members);
+  await member.do.stray([1, 2, 3]);
   await until(() => members.every(differs));
   return members;
 }
@@ -114,8 +116,7 @@ async function writeRestored(): Promise<void> {
 }
 
 async function writeCrashed(port: number): Promise<void> {
-  const members = await diverge("log", port);
-  await addWhatEndsSoon(members);
+  const members = await diverge("log", port, addWhatEndsSoon);
   for (const member of members) void crashWhenAdopted(member);
   await members[0].members.adopt(2);
 }

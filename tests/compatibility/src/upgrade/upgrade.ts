@@ -15,6 +15,7 @@ import { ProgramGroup, TEST_SECRET } from "@holdfast/testkit";
 import { buildRelease, PREVIOUS_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeWithActivation } from "./activation.ts";
 import { upgradeApplication } from "./application.ts";
+import { upgradeDiffering } from "./differences.ts";
 import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { checkNoWayBack } from "./format-switch.ts";
 import { upgradeRestored } from "./restored.ts";
@@ -33,6 +34,7 @@ export const RUNS: ReadonlyMap<string, Run> = new Map<string, Run>([
   // Every member that was down needs a snapshot from the leader.
   ["snapshots", (site) => upgradeApplication(site, { everyEntries: 100, trailingEntries: 0 })],
   ["activation", upgradeWithActivation],
+  ["differences", upgradeDiffering],
   ["server", upgradeServers],
   ["packs", (site) => upgradeServers(site, { isLarge: true })],
   ["discovery", moveToDiscovery],

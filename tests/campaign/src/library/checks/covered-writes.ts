@@ -8,9 +8,9 @@
  */
 
 import type { Index } from "@holdfast/raft";
-import type { LibraryPlan } from "../plan.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
+import type { World } from "../world/world.ts";
 import type { Judge } from "./judge.ts";
 import type { TrueState } from "./true-state.ts";
 
@@ -21,12 +21,13 @@ interface Claim {
   readonly id: number;
   readonly lines: number;
   readonly effects: string;
+  readonly isApart: boolean;
   /** The entry of its report, once the log has that. */
   coveredAt?: Index;
 }
 
 export class CoveredWrites {
-  readonly #plan: LibraryPlan;
+  readonly #world: World;
   readonly #judge: Judge;
   readonly #trueState: Pick<TrueState, "isChosen">;
   #claims: Claim[] = [];
@@ -35,8 +36,8 @@ export class CoveredWrites {
   /** The last copy that all members take. */
   #copy: Index = 0;
 
-  constructor(plan: LibraryPlan, judge: Judge, trueState: Pick<TrueState, "isChosen">) {
-    this.#plan = plan;
+  constructor(world: World, judge: Judge, trueState: Pick<TrueState, "isChosen">) {
+    this.#world = world;
     this.#judge = judge;
     this.#trueState = trueState;
   }
@@ -54,7 +55,8 @@ export class CoveredWrites {
     const isServing = problems.length === 0 && agreement.copies.taken === this.#copy;
     if (isWhole && isServing && id !== undefined) {
       const lines = member.state.lines.length;
-      this.#claims.push({ check: index, program, id, lines, effects: effectsOf(member, lines) });
+      const [effects, isApart] = [effectsOf(member, lines), this.#isApart(program)];
+      this.#claims.push({ check: index, program, id, lines, effects, isApart });
     }
     for (const claim of this.#claims) {
       if (claim.coveredAt !== undefined) continue;
@@ -75,14 +77,16 @@ export class CoveredWrites {
     const isKept =
       lost === undefined ||
       this.#judge.excuses("peek-before-comparison", member.isPeeking && isStarting()) ||
-      this.#judge.excuses("write-across-versions", this.#isApart(lost.program, program));
+      this.#judge.excuses("write-across-versions", lost.isApart || this.#isApart(lost.program));
     const detail = (): string =>
       `it has ${effectsOf(member, lost?.lines ?? 0)}, but ${lost?.program.name} has served ${lost?.effects} at entry ${lost?.check}`;
     this.#judge.expect("members: a compared write stays", isKept, program, detail);
   }
 
-  #isApart(one: Program, other: Program): boolean {
-    return this.#plan.upgrade === "alone" && one.version !== other.version;
+  /** Whether some member runs a version that can't be compared with that of this process. */
+  #isApart({ version }: Program): boolean {
+    const { plan, members } = this.#world;
+    return plan.upgrade === "alone" && members.some(({ program }) => program.version !== version);
   }
 
   /** A claim includes the earlier ones of its process, so a long run keeps only a few. */

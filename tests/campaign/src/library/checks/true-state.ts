@@ -80,7 +80,12 @@ export class TrueState {
     const isKept = this.#filesOf(program).has(/its own is in ([^;]+)/.exec(text)?.[1] ?? "");
     judge.expect("members: a replaced state is kept", isKept, program, () => text);
     if (kind === "adopted")
-      judge.expect("members: only an operator replaces a state", this.isChosen, program, () => text);
+      judge.expect(
+        "members: only an operator replaces a state",
+        this.isChosen,
+        program,
+        () => text,
+      );
   }
 
   folderOf(program: Program): CopyFolder {

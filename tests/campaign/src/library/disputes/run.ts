@@ -113,7 +113,8 @@ export class DisputesRun {
     const isForgotten = this.#forgetful.has(old.node);
     if (cluster.members.some(differenceAt)) await this.#follow(old);
     // The cause is gone once all have the same code.
-    for (const host of cluster.members) if (this.#strict.has(host)) await this.#restart(host, false);
+    for (const host of cluster.members)
+      if (this.#strict.has(host)) await this.#restart(host, false);
     await this.#ready();
     this.#hasTraffic = false;
     for (const program of cluster.world.programs) {
@@ -150,7 +151,11 @@ export class DisputesRun {
   async #ready(): Promise<void> {
     const cluster = this.#cluster;
     const problem = () => cluster.members.map((one) => troubleOf(one) ?? differenceAt(one));
-    await cluster.until("members: recover after the faults", () => !problem().some(Boolean), problem);
+    await cluster.until(
+      "members: recover after the faults",
+      () => !problem().some(Boolean),
+      problem,
+    );
   }
 
   /** In some runs only one process has customers, so that the members can name the right state. */

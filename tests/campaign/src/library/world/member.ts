@@ -8,11 +8,11 @@ import {
   type CopyFolder,
   type Member as CreatedMember,
   type HostedBackups,
+  isDifference,
   type MemberMachine,
   type PeerAccess,
   PeerPort,
   type PeerPortParts,
-  isDifference,
 } from "@holdfast/member";
 import type { Entry, RaftConfig } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";

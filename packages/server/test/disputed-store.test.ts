@@ -1,8 +1,6 @@
-/** A member whose store is outvoted answers nothing from it, by any way in. */
+/** While the stores differ, a member answers nothing from its own, by any way in. */
 
 import assert from "node:assert/strict";
-import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
 import { callAt, RunningMember } from "@holdfast/node";
 import { GrpcClient, serve, WATCH } from "@holdfast/server";
@@ -12,7 +10,7 @@ import { ask } from "./requests.ts";
 import { newDir, QUIET } from "./server-scene.ts";
 import { base64, bytes } from "./text.ts";
 
-test("application-15 an outvoted store ends its streams, refuses each call, and loses its clients", async (t) => {
+test("application-15 a disputed store ends its streams, and refuses each call", async (t) => {
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const members = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
   const dirs = addresses.map(() => newDir(t));
@@ -43,12 +41,9 @@ test("application-15 an outvoted store ends its streams, refuses each call, and 
   stream.send({ create: { key: bytes("k"), rangeEnd: bytes(""), ...request } });
   await stream.next();
 
-  // It can't keep its store, so no repair ends the test early.
-  const blocker = join(String(dirs[0]), "differing");
-  writeFileSync(blocker, "");
   RunningMember.partsOf(odd)?.port.store.local.history(bytes("k"), ({ value }) => !value.fill(63));
   await sound.kv.put("other", "change");
-  const why = /Use another member, as this one differs from members 2 and 3 in the store/;
+  const why = /because members differ in the store/;
   await assert.rejects(stream.next(), { message: why });
 
   const key = base64("k");
@@ -79,16 +74,15 @@ test("application-15 an outvoted store ends its streams, refuses each call, and 
     assert.match((await ask(`http://${server.address}/${path}`, { body })).text, why);
   }
   const { id } = JSON.parse((await ask(`http://${server.address}/live/machine`)).text);
-  assert.notEqual(id, 1, "its page shows the state of another member, or none");
+  assert.equal(id, undefined, "its page shows no state");
   assert.doesNotMatch(odd.metrics(), /holdfast_schedule/);
   await assert.rejects(odd.kv.get("k", { timeoutMs: 1000 }), { code: "NOT_DONE" });
-  assert.equal((await client.kv.get("k", { timeoutMs: 60_000 }))?.value, "right");
+  await assert.rejects(client.kv.get("k", { timeoutMs: 3000 }), { code: "NOT_DONE" });
   const statusOf = async (path: string) => (await ask(`http://${server.address}${path}`)).status;
   assert.deepEqual([await statusOf("/livez"), await statusOf("/readyz")], [200, 503]);
-  await eventually("another one leads", () => odd.status().role !== "leader");
 
-  // The member that is asked is in the majority, and has no difference of its own.
-  rmSync(blocker);
   await sound.members.adopt(2);
-  assert.equal((await odd.kv.get("k", { timeoutMs: 60_000 }))?.value, "right");
+  await eventually("it is ready again", () => !odd.status().trouble);
+  for (const { kv } of [odd, client])
+    assert.equal((await kv.get("k", { timeoutMs: 60_000 }))?.value, "right");
 });
