@@ -203,3 +203,19 @@ test("a machine that throws while the start applies the log fails the start, not
     assert.deepEqual(cluster.member(1).failures, []);
   });
 });
+
+for (const code of ["io", "no-space"] as const) {
+  test(`local-reads-1 a sync that fails with ${code} at a close is reported only for a broken disk`, async () => {
+    await inCluster({ size: 1 }, async (cluster) => {
+      await withCommands(cluster, 3);
+      const { disk, failures } = cluster.member(1);
+      disk.beforeOperation = (_count, operation, name) =>
+        operation === "sync" && name === FILE ? code : undefined;
+
+      await cluster.replica(1).close();
+
+      const codes = failures.splice(0).map((error) => Object(error).code);
+      assert.deepEqual(codes, code === "io" ? ["DISK_FAILED"] : []);
+    });
+  });
+}

@@ -10,6 +10,7 @@ import type { Position } from "../basics/machine.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { crc32 } from "../bytes/crc32.ts";
+import { DiskFailedError } from "../errors.ts";
 import { type Disk, DiskError, type DiskFile, isFull } from "../ports.ts";
 
 export const APPLIED_NAME = "applied.dat";
@@ -136,13 +137,17 @@ export class AppliedFile {
     this.writeRecord(writer.view());
   }
 
-  async close({ sync }: { readonly sync: boolean }): Promise<void> {
+  /** With `sync`, it resolves with the error if the disk has failed, and isn't merely full. */
+  async close({ sync }: { readonly sync: boolean }): Promise<DiskFailedError | undefined> {
     this.#boot = 0;
     if (this.#last !== undefined) this.write(this.#last);
     const file = this.#file;
     this.#file = undefined;
-    if (sync) await file?.sync().catch(ignoreDiskError);
+    if (sync) await file?.sync().catch((error) => this.#failed(error));
     await file?.close().catch(ignoreDiskError);
+    // A disk that is already closed hasn't failed.
+    if (!sync || !this.#failure || Object(this.#failure).code === "closed") return undefined;
+    return new DiskFailedError(`syncing ${APPLIED_NAME}`, this.#failure);
   }
 
   #writeAt(position: number, bytes: Uint8Array): void {
