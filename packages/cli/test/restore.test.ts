@@ -86,10 +86,18 @@ test("recovery-5 each restore of a backup is above all before, also after a rest
 
 test("recovery-5 a member that joins has the history of the backup, and refuses lost revisions", async () => {
   const [, floor] = /above (\d+)/.exec(await restore("backup", "grown")) ?? [];
-  await using first = await start("grown");
-  const { revision } = await numbersOf(first);
-  await first.members.add(2, two);
+  await using alone = await start("grown");
+  const { revision } = await numbersOf(alone);
+  await alone.close();
+  // As in "Begin with one member", the second one joins by itself.
   const members = { 1: one, 2: two };
+  await using first = await open({
+    id: 1,
+    dir: join(home, "grown"),
+    members,
+    machine: tickets,
+    log,
+  });
   await using second = await open({ id: 2, dir: join(home, "2"), members, machine: tickets, log });
   await numbersOf(second);
   assert.deepEqual(await second.ask.drawn(), await first.ask.drawn());

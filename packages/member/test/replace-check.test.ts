@@ -21,12 +21,14 @@ for (const downMs of [0, 5000]) {
       await stage.crash(down);
       await stage.clock.sleep(downMs);
 
+      const { membership } = leader.port;
       for (const id of [other, own]) {
-        await assert.rejects(leader.port.membership.change({ do: "replace", id }), {
-          message: new RegExp(`^Member ${id} is running, and the cluster has no majority without`),
-        });
+        const message = new RegExp(`^Member ${id} is running, and the cluster has no majority`);
+        await assert.rejects(membership.dryRun({ do: "replace", id }), { message });
+        await assert.rejects(membership.change({ do: "replace", id }), { message });
       }
 
+      assert.ok(Array.isArray(await membership.dryRun({ do: "replace", id: down })));
       await leader.port.membership.change({ do: "replace", id: down });
       assert.equal(await leader.cluster.do.add(1), 2);
     }));

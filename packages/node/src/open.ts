@@ -122,7 +122,6 @@ async function openListed<S extends object, C extends object, Q extends object>(
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
-  if (address === ALONE) await checkAlone(member, settings.dir);
   const { founding } = identityIn(member.status().dir) ?? {};
   const isRestored = founding?.origin !== undefined;
   if (isFounding && founding !== undefined && !isRestored) reportFounding(settings);
@@ -186,14 +185,6 @@ function checkMembers(
   if (members[id] === undefined && listen === undefined) {
     throw new NodeConfigError(`members.${id}`, "is missing: it is where this member is reached");
   }
-}
-
-/** A cluster of one may have grown. The others can't reach a member that has no address. */
-async function checkAlone(member: Pick<Member, "members" | "close">, dir: string): Promise<void> {
-  if (member.members.list().filter(({ part }) => part === "voter").length <= 1) return;
-  await member.close();
-  const problem = `is missing, but ${shown(dir)} belongs to a member of a larger cluster`;
-  throw new NodeConfigError("members", `${problem}: give their addresses (HOLDFAST_MEMBERS)`);
 }
 
 /**

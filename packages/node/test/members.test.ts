@@ -53,7 +53,15 @@ async function scene(t: TestContext, count: number, timing: object = {}, secret?
     nodes.set(id, node);
     return node;
   };
-  return { addressOf, start };
+  /** A cluster of one, whose member lists the others, so that it may add them. */
+  const startFirst = async (): Promise<Counter> => {
+    await (await start(1, [])).close();
+    return await start(
+      1,
+      ports.map((_, at) => at + 1),
+    );
+  };
+  return { addressOf, start, startFirst };
 }
 
 /** Adds 1 again and again until `stop` is called, which resolves with the number of successes. */
@@ -88,8 +96,8 @@ function isVotersOf(node: Counter, ids: readonly number[]): boolean {
 }
 
 test("a cluster of one grows to three and shrinks to one, while commands are applied", async (t) => {
-  const { addressOf, start } = await scene(t, 3);
-  const first = await start(1, []);
+  const { addressOf, start, startFirst } = await scene(t, 3);
+  const first = await startFirst();
   await first.propose(0);
   const stop = writing(first);
 
@@ -145,8 +153,8 @@ test("D7 identity-6 a lost node is replaced by one with another address and no d
 });
 
 test("a learner that has missed its removal can be added again with its directory", async (t) => {
-  const { addressOf, start } = await scene(t, 2);
-  const first = await start(1, []);
+  const { addressOf, start, startFirst } = await scene(t, 2);
+  const first = await startFirst();
   await first.members.add(2, addressOf(2), { votes: false });
   const learner = await start(2, [1]);
   await learner.propose(1, { timeoutMs: 20_000 });
@@ -182,8 +190,8 @@ test("D13 a node that was removed can be added again with its directory, running
 });
 
 test("D17 MEMBERS_REFUSED: a change that makes no sense is refused with the reason", async (t) => {
-  const { addressOf, start } = await scene(t, 2);
-  const node = await start(1, []);
+  const { addressOf, startFirst } = await scene(t, 2);
+  const node = await startFirst();
   await node.propose(0);
   const refused = { code: "MEMBERS_REFUSED" };
 

@@ -141,13 +141,17 @@ test("a member of three that has only HOLDFAST_DIR left doesn't start", async (t
 test("nor does the first member of a cluster that has grown from one", async (t) => {
   inScratch(t);
   const members = await freeMembers(2);
-  const first = await open({ members: { 1: members[1] ?? "" }, dir: "1" });
+  await (await open({ dir: "1" })).close();
+  const first = await open({ id: 1, members, dir: "1" });
   await first.members.add(2, members[2] ?? "");
   const second = await open({ id: 2, members, dir: "2" });
   while (first.members.list().some(({ part }) => part !== "voter")) await second.kv.put("a", "b");
   await Promise.all([first.close(), second.close()]);
 
-  await assert.rejects(open(fromEnv({ HOLDFAST_DIR: "1" })), /1 belongs to a member of a larger/);
+  await assert.rejects(
+    open(fromEnv({ HOLDFAST_DIR: "1" })),
+    /directory belongs to a larger cluster/,
+  );
 });
 
 test("a wrong argument of a call is a ConfigError, which programs can import", async (t) => {
@@ -188,7 +192,7 @@ test("options are read like variables, and a client finds its members in the env
   await member.kv.put("key", "value");
   assert.equal(member.members.list()[0]?.address, address);
 
-  const steps = await member.members.plan({ do: "add", id: 2, address: "http://b:7101/" });
+  const steps = await member.members.plan({ do: "replace", id: 1, address: "http://b:7101/" });
   assert.ok(steps.length > 0);
 
   await using byOption = await connect({ members: [`"${address},"`] });

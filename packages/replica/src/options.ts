@@ -35,6 +35,11 @@ export interface ReplicaHooks {
    * a replica that is only studied has no entry for that.
    */
   readonly beginsFormat?: boolean;
+  /**
+   * Set for a node whose list has only itself, if it must then neither add a member nor start in a
+   * larger cluster (identity-19).
+   */
+  readonly mustStayAlone?: boolean;
   /** While this returns true, the cluster doesn't begin the newest format (formats-4). */
   readonly holdsFormat?: () => boolean;
 }

@@ -198,12 +198,18 @@ export interface Standing {
   readonly isOutside: boolean;
   /** It is outside, and isn't joining: its state only gets older, so it must serve no clients. */
   readonly isRemoved: boolean;
+  /** See `ReplicaHooks`. */
+  readonly mustStayAlone: boolean;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
 }
 
-export function standingOf(raft: Raft, clock: Clock): Standing {
+export function standingOf(
+  raft: Raft,
+  { clock, mustStayAlone = false }: { readonly clock: Clock; readonly mustStayAlone?: boolean },
+): Standing {
   return {
+    mustStayAlone,
     hasLeader: leaderOf(raft) !== NO_NODE,
     isOutside: isOutside(raft),
     isRemoved: isRemoved(raft, clock),

@@ -253,7 +253,9 @@ test("a member that catches up with auth drops the changes that strangers have a
   const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const timing = { heartbeatMs: 20, electionTimeoutMs: 200 };
   const options = { timing, machine: counter, log: QUIET, ...PLAIN };
-  const one = await open({ id: 1, dir: newDir(t), members: { 1: first }, ...options });
+  const founder = { id: 1, dir: newDir(t), ...options };
+  await (await open({ ...founder, members: { 1: first } })).close();
+  const one = await open({ ...founder, members: { 1: first, 2: second } });
   t.after(() => one.close());
   const server = await serve(one, { listen: "127.0.0.1:0" });
   const post = gateway(`http://${server.address}`);

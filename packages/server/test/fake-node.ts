@@ -22,6 +22,7 @@ export class FakeNode {
     hasLeader: true,
     isOutside: false,
     isRemoved: false,
+    mustStayAlone: false,
     electionTimeoutMs: 10,
     heartbeatMs: 100,
   };

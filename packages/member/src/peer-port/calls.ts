@@ -169,7 +169,7 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   },
   "plan-members": {
     access: "root",
-    answer: ({ change }, { membership }) => membership.plan(change as never),
+    answer: ({ change }, { membership }) => membership.dryRun(change as never),
   },
   "change-members": {
     access: "root",

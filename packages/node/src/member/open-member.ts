@@ -65,6 +65,9 @@ export interface MemberOptions<S, C, Q>
   readonly ignoresCertificateNames?: boolean | undefined;
 }
 
+/** kubeadm never changes the list of its first server (identity-19). */
+const OF_SERVER = { mustStayAlone: false };
+
 type BackupSettings = Pick<MemberOptions<never, never, never>, "backup" | "dir">;
 
 /** `options` have passed `checkOptionsOf`. Rejects like `openNode`, with nothing left open. */
@@ -135,7 +138,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
       const hooks = { ...own, onReplay, segmentBytes: budget.segmentBytes };
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
-        { ...hooks, holdsFormat: announcer.mayHaveOldWorker },
+        { ...hooks, ...(options.isServer && OF_SERVER), holdsFormat: announcer.mayHaveOldWorker },
         (disk) => listenIn(disk, announcer, options),
       );
       return parts.replica;

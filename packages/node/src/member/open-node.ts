@@ -119,7 +119,8 @@ export async function openParts<R, M extends Machine<R>>(
     );
     // A member brings its own watch among the hooks. This one is for a bare node.
     meetings = new Meetings({ clock: given.clock, ...peerAccess(network.call.bind(network)) });
-    const all = { watchOrigin: meetings, beginsFormat: true, ...given, ...hooks };
+    const mustStayAlone = hooks.neighborhood === undefined && config.members.voters.length === 1;
+    const all = { watchOrigin: meetings, beginsFormat: true, mustStayAlone, ...given, ...hooks };
     replica = await log.progress.during(openUnlessAborted(all, settings.signal));
     setImmediate(release);
     // The signal may have been aborted in the meantime.

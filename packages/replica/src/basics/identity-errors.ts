@@ -68,9 +68,9 @@ export class StoreOutdatedError extends Error {
 
 /**
  * This member belongs to a cluster, but it was started with an empty directory and only itself in
- * the list, so it has founded a second one. Start it again. It then keeps its files with the ending
- * `.lost`, and joins the first cluster. If that cluster knows the member at another address, start
- * it with that address.
+ * the list, so it has founded a second one. Start it again, with all members in its list. It then
+ * keeps its files with the ending `.lost`, and joins the first cluster. If that cluster knows the
+ * member at another address, start it with that address.
  */
 export class SecondClusterError extends Error {
   readonly code = "SECOND_CLUSTER";
@@ -141,7 +141,8 @@ function secondClusterText(caller: Caller | undefined, otherAddress: string | un
   if (otherAddress === undefined) {
     return (
       `This member has founded a second cluster: ${who} knows it as a member of the first. Start ` +
-      "it again to join that one; anything that it has acknowledged is kept in files *.lost"
+      "it again, with all members in its list, to join that one; anything that it has " +
+      "acknowledged is kept in files *.lost"
     );
   }
   return (
