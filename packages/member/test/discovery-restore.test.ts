@@ -375,14 +375,14 @@ test("restore-4 an idle cluster that runs again after a restore was given up isn
     await writeAndStop(await scene.start(1, 1, { ...options, disk }), 8);
     const candidates = async () => candidatesIn((await new BackupFolder(folder).read()).holdings);
     assert.equal((await candidates()).length, 1);
-    const files = folder.names().length;
+    const files = folder.names();
 
     await writeAndStop(await scene.start(1, 1, { ...options, disk: old }));
 
     const empty = await scene.start(1, 1, { ...options, restore: true });
     await scene.clock.sleep(5000);
     assert.match(troubleOf(empty), /Which one is this deployment/);
-    assert.equal(folder.names().length, files + 1);
+    assert.equal(folder.names().filter((name) => !files.includes(name)).length, 1);
   }));
 
 test("restore-5 an address that is silent stops a restore, as it may have the old cluster", () =>

@@ -15,6 +15,7 @@ import {
 import { partsOfName } from "./backup-names.ts";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";
 import type { Catalog, Listed } from "./catalog.ts";
+import { isSameContent } from "./content.ts";
 
 const UNFINISHED = ".tmp";
 const CHUNK_BYTES = 1 << 20;
@@ -93,11 +94,14 @@ export class BackupFiles {
   }
 
   /** Reads the newest backup. One that is damaged or can't be read stays, but no longer counts. */
-  async confirm(last: Listed, date: number): Promise<boolean> {
+  async confirm(
+    last: Listed,
+    news: Partial<Pick<Listed, "date" | "currentUpTo">>,
+  ): Promise<boolean> {
     assert(last === this.#found.at(-1), "backups: confirms another than the newest");
     const isGood = await this.#isDurable(last);
     this.#found = this.#found.slice(0, -1);
-    if (isGood) this.#append({ ...last, date });
+    if (isGood) this.#append({ ...last, ...news });
     return isGood;
   }
 
@@ -123,8 +127,13 @@ export class BackupFiles {
     this.#append(backup);
   }
 
-  /** Only after `confirm` or `add` has succeeded. */
+  /**
+   * Only after `confirm` or `add` has succeeded. A backup takes the place of the one before it if
+   * that has the same data, so that it pushes out no earlier state.
+   */
   async prune(): Promise<void> {
+    const [before, last] = this.#found.slice(-2);
+    if (before && last && isSameContent(before.content, last.content)) await this.#remove([before]);
     await this.#removeOld(this.#keep);
     await this.#save(this.#found);
   }
@@ -169,9 +178,13 @@ export class BackupFiles {
   }
 
   /** Returns the number of files that it has removed. */
-  async #removeOld(keep: number, isEnough?: () => boolean): Promise<number> {
+  #removeOld(keep: number, isEnough?: () => boolean): Promise<number> {
     assert(this.#verified !== undefined, "backups: removes old ones before one is verified");
     const old = this.#found.slice(0, -keep).slice(0, this.#found.indexOf(this.#verified));
+    return this.#remove(old, isEnough);
+  }
+
+  async #remove(old: Listed[], isEnough?: () => boolean): Promise<number> {
     let removed = 0;
     for (const [at, one] of old.entries()) {
       if (isEnough?.() === true) {

@@ -20,7 +20,7 @@ import { backupName, partsOfName, timeOf } from "./backup-names.ts";
 import { BACKUP_DEFAULTS, type BackupStatus, type HostedBackups } from "./backup-options.ts";
 import { overdueMs, retryMs, slotAfter, type Turn, turnOf } from "./backup-times.ts";
 import { Catalog, type Listed } from "./catalog.ts";
-import { contentOf, isSameContent } from "./content.ts";
+import { type Content, contentOf, hasUnusedMachine, isSameContent } from "./content.ts";
 import { SharedVolume } from "./shared-volume.ts";
 import { StateCheck } from "./state-check.ts";
 import { TimedDisk } from "./timed-disk.ts";
@@ -232,14 +232,28 @@ export class Backups {
     const isUsable = isAtSamePlace && !this.#files.wasRestoredSince(last, timeOf(date));
     const isSame = isUsable && isSameContent(last.content, content);
     await this.#state.afterSnapshot(index, isSame);
-    if (isSame && (await this.#files.confirm(last, date))) return last.name;
+    const isCurrent = isSame && !this.#mayHaveChangedSince(last, content);
+    const isGood =
+      isSame && (await this.#files.confirm(last, isCurrent ? { date, currentUpTo: index } : {}));
+    if (isGood && isCurrent) return last.name;
     const name = this.#nameAt(date);
     const backup = { name, clusterId, index, payloadCrc, content, addresses, date, isDone: false };
     await this.#volume.makeSpace(end + payloadBytes);
     this.#volume.checkFits(end + payloadBytes);
     await this.#files.add(backup, end + payloadBytes, held.file());
-    if (isSame) this.#warnOfUnusable(last.name);
+    if (isSame && !isGood) this.#warnOfUnusable(last.name);
     return name;
+  }
+
+  /**
+   * Whether the data may have changed and changed back. Another backup may then have the state in
+   * between, which a restore would prefer for its higher index (restore-4). Only the machine's
+   * state can return, because each change of a key raises the revision.
+   */
+  #mayHaveChangedSince({ index, currentUpTo = index }: Listed, content: Content): boolean {
+    const since = { index: currentUpTo, term: Number.POSITIVE_INFINITY };
+    const { lastWrite } = this.#parts.machine.agreement;
+    return !hasUnusedMachine(content) && lastWrite.isAfter(since) !== false;
   }
 
   /** Clusters that were founded alike may have the same id, so the name has a random part. */

@@ -20,6 +20,8 @@ export interface Listed {
   readonly addresses?: string | undefined;
   /** When it was last known to be current, in ms since 1970. */
   readonly date: number;
+  /** Its data was the state at all entries from `index` up to this one. Default: `index`. */
+  readonly currentUpTo?: number;
   /** The file was seen whole under its name. */
   readonly isDone: boolean;
 }

@@ -32,9 +32,14 @@ export function isSameContent(one: Content, other: Content): boolean {
 }
 
 /** Whether the machine is absent or unused, and the store still has its first revision. */
-export function isEmptyContent({ summary, isUnused }: Content): boolean {
-  const [app, ledger, store = ""] = summary.split(",");
-  return (isUnused === true || (app === "" && ledger === "")) && store.startsWith("1 ");
+export function isEmptyContent(content: Content): boolean {
+  const [, , store = ""] = content.summary.split(",");
+  return hasUnusedMachine(content) && store.startsWith("1 ");
+}
+
+/** Whether the machine is absent, or has never run a command. */
+export function hasUnusedMachine({ summary, isUnused }: Content): boolean {
+  return isUnused === true || summary.startsWith(",,");
 }
 
 /** Reads the whole payload of a member's snapshot. */
