@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually } from "@holdfast/testkit";
@@ -98,8 +98,15 @@ async function restoreByHand(machines: GuideMachines): Promise<void> {
   const earlier = files();
   const [, cluster = ""] = /cluster-(\d+)/.exec(earlier.join()) ?? [];
   loseDisks(machines);
+  // To start empty on purpose, the operator moves the backups away for a while.
+  const folders = ALL.map((on) => machines.local("/backups/app", on));
+  for (const one of folders) {
+    renameSync(one, `${one}.away`);
+    mkdirSync(one);
+  }
   machines.start();
-  await eventually("the empty cluster has a backup", () => files().length > earlier.length);
+  await eventually("the empty cluster has a backup", () => files().length > 0);
+  for (const one of folders) cpSync(`${one}.away`, one, { recursive: true });
   // The restore would pass over a cluster whose backups have no write.
   await machines.until(deploy.section("Run the holdfast command")("holdfast put"));
   const save = "holdfast snapshot save /backups/app/later.snap --members 10.0.0.1:7101";

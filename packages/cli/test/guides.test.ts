@@ -137,10 +137,12 @@ describe("recovery.md", TOGETHER, () => {
     const { clusterId } = (await servers.status(1)) ?? assert.fail();
     await loseAllDisks(cluster);
 
-    // A program starts with an empty disk, and backs up its new cluster.
+    // A program has founded a new cluster without the backups, and now backs it up beside them.
+    const dir = tmpDir(t);
+    await (await share({ dir, log })).close();
     const program = `${here(backups.section("Change the schedule")("const").text)} return cluster;`;
     const again = (options: OpenOptions<object, object, object>) =>
-      share({ ...options, dir: tmpDir(t), log });
+      share({ ...options, dir, log });
     const backupsIn = (): string[] => readdirSync(to).filter((name) => name.endsWith(".snap"));
     const earlier = backupsIn();
     const empty = await new AsyncFunction("share", program)(again);

@@ -17,7 +17,10 @@ test("a missing directory fails only the backup, and gets whole files once it ex
   const warn = (fields: object, text: string): void => {
     if ("event" in fields && fields.event === "backup-failed") warnings.push(text);
   };
-  await using member = await open({ dir: tmpDir(t), backup, log: { ...log, warn } });
+  // A first start would wait for the directory.
+  const data = tmpDir(t);
+  await (await open({ dir: data, log })).close();
+  await using member = await open({ dir: data, backup, log: { ...log, warn } });
   await eventually("it has warned", () => warnings.some((text) => text.includes(dir)));
   assert.match(member.explain().join(), /can't back up: .*; create the directory/);
   assert.equal(member.status().trouble, undefined);
@@ -39,6 +42,7 @@ test("a missing directory fails only the backup, and gets whole files once it ex
 test("a directory that a link puts inside the data directory gets no backups", async (t) => {
   const [real, link] = [tmpDir(t), join(tmpDir(t), "link")];
   symlinkSync(real, link, "junction");
+  await (await open({ dir: real, log })).close();
   for (const [dir, to] of [
     [real, link],
     [link, real],

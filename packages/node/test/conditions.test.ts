@@ -73,8 +73,7 @@ test("the log warns once of each condition, with its code, even if all are prese
   const conditions = ROWS.flatMap(({ code }) => raise(code, `has ${code}`));
   const kinds = ["differs", "upgrade-failed", "quota", "heap", "backup-failed"] as const;
 
-  for (const kind of [...kinds, "earlier-backups"] as const)
-    log.machine({ kind, subject: "", text: kind });
+  for (const kind of kinds) log.machine({ kind, subject: "", text: kind });
   log.network({ kind: "unconnected", peer: 2, lane: "append", why: "down", repeats: 0 });
   log.network({ kind: "certificate", validTo: "May 1", problem: "expired", repeats: 0 });
   for (; now < 30_000; now += 1000) log.check({ snapshotIndex: 0, conditions });

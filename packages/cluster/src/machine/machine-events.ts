@@ -25,7 +25,6 @@ export interface MachineEvent {
     | "heap"
     | "backup"
     | "backup-failed"
-    | "earlier-backups"
     | "restored"
     | "task";
   /** Events of a kind with the same subject are repetitions: a command, a path. */

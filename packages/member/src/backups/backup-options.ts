@@ -15,7 +15,7 @@ export interface BackupOptions {
   readonly keep?: number | undefined;
   /**
    * If all founders start with empty directories, they restore the newest backup that one of them
-   * has, instead of founding an empty cluster. Default false.
+   * has. Default false: they wait for you to restore it, and found no empty cluster either.
    */
   readonly restore?: boolean | undefined;
 }

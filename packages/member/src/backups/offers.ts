@@ -21,8 +21,8 @@ export interface Offer {
 /** Which founder restores which file, or else why none does, as the predicate of a sentence. */
 export type Decision = { readonly by: Offer; readonly backup: Verified } | string;
 
-/** Of equal backups, that of the first offer is taken. `folder` is the local one, for people. */
-export function decide(offers: readonly Offer[], folder: string): Decision {
+/** Of equal backups, that of the first offer is taken. `folder` is that of `own`, for people. */
+export function decide(offers: readonly Offer[], folder: string, own?: Offer): Decision {
   const able = offers.toSorted((a, b) => Number(b.mayRestore) - Number(a.mayRestore));
   const candidates = candidatesIn(able.flatMap((by) => by.holdings.map((one) => ({ ...one, by }))));
   const [only, another] = candidates;
@@ -41,6 +41,15 @@ export function decide(offers: readonly Offer[], folder: string): Decision {
     );
   }
   if (only.by.mayRestore) return { by: only.by, backup: only.newest };
+  if (!offers.some(({ mayRestore }) => mayRestore)) {
+    const { by, newest, clusterId } = only;
+    const command = restoreCommand(by === own ? folder : "BACKUP_DIR", clusterId, by.number);
+    return (
+      `founds no empty cluster, because ${listed([by.number])} has the backup ${newest.name}: ` +
+      `stop that member, empty its directory, and run \`${command}\` there; or set backup.restore ` +
+      "(HOLDFAST_BACKUP_RESTORE=true); or move the backups away to start without their data"
+    );
+  }
   return (
     `restores nothing, because ${listed([only.by.number])} has the newest backup, ` +
     `${only.newest.name}: set backup.restore there too, or copy that file to ${folder}`
@@ -64,7 +73,7 @@ export function waitsFor(restorer: number): string {
   return `waits for ${listed([restorer])}, which restores a backup`;
 }
 
-export function restoreCommand(folder: string, cluster: number | string, id?: number): string {
+function restoreCommand(folder: string, cluster: number | string, id?: number): string {
   const flags = `--id ${id ?? "NUMBER"} --cluster ${cluster}`;
   const path = /^[\w./:\\-]+$/.test(folder) ? folder : `'${folder}'`;
   return `holdfast snapshot restore ${path} DATA_DIR ${flags}`;

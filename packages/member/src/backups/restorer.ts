@@ -1,8 +1,8 @@
 /**
- * What a member with an empty directory does about the backups of an earlier cluster. Without the
- * option `restore` it only warns. With it, it vetoes the founding of an empty cluster, and the
- * founder with the newest backup restores that instead (restore-5 to restore-8). The host creates
- * it, so that programs without backups, such as the playground, don't carry its code.
+ * What a member with an empty directory does about the backups of an earlier cluster. It vetoes the
+ * founding of an empty cluster. The founder with the newest backup restores that instead if it has
+ * the option `restore`, and otherwise all wait for an operator (restore-5 to restore-9). The host
+ * creates it, so that programs without backups, such as the playground, don't carry its code.
  */
 
 import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster";
@@ -25,9 +25,9 @@ import {
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { candidatesIn, clustersText, type Verified } from "./backup-choice.ts";
+import type { Verified } from "./backup-choice.ts";
 import { BackupFolder, type FolderContent } from "./backup-folder.ts";
-import { partsOfName, timeOf } from "./backup-names.ts";
+import { timeOf } from "./backup-names.ts";
 import type { HostedBackups } from "./backup-options.ts";
 import { checkOwner } from "./backup-owner.ts";
 import {
@@ -35,7 +35,6 @@ import {
   decide,
   isOffer,
   type Offer,
-  restoreCommand,
   restoreInProgress,
   waitsFor,
 } from "./offers.ts";
@@ -60,7 +59,7 @@ const RETRY_MS_MAX = 2000;
 const COPY_RETRY_MS_MAX = 60_000;
 
 export class Restorer implements Restoring {
-  readonly firstVeto: string | undefined;
+  readonly firstVeto: string;
   readonly #clock: Clock;
   readonly #mayRestore: boolean;
   readonly #pathOf: HostedBackups["pathOf"];
@@ -84,7 +83,7 @@ export class Restorer implements Restoring {
     this.#pathOf = pathOf;
     this.#target = new TimedDisk(target, clock, DISK_MS, this.#stopped);
     this.#folder = new BackupFolder(this.#target);
-    if (restore) this.firstVeto = `has yet to read the backups in ${pathOf("")}`;
+    this.firstVeto = `has yet to read the backups in ${pathOf("")}`;
   }
 
   attach(node: RestoringNode): void {
@@ -110,7 +109,7 @@ export class Restorer implements Restoring {
     if (!this.#isEmpty) throw new CallError("CALL_REFUSED", "It belongs to a cluster");
     // A restore will probably follow, because founders ask only if one of them has a backup.
     this.#node.entrance.isRestoreExpected = true;
-    if (this.#mayRestore && typeof restorer === "number" && isNumber(restorer)) {
+    if (typeof restorer === "number" && isNumber(restorer)) {
       this.#restorers.add(restorer);
       this.#setVeto(this.#node.entrance.veto);
     }
@@ -119,7 +118,7 @@ export class Restorer implements Restoring {
 
   /** For `holdfast init`. If this node is still empty afterwards, its veto says why. */
   async restoreHere(finder: Finder): Promise<void> {
-    if (this.#mayRestore) await this.#attempt(finder);
+    await this.#attempt(finder);
   }
 
   /** Doesn't wait for a folder that hangs. */
@@ -147,15 +146,8 @@ export class Restorer implements Restoring {
   }
 
   async #run(onAttempt: () => void): Promise<void> {
-    const { replica, calls } = this.#parts;
-    const { identity } = this.#node.store;
-    if (!this.#isEmpty && identity.start.number > 1) return;
-    if (this.#mayRestore && (await this.#restoreOrYield(onAttempt))) {
-      await calls.read(() => {}, { signal: this.#stopped }).catch(() => {});
-    }
-    onAttempt();
-    while (this.#isRunning && identity.clusterId === 0) await replica.pause(POLL_MS, this.#stopped);
-    if (this.#isRunning) await this.#warnOfEarlier();
+    if (!(await this.#restoreOrYield(onAttempt))) return;
+    await this.#parts.calls.read(() => {}, { signal: this.#stopped }).catch(() => {});
   }
 
   /**
@@ -227,7 +219,7 @@ export class Restorer implements Restoring {
       return undefined;
     }
     const all = [own, ...offers];
-    const decision = decide(isChosen ? all : all.sort((a, b) => a.number - b.number), folder);
+    const decision = decide(isChosen ? all : all.sort((a, b) => a.number - b.number), folder, own);
     if (typeof decision === "string" || decision.by === own) return decision;
     const [who, name] = [listed([decision.by.number]), decision.backup.name];
     if (!isChosen) return `waits for ${who} to restore ${name}`;
@@ -314,25 +306,5 @@ export class Restorer implements Restoring {
       `founds no cluster until it has read the backups in ${this.#pathOf("")}: ` +
       `${messageOf(error)}; create the directory, or check its volume`
     );
-  }
-
-  /** Only by the names of the files, which costs nothing. Never rejects. */
-  async #warnOfEarlier(): Promise<void> {
-    const { founding, nodeId, number } = this.#node.store.identity;
-    if (founding === undefined || founding.origin !== undefined || nodeId !== number) return;
-    // The first backup reports a folder that can't be read.
-    const names = await this.#target.list().catch(() => []);
-    const named = names.flatMap((name) => partsOfName(name) ?? []);
-    const others = named.filter(({ clusterId }) => clusterId !== founding.clusterId);
-    const earlier = candidatesIn(others.map((one) => ({ ...one, newest: undefined })));
-    const [first, second] = earlier;
-    if (first === undefined) return;
-    const command = restoreCommand(this.#pathOf(""), second ? "ID" : first.clusterId, number);
-    const text =
-      `has founded an empty cluster, but ${this.#pathOf("")} has backups of ` +
-      `${clustersText(earlier)}. To get that data back, stop all members, move their data ` +
-      "directories away, restore on ONE member only, and start them all again. For this member, " +
-      `the command is \`${command}\``;
-    this.#parts.machine.observe({ kind: "earlier-backups", subject: "", text });
   }
 }

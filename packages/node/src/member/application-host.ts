@@ -20,8 +20,6 @@ export class ApplicationHost {
   adoptions = 0;
   /** As of the last check. */
   heapWarning: string | undefined;
-  /** This process has founded an empty cluster beside the backups of another one. */
-  #backupsWarning: string | undefined;
   /** Undefined while the log is replayed. */
   #log: NodeLog | undefined;
   #machine: MemberMachine | undefined;
@@ -31,7 +29,6 @@ export class ApplicationHost {
   observe(event: MachineEvent): void {
     if (event.kind === "command-failed") this.#noteFailure(event);
     if (event.kind === "adopted") this.adoptions++;
-    if (event.kind === "earlier-backups") this.#backupsWarning = event.text;
     try {
       if (this.#log !== undefined) this.#log.machine(event);
       else if (this.#early.size < EARLY_MAX)
@@ -51,7 +48,7 @@ export class ApplicationHost {
   }
 
   conditions(): readonly Condition[] {
-    return raise("heap", this.heapWarning).concat(raise("earlier-backups", this.#backupsWarning));
+    return raise("heap", this.heapWarning);
   }
 
   /** The size of the store's data, and its quota. */

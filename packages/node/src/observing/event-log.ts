@@ -22,7 +22,7 @@ export interface ClusterEvent {
    * - Your machine: `command-failed`, `unstorable`, `first-state`, `old-client`,
    *   `upgraded`, `upgrade-failed`, `orphaned-timers`
    * - Comparing states: `differs`, `adopted`, `adopt-failed`, `set-aside`, `saved-state`
-   * - Backups: `backup`, `backup-failed`, `earlier-backups`, `restored`
+   * - Backups: `backup`, `backup-failed`, `restored`
    * - The process: `stalled`, `failed`, `quota`, `heap`, `history`
    * - Workers of `share`: `host`
    * - A reader that falls behind: `missed`
