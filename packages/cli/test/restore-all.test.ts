@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } f
 import { basename, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { eventually, freeAddresses, tmpDir } from "@holdfast/testkit";
-import { type OpenOptions, open } from "holdfast";
+import { connect, type OpenOptions, open } from "holdfast";
 import { holdfast, runHere } from "./in-process.ts";
 import { counter } from "./spin-machine.ts";
 
@@ -38,6 +38,8 @@ async function scene(t: TestContext) {
     openWith({ id, dir: dir(id), members, ...more });
   /** A cluster of one that writes these values, each with a backup. Resolves with the last file. */
   const lost = async (name: string, ...values: string[]) => {
+    // It is founded without the option, because the folder may have backups already.
+    await (await alone(name, { backup: undefined })).close();
     const member = await alone(name);
     for (const value of values) await backUp(member, () => member.kv.put("key", value));
     await eventually("it has a backup", () => member.status().backup?.file !== undefined);
@@ -68,22 +70,67 @@ async function assertOneCluster(all: readonly Member[], value: string): Promise<
 }
 
 describe("all disks are gone", { concurrency: 3 }, () => {
-  test("restore-9 an empty cluster beside earlier backups names the command, which gets the data", async (t) => {
+  test("restore-9 a member founds no empty cluster beside backups, and names the command that gets the data", async (t) => {
     const { folder, warnings, dir, alone, lost } = await scene(t);
     const { clusterId } = await lost("first", "old");
     assert.deepEqual(warnings, []);
 
-    await lost("second", "written by mistake");
+    const empty = await alone("second");
 
-    const command = /`holdfast snapshot restore (.*)`/.exec(warnings.join("\n"))?.[1] ?? "";
+    await assert.rejects(empty.kv.get("key", { timeoutMs: 200 }), { name: "NotDone" });
+    await eventually("it warns", () => /founds no empty cluster/.test(warnings.join()));
+    const command = /`holdfast snapshot restore (.*)`/.exec(`${empty.status().trouble}`)?.[1] ?? "";
     assert.equal(command, `${folder} DATA_DIR --id 1 --cluster ${clusterId}`);
-    const words = command.replace("DATA_DIR", dir("third")).split(" ");
-    assert.match(await holdfast("snapshot restore", ...words), /each restore will ask/);
-    assert.equal((await (await alone("third")).kv.get("key"))?.value, "old");
+    await holdfast("snapshot restore", ...command.replace("DATA_DIR", dir("third")).split(" "));
+    assert.equal((await (await alone("third", { backup: undefined })).kv.get("key"))?.value, "old");
 
-    const empty = await alone("fourth");
-    await eventually("it explains", () => /restore on ONE member only/.test(`${empty.explain()}`));
-    assert.equal(empty.status().trouble, undefined);
+    for (const name of readdirSync(folder)) rmSync(join(folder, name));
+    assert.equal(await empty.kv.get("key", { timeoutMs: 60_000 }), undefined);
+  });
+
+  test("restore-9 the backups of one founder stop all, and so does a folder that is missing", async (t) => {
+    const { backup, dir, alone, listed, lost } = await scene(t);
+    const unmounted = await alone("unmounted", { backup: { dir: dir("missing") } });
+    assert.match(`${unmounted.status().trouble}`, /create the directory, or check its volume/);
+    await lost("first", "old");
+
+    const all = [await listed(1), await listed(2, { backup }), await listed(3)];
+
+    await eventually("it asks", () =>
+      /member 2 has the backup/.test(`${all[1]?.status().trouble}`),
+    );
+    assert.deepEqual(
+      all.map((one) => one.status().clusterId),
+      [0, 0, 0],
+    );
+  });
+
+  test("a client fails when one member of a cluster that was restored from its own answers", async (t) => {
+    const { folder, members, alone, listed, restore } = await scene(t);
+    const old = await Promise.all([1, 2, 3].map((id) => listed(id)));
+    const failures: Error[] = [];
+    const onFailure = (error: Error): void => void failures.push(error);
+    const log = { debug() {}, info() {}, warn() {}, error() {} };
+    await using client = await connect({ members: Object.values(members), log, onFailure });
+    await client.kv.put("key", "saved", { timeoutMs: 60_000 });
+    await holdfast("snapshot save", join(folder, "one.snap"), `--members=${members[1]}`);
+    await Promise.all(old.map((one) => one.close()));
+    const atFirst = { members: { 1: `${members[1]}` }, backup: undefined };
+    const stranger = await alone("stranger", atFirst);
+    await eventually("it meets a stranger", () =>
+      /another cluster/.test(`${client.status().trouble}`),
+    );
+    await assert.rejects(client.kv.get("key", { timeoutMs: 2500 }), { reason: "no-answer" });
+    await stranger.close();
+
+    await restore("restored");
+    await alone("restored", atFirst);
+
+    await eventually("it fails", () => failures.length > 0);
+    assert.match(
+      `${failures}`,
+      /members: now leads to another cluster at .* restart this process$/,
+    );
   });
 
   test("restore-4 the command takes the newest sound backup, and asks between clusters with data", async (t) => {

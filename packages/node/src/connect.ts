@@ -46,7 +46,9 @@ import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
 import { systemPlatform } from "./system/platform.ts";
-import { requireRealTimers } from "./system/timers.ts";
+import { nextTick, requireRealTimers } from "./system/timers.ts";
+
+const OPTIONS = ["members", "discover", "dir", "machine", "secret", "tls", "log", "onFailure"];
 
 /** The options of {@link connect}. None is needed if a variable says where the cluster is. */
 export interface ConnectOptions<S, C, Q, Log = Logger> extends AccessOptions {
@@ -70,6 +72,11 @@ export interface ConnectOptions<S, C, Q, Log = Logger> extends AccessOptions {
   readonly machine?: Machine<S, C, Q> | undefined;
   /** Default: warnings go to standard error. */
   readonly log?: Log | undefined;
+  /**
+   * Called once if another cluster has replaced the client's, as after a restore. Its calls, maps
+   * and watches have failed then, so restart the process. Default: the error is only logged.
+   */
+  readonly onFailure?: ((error: Error) => void) | undefined;
 }
 
 /** A process that uses the cluster and isn't a member. */
@@ -118,12 +125,13 @@ export async function connect<
 async function openClient<S extends object, C extends object, Q extends object>(
   options: Optional<ConnectOptions<S, C, Q, AnyLogger>>,
 ): Promise<Client<C, Q>> {
-  checkObject(options, ["members", "discover", "dir", "machine", "secret", "tls", "log"]);
-  const { machine, log = standardErrorLog() } = options;
+  checkObject(options, OPTIONS);
+  const { machine, log = standardErrorLog(), onFailure = () => {} } = options;
   checkLog(log);
+  need(typeof onFailure === "function", "onFailure", "must be a function", onFailure);
   const given = accessIn(options);
   if (options.dir !== undefined) {
-    return await openInDirectory(dirIn(options), { machine, access: given, log });
+    return await openInDirectory(dirIn(options), { machine, access: given, log }, onFailure);
   }
   if (options.members === undefined && options.discover === undefined) {
     warnOfVariables((line) => writeLog(log, "warn", { event: "variable" }, line));
@@ -140,14 +148,20 @@ async function openClient<S extends object, C extends object, Q extends object>(
       members,
       ...(name && { lookUp: () => lookUpReplicas(name) }),
       observe: (event) => clientLog.link(event),
+      onReplaced: (address) => {
+        const error = new NodeConfigError(name ? "discover" : "members", replacedAt(address));
+        stop(client, error, clientLog, onFailure);
+      },
     },
   );
-  return new ConnectedClient({ ...parts, platform: { ...parts.platform, shareTasks } });
+  const client = new ConnectedClient({ ...parts, platform: { ...parts.platform, shareTasks } });
+  return client;
 }
 
 async function openInDirectory<S extends object, C extends object, Q extends object>(
   dir: string,
   settings: Pick<ClientSettings<S, C, Q>, "machine" | "access" | "log">,
+  onFailure: (error: Error) => void,
 ): Promise<Client<C, Q>> {
   const shareTasks = scheduleNotes(dir);
   const clientLog = new ClientLog(settings.log);
@@ -165,13 +179,36 @@ async function openInDirectory<S extends object, C extends object, Q extends obj
       whereabouts: () => client.whereabouts,
     },
   );
-  const client: DirectoryClient = new DirectoryClient(parts.port, dialer, clientLog);
-  return new ConnectedClient({
+  const client: DirectoryClient = new DirectoryClient(parts.port, dialer, clientLog, (error) => {
+    // Nothing of a failed client keeps its process alive.
+    void client.close();
+    stop(handle, error, clientLog, onFailure);
+  });
+  const handle = new ConnectedClient({
     ...parts,
     platform: { ...parts.platform, shareTasks },
     close: (waitMs) => parts.close(waitMs).finally(() => client.close()),
     trouble: () => client.trouble,
   });
+  return handle;
+}
+
+/** Ends a client whose cluster was replaced. */
+function stop(
+  client: { fail(cause: Error): void },
+  error: Error,
+  log: ClientLog,
+  onFailure: (error: Error) => void,
+): void {
+  client.fail(error);
+  log.worker("failed", `has stopped: ${error.message}`);
+  // An exception in the callback must not reach the code that has noticed the failure.
+  nextTick(() => onFailure(error));
+}
+
+function replacedAt(address: string): string {
+  const why = "because the first was restored, moved or emptied";
+  return `now leads to another cluster at ${address}, ${why}: restart this process`;
 }
 
 /** Opens what a client runs on. `link` says how it finds its members. */
@@ -233,6 +270,7 @@ export class ConnectedClient<S, C extends object, Q extends object>
   readonly #port: ClientPort;
   readonly #events: EventLog;
   readonly #trouble: () => string | undefined;
+  #failure: Error | undefined;
 
   constructor(options: ClientParts<S, C, Q>) {
     super(options);
@@ -247,7 +285,14 @@ export class ConnectedClient<S, C extends object, Q extends object>
 
   status(): ClientStatus {
     const { member, members } = this.#port;
-    return { member, members, trouble: this.#trouble() };
+    return { member, members, trouble: this.#failure?.message ?? this.#trouble() };
+  }
+
+  /** A client fails only because its cluster was replaced. */
+  override fail(cause: Error): void {
+    this.#failure ??= cause;
+    super.fail(cause, true);
+    this.#port.fail(cause);
   }
 
   events(

@@ -182,6 +182,7 @@ class WorkerClient<S, C extends object, Q extends object> extends ConnectedClien
     };
     super({ ...parts, platform: { ...platform, onLeaseLost }, close });
     this.#worker = worker;
+    worker.onReplaced = (error) => this.fail(error);
   }
 
   override status(): WorkerStatus {

@@ -7,13 +7,14 @@ import { describe, test } from "node:test";
 import {
   CertificateAuthority,
   eventually,
+  freeAddresses,
   freePorts,
   isolated,
   type Program,
   tmpDir,
   whyNoNamespaces,
 } from "@holdfast/testkit";
-import { connect, open } from "holdfast";
+import { connect, open, share } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
 import { moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG as log, PATIENT, SharedDirectory, startWorker } from "./share-scene.ts";
@@ -111,22 +112,43 @@ describe("connect with dir", { concurrency: 3 }, () => {
     }
   });
 
-  test("it stays with its cluster when the directory gets another one", async (t) => {
-    const dir = join(tmpDir(t), "data");
-    const first = await open({ dir, log });
-    await using client = await connect({ dir, log });
-    await client.kv.put("a", "1", PATIENT);
-    await first.close();
-    rmSync(dir, { recursive: true });
+  for (const way of ["dir", "members", "share"] as const) {
+    test(`by ${way}, it fails when its cluster is replaced, and its maps and watches end`, async (t) => {
+      const [address = ""] = await freeAddresses(1);
+      const dir = join(tmpDir(t), "data");
+      const settings = { dir, members: { 1: address }, log };
+      const first = await open(settings);
+      const failures: Error[] = [];
+      const common = { log, onFailure: (error: Error) => void failures.push(error) };
+      await using client = await (way === "share"
+        ? share({ ...settings, ...common })
+        : connect({ ...(way === "dir" ? { dir } : { members: [address] }), ...common }));
+      await client.kv.put("a", "1", PATIENT);
+      const map = await client.map<number>("prices");
+      const lease = await client.lock("name", { ttlMs: 600_000 });
+      const stopped = { name: "NotDone", reason: "failed", detail: /another cluster.*restart/ };
+      const loops = [client.kv.watch("a"), map.changes()].map((changes) =>
+        assert.rejects(changes[Symbol.asyncIterator]().next(), stopped),
+      );
+      rmSync(dir, { recursive: true, maxRetries: 5 });
+      await first.close();
 
-    await using _second = await open({ dir, log });
+      // A worker founds the next cluster itself.
+      await using _second = way === "share" ? undefined : await open(settings);
 
-    const says = (): boolean => /another cluster.*restart/.test(`${client.status().trouble}`);
-    await eventually("it asks for a restart", says);
-    assert.doesNotMatch(`${client.status().trouble}`, /`members`/);
-    const detail = /emptied, restart this program; the member in .*data runs in process \d+/;
-    await assert.rejects(client.kv.get("a", { timeoutMs: 50 }), { name: "NotDone", detail });
-  });
+      await Promise.all(loops);
+      await eventually("it is told", () => failures.length > 0);
+      assert.deepEqual(
+        failures.map((one) => Object(one).code),
+        ["HOLDFAST_CONFIG"],
+      );
+      assert.match(`${client.status().trouble}`, /another cluster.*restart/);
+      assert.throws(() => map.get("tea"), stopped);
+      assert.ok(lease.signal.aborted);
+      await assert.rejects(client.kv.get("a", PATIENT), stopped);
+      await assert.rejects(client.kv.put("a", "2", PATIENT), stopped);
+    });
+  }
 
   const skip = whyNoNamespaces();
   test("with TLS, it reaches a member with a host name in a container", { skip }, async (t) => {

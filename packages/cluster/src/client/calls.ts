@@ -66,6 +66,8 @@ export class Calls {
   #lastId = 0;
   #hasReportedWatches = false;
   #isClosed = false;
+  /** How calls end once the client is closed. */
+  #ending: readonly [reason: string, message: string] = ["closed", "The client was closed"];
 
   constructor(options: CallsOptions) {
     this.#options = options;
@@ -202,11 +204,13 @@ export class Calls {
     if (drained !== undefined) await settles(this.clock, drained, limit);
   }
 
-  close(): void {
+  /** With a `failure`, open and later calls end with that error as their detail. */
+  close(failure?: Error): void {
     if (this.#isClosed) return;
+    if (failure !== undefined) this.#ending = ["failed", failure.message];
     this.#isClosed = true;
     this.#move?.giveUp();
-    for (const id of this.#waiting.keys()) this.#giveUp(id, "closed", "The client was closed");
+    for (const id of this.#waiting.keys()) this.#giveUp(id, ...this.#ending);
     this.#alarm.stop();
     this.#formers.close();
     this.link.close();
@@ -220,7 +224,7 @@ export class Calls {
 
   #add(id: number, waiting: Waiting): void {
     this.#waiting.set(id, waiting);
-    if (this.#isClosed) this.#giveUp(id, "closed", "The client was closed");
+    if (this.#isClosed) this.#giveUp(id, ...this.#ending);
     else if (this.link.isConnected) this.#send(id, waiting);
     this.#alarm.by(Math.min(waiting.deadline, waiting.hedgeAt));
   }

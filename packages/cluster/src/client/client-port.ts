@@ -80,6 +80,12 @@ export class ClientPort implements ClusterPort {
     this.#calls.link.beginClosing();
   }
 
+  /** The cluster is gone, so all calls end now, and no member is dialed any more. */
+  fail(cause: Error): void {
+    this.#calls.close(cause);
+    this.#pacing.end();
+  }
+
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */
   async close(waitMs?: number): Promise<void> {
     this.#pacing.end();

@@ -17,6 +17,8 @@ export interface MemberLinkOptions {
   /** Returns a number from 0 to 1, exclusive. */
   readonly random: () => number;
   readonly observe?: (event: LinkEvent) => void;
+  /** Called after each round of dials that shows that the cluster was replaced: see `Strangers`. */
+  readonly onReplaced?: (address: string) => void;
 }
 
 export type LinkEvent =

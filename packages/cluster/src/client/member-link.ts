@@ -20,6 +20,7 @@ import {
   SIGN_OF_LIFE,
 } from "./packets.ts";
 import { type LinkState, Rebalancer } from "./rebalancer.ts";
+import { Strangers } from "./strangers.ts";
 
 const ATTEMPT_MS_MAX = 3000;
 /** Before a second try. */
@@ -60,6 +61,7 @@ export class MemberLink {
   /** The member is silent, so all are dialed. It may only be slow, and still answer first. */
   #isInDoubt = false;
   readonly #outages: Outages;
+  readonly #strangers = new Strangers();
   #isClosed = false;
 
   constructor(options: MemberLinkOptions, events: LinkEvents) {
@@ -236,6 +238,9 @@ export class MemberLink {
     if (this.#attempts.size > (this.#isInDoubt ? 1 : 0)) return;
     this.#retire();
     this.leave(SILENT);
+    const replacement = this.#strangers.replacementAt(this.#addresses.given);
+    if (replacement !== undefined) this.#options.onReplaced?.(replacement);
+    if (this.#isClosed) return;
     this.#noteTrouble();
     this.#beginRound();
     this.#failures++;
@@ -243,6 +248,7 @@ export class MemberLink {
   }
 
   #beginRound(): void {
+    this.#strangers.clear();
     this.#next = this.#addresses.shuffled();
     this.#findMore();
   }
@@ -329,6 +335,9 @@ export class MemberLink {
       return;
     }
     if (this.#clusterId !== 0 && clusterId !== this.#clusterId) {
+      const [, , , origin] = view;
+      // A search for a better member isn't part of a round.
+      if (!attempt.purpose) this.#strangers.note(attempt.address, origin === this.#clusterId);
       this.#end(attempt, this.#options.members.length === 0 ? REPLACED : FOREIGN);
       return;
     }
@@ -371,6 +380,7 @@ export class MemberLink {
     for (const other of this.#attempts) if (other !== this.#current) this.#drop(other);
     this.#dialing?.cancel();
     this.#problems.clear();
+    this.#strangers.clear();
     this.#isInDoubt = false;
   }
 

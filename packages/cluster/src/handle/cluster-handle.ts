@@ -201,11 +201,14 @@ export class ClusterHandle<S, C extends object, Q extends object>
     );
   }
 
-  /** The port has stopped for good. Loops over changes reject like calls, with this cause. */
-  fail(cause: Error): void {
+  /**
+   * The port has stopped permanently. Loops over changes reject like calls, with this cause. If the
+   * cluster `isReplaced`, so do reads of maps, whose data may have been undone.
+   */
+  fail(cause: Error, isReplaced = false): void {
     this.#end.abort(stoppedBy(cause));
     this.#gate.end(() => stoppedBy(cause));
-    this.#recipes.fail(cause);
+    this.#recipes.fail(cause, isReplaced);
   }
 
   async close(options?: CloseOptions): Promise<void> {

@@ -157,9 +157,9 @@ export class Recipes {
   }
 
   /** The store has stopped permanently. Loops over changes of maps reject, with this cause. */
-  fail(cause: Error): void {
+  fail(cause: Error, isReplaced = false): void {
     this.#leases.fail(cause);
-    this.#closeMaps(stoppedBy(cause));
+    this.#closeMaps(stoppedBy(cause), isReplaced);
   }
 
   /**
@@ -178,8 +178,10 @@ export class Recipes {
     return deadline.timeoutMs;
   }
 
-  #closeMaps(error?: Error): void {
-    for (const map of this.#maps.values()) map.then((one) => one.close(error)).catch(() => {});
+  #closeMaps(error?: Error, isReplaced = false): void {
+    for (const map of this.#maps.values()) {
+      map.then((one) => one.close(error, isReplaced)).catch(() => {});
+    }
   }
 
   #claim(name: string, options: LockOptions, keepMs = 0): Claim {

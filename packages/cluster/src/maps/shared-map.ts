@@ -82,6 +82,8 @@ export class LiveMap<V> implements SharedMap<V> {
   #advanced = new JoinedSignal();
   #release = (): void => {};
   #isDropped = false;
+  /** Set if the copy may have data that a restore has undone. Reads then throw it. */
+  #undoneBy: unknown;
 
   static {
     // A proxy around the map has no private fields.
@@ -120,6 +122,7 @@ export class LiveMap<V> implements SharedMap<V> {
   }
 
   get #values(): Map<string, V> {
+    if (this.#undoneBy !== undefined) throw this.#undoneBy;
     if (this.#isDropped) throw this.#space.memory.refusal(true);
     return this.#copy.values;
   }
@@ -206,7 +209,8 @@ export class LiveMap<V> implements SharedMap<V> {
   }
 
   /** Ends all iterations over changes, with the error that has stopped the cluster, if any. */
-  close(failure?: unknown): void {
+  close(failure?: unknown, isReplaced = false): void {
+    if (isReplaced) this.#undoneBy = failure;
     this.#stop.fire();
     this.#advanced.fire();
     this.#changes.end(failure);

@@ -7,6 +7,8 @@ import type { Member } from "../create-member.ts";
 export interface ClientHost {
   /** 0 while the member has no cluster yet. */
   readonly clusterId: number;
+  /** The id of the cluster that this one was restored or recovered from. */
+  readonly originId?: number | undefined;
   /** Where the members can be reached, `host:port`. */
   readonly members: readonly string[];
   /** Whether the member knows the leader. Otherwise clients go to another member. */

@@ -71,6 +71,10 @@ export class PeerPort implements ClientHost {
     return this.#replica.status().clusterId;
   }
 
+  get originId(): number | undefined {
+    return this.#replica.origin?.clusterId;
+  }
+
   get members(): readonly string[] {
     const addresses = this.#replica.members.nodes.map(({ address }) => address);
     return addresses.filter((address) => !isHidden(address));

@@ -163,10 +163,12 @@ export class ServedClient {
       this.#refuse(refusal);
     } else {
       const view = this.#view();
-      const { clusterId } = this.#host;
+      const { clusterId, originId } = this.#host;
+      const [members, leader, isBehind] = fieldsOf(view);
+      const fields = originId ? [members, leader, isBehind, originId] : fieldsOf(view);
       this.#isWelcome = true;
       this.#told = view.key;
-      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, ...fieldsOf(view)));
+      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, ...fields));
     }
   }
 

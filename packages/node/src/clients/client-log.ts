@@ -56,7 +56,7 @@ export class ClientLog {
     }
   }
 
-  /** Reports what has become of the member in a shared directory. Never throws. */
+  /** Reports what has become of a shared directory's member, or of the cluster. Never throws. */
   worker(kind: keyof typeof WORKER_LEVELS, text: string): void {
     try {
       this.#write(WORKER_LEVELS[kind], kind, text);

@@ -40,7 +40,12 @@ export class DirectoryClient {
   #warning: Timer | undefined;
 
   /** `dialer` must be the one that `port` uses. */
-  constructor(port: ClientPort, dialer: DirectoryDialer, log: ClientLog) {
+  constructor(
+    port: ClientPort,
+    dialer: DirectoryDialer,
+    log: ClientLog,
+    onReplaced: (error: Error) => void,
+  ) {
     this.#dir = dialer.dir;
     this.#port = port;
     this.#log = log;
@@ -51,7 +56,9 @@ export class DirectoryClient {
         this.#notice = notice;
         this.#absence = undefined;
         if (notice?.member) this.certifiedHost = parseAddress(notice.member.namedAddress).host;
-        this.#route.leadTo(notice?.member);
+        const replaced = this.#route.replacementBy(notice?.member);
+        if (replaced === undefined) this.#route.leadTo(notice?.member);
+        else onReplaced(replaced);
       },
       onFree: async () => {
         this.#absence = absenceIn(this.#dir);

@@ -1,12 +1,17 @@
 /** Points a client at whichever process runs the member of a directory. */
 
 import type { ClientPort, StandIn } from "@holdfast/cluster";
+import { shown } from "../basics/written.ts";
 import { openBackgroundPort } from "../clients/stand-in.ts";
+import { NodeConfigError } from "../errors.ts";
 import type { MemberNotice } from "../host/notices.ts";
 import type { Access } from "../settings/access.ts";
 import type { OtherMembers } from "./agreement.ts";
 import { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
+
+const REPLACED =
+  "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
 
 export class Route {
   /** Undefined while the directory has no member that serves clients. */
@@ -37,6 +42,13 @@ export class Route {
     if (address === this.address) return;
     this.address = address;
     this.#redirect();
+  }
+
+  /** The error for a client whose directory has a member of another cluster by now. */
+  replacementBy(member: MemberNotice | undefined): Error | undefined {
+    const { clusterId = 0 } = member ?? {};
+    if (this.clusterId === 0 || clusterId === 0 || clusterId === this.clusterId) return undefined;
+    return new NodeConfigError("dir", `${shown(this.#dialer.dir)} ${REPLACED}`);
   }
 
   /** A client learns the other members from its first one. If that is frozen, it needs these. */

@@ -37,8 +37,6 @@ const WARN_AFTER_MS = 5000;
 const NEEDS_PROOF =
   "is or begins with none, but the cluster has auth enabled, and so serves only workers with a " +
   "secret or a certificate: turn on one of the two, or call open in a single process";
-const REPLACED =
-  "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
 
 /**
  * Only a cluster of one reads the notes of workers. In a larger one, other members would answer
@@ -52,6 +50,8 @@ export class Worker {
   readonly route: Route;
   readonly failures: WorkerFailures = new WorkerFailures();
   readonly coworker: Coworker;
+  /** Ends the calls, maps and watches of this worker's client. */
+  onReplaced: (error: Error) => void = () => {};
   readonly #settings: WorkerSettings;
   readonly #port: ClientPort;
   readonly #log: ClientLog;
@@ -210,7 +210,9 @@ export class Worker {
     this.#notice = notice;
     this.#metrics = notice?.metrics ?? this.#metrics;
     if (notice !== undefined) this.#takeover.noteHost(notice);
-    const misfit = notice?.member && this.#misfit(notice.member, notice.pid);
+    const replaced = this.route.replacementBy(notice?.member);
+    if (replaced !== undefined) this.onReplaced(replaced);
+    const misfit = replaced ?? (notice?.member && this.#misfit(notice.member, notice.pid));
     const own = RunningMember.partsOf(this.#takeover.member);
     this.route.leadTo(misfit ? undefined : notice?.member, own?.network);
     if (misfit !== undefined) this.#fail(misfit);
@@ -251,10 +253,6 @@ export class Worker {
   }
 
   #misfit(member: MemberNotice, pid: number): Error | undefined {
-    const { clusterId } = this.route;
-    if (clusterId !== 0 && member.clusterId !== 0 && member.clusterId !== clusterId) {
-      return new NodeConfigError("dir", `${shown(this.#settings.dir)} ${REPLACED}`);
-    }
     // Only a starting worker fails. If running ones exited too, nobody could disable auth again.
     const isPlain = !member.hasTls && secretsOf(member)[0] === NO_SECRET;
     if (this.#start !== undefined && member.hasAuth && isPlain) {
