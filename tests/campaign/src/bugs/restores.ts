@@ -178,12 +178,12 @@ export const RESTORE_BUGS: readonly PlantedBug[] = [
     },
   ),
   bug(
-    ["empty-start-is-silent", "restore-9", "An empty cluster doesn't warn"],
-    ["restore: an empty"],
+    ["empty-start-is-silent", "restore-9", "Without `restore`, backups veto nothing"],
+    ["restore: no empty"],
     {
       file: RESTORER,
-      find: "await this.#warnOfEarlier();",
-      put: ";",
+      find: "holdings.length + unusable.length > 0;",
+      put: "this.#mayRestore && holdings.length + unusable.length > 0;",
     },
   ),
   bug(

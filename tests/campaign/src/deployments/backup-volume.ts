@@ -50,8 +50,15 @@ export class BackupVolume {
     for (const name of names) await this.disk.remove(name);
   }
 
-  /** Each call runs in the process, so it waits during a pause and never ends after a kill. */
-  mountIn(program: Program, onRemove: (name: string) => void): HostedBackups["target"] {
+  /**
+   * Each call runs in the process, so it waits during a pause and never ends after a kill. While
+   * `looksEmpty` holds, the folder is as if an operator had moved all files away.
+   */
+  mountIn(
+    program: Program,
+    onRemove: (name: string) => void,
+    looksEmpty: () => boolean = () => false,
+  ): HostedBackups["target"] {
     const { disk } = this;
     const run = async <T>(call: () => Promise<T>, ms = 1): Promise<T> => {
       await program.sleep(ms);
@@ -71,7 +78,8 @@ export class BackupVolume {
     const create = (name: string): Promise<TargetFile> =>
       this.isReadOnly ? Promise.reject(new DiskError("io", "Read-only")) : disk.create(name);
     return {
-      list: () => run(async () => this.#names, Math.min(this.readMs, LIST_MS_MAX)),
+      list: () =>
+        run(async () => (looksEmpty() ? [] : this.#names), Math.min(this.readMs, LIST_MS_MAX)),
       open: (name) => run(() => disk.open(name)).then(slowly),
       create: (name) => run(() => create(name)).then(slowly),
       rename: (from, to) => run(() => disk.rename(from, to)),

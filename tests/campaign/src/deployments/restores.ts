@@ -25,8 +25,9 @@ export class Restores {
   readonly #clusters = new Map<number, number>();
   /** The clusters that have had the data of this deployment. */
   readonly #lineage = new Set<number>();
-  readonly #warnings: string[] = [];
   #isAutomatic = true;
+  /** The operator wants an empty cluster, although there are backups. */
+  #startsEmpty = false;
   #isOnEach = false;
   #count = 0;
   #revision = 0;
@@ -97,8 +98,7 @@ export class Restores {
   #giveBackups(deployment: Deployment): void {
     const { judge } = this.#stage;
     deployment.observe = ({ kind, text }) => {
-      if (kind === "earlier-backups") this.#warnings.push(text);
-      if (kind === "earlier-backups" || kind === "restored") judge.say(undefined, text);
+      if (kind === "restored") judge.say(undefined, text);
     };
     deployment.backupsOf = (pod) => {
       const onRemove = (name: string): void => {
@@ -106,7 +106,10 @@ export class Restores {
         const isOwn = (partsOfName(name)?.clusterId ?? own) === own;
         judge.expect("restore: earlier backups stay", isOwn, pod.program, () => name);
       };
-      const target = this.#volumeOf(pod.number, deployment).mountIn(pod.program, onRemove);
+      const looksEmpty = (): boolean =>
+        (deployment === this.#other || this.#startsEmpty) && !pod.parts?.port.clusterId;
+      const volume = this.#volumeOf(pod.number, deployment);
+      const target = volume.mountIn(pod.program, onRemove, looksEmpty);
       const restore = this.#isAutomatic && deployment === this.#own;
       return { target, pathOf: (name) => `backups/${name}`, everyMs: EVERY_MS, keep: 3, restore };
     };
@@ -217,9 +220,11 @@ export class Restores {
     for (const { hidden } of this.#allVolumes) hidden.clear();
   }
 
-  async #expectQuestion(question: RegExp): Promise<void> {
+  async #expectQuestion(
+    question: RegExp,
+    check: Parameters<Stage["until"]>[0] = "restore: asks when in doubt",
+  ): Promise<void> {
     const stage = this.#stage;
-    const check = "restore: asks when in doubt";
     stage.complete(this.#own);
     await stage.clock.sleep(DOUBT_MS);
     stage.judge.expect(check, this.#clusters.size === 0, undefined, () => "there is a cluster");
@@ -228,16 +233,19 @@ export class Restores {
     );
   }
 
-  /** The members start empty first. Then the operator does what they say, or too much of it. */
+  /**
+   * The members start empty, and must ask. The operator first insists on an empty cluster, whose
+   * backups then are among the others. Then the operator does what they have said, or too much of it.
+   */
   async #byHand(disaster: "by-hand" | "on-each"): Promise<void> {
     const stage = this.#stage;
     const own = this.#own;
     this.#isAutomatic = false;
-    this.#warnings.length = 0;
+    const command = /holdfast snapshot restore backups\//;
+    await this.#expectQuestion(command, "restore: no empty cluster beside backups");
+    this.#startsEmpty = true;
     await this.#settle(own);
-    await stage.until("restore: an empty cluster warns", SETTLE_MS, own, () =>
-      this.#warnings.some((text) => text.includes("holdfast snapshot restore backups/")),
-    );
+    this.#startsEmpty = false;
     await stage.clock.sleep(stage.dice.between(0, 2 * EVERY_MS));
     this.#wipe();
     const numbers = disaster === "on-each" ? own.numbers : [stage.dice.pick(own.numbers)];

@@ -27,7 +27,7 @@ export const DEPLOYMENT_CHECKS = [
   "replacement: is withdrawn",
   "replacement: a slow one isn't withdrawn",
   "remove: resolves only without a vote",
-  "restore: an empty cluster warns",
+  "restore: no empty cluster beside backups",
   "restore: asks when in doubt",
   "restore: backups are written",
   "restore: earlier backups stay",

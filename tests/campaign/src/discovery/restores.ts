@@ -57,8 +57,13 @@ export class Restores {
     // A burst of commands adds a replica.
     this.#folders = Array.from({ length: REPLICAS_MAX + 1 }, () => shared ?? new BackupVolume());
     for (const { fleet } of [operator, other]) {
-      fleet.backupsOf = (index, { program }) => ({
-        target: this.#folderOf(index).mountIn(program, () => {}),
+      fleet.backupsOf = (index, pod) => ({
+        // The other deployment has moved to this folder only after its founding.
+        target: this.#folderOf(index).mountIn(
+          pod.program,
+          () => {},
+          () => fleet !== this.#fleet && !pod.parts?.port.clusterId,
+        ),
         restore: this.#isAutomatic && fleet === this.#fleet,
         ...{ pathOf: (name) => `backups/${name}`, everyMs: EVERY_MS, keep: 2 },
       });

@@ -25,6 +25,8 @@ export class BackupTarget {
   isUnreadable = false;
   /** Called before each operation of the member. */
   onOperation: (() => void) | undefined;
+  /** Whether two backups have the same data, so that the later one may replace the earlier. */
+  haveSameData: (one: Stored, other: Stored) => boolean = () => false;
   /** The whole backups of the present data directory, oldest first. */
   #own: Stored[] = [];
   readonly #unfinished = new Set<string>();
@@ -152,8 +154,10 @@ export class BackupTarget {
     if (at < 0) return;
     const durable = this.disk.copy().crash({ keep: "none" });
     const newer = this.#own.slice(at + 1).filter((one) => durable.has(one.name));
+    const [removed, next] = [this.#own[at], newer.at(-1)];
+    const isEqual = removed && next && this.haveSameData(removed, next);
     const isReplaced =
-      newer.length >= this.keep &&
+      (newer.length >= this.keep || isEqual === true) &&
       newer.every((one) => this.#harmed.has(one.name) || storedIn(durable, one.name));
     const detail = (): string => `removes ${name}, and has ${newer.length} newer ones on disk`;
     this.#judge.expect(

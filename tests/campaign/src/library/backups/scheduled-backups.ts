@@ -55,6 +55,8 @@ export class ScheduledBackups {
   readonly #data = new Map<number, string>();
   /** The part of that data in which no fault and no upgrade makes members differ. */
   readonly #sharedData = new Map<number, string>();
+  /** The machine's state and timers, which can change and change back. */
+  readonly #states = new Map<number, string>();
   readonly #seen = new WeakMap<Program, Seen[]>();
   readonly #written = new Map<string, Stored>();
   /** A backup may succeed there before the fault takes effect. */
@@ -74,6 +76,7 @@ export class ScheduledBackups {
   optionsOf(host: Host, program: Program): HostedBackups {
     const scene = this.#scene;
     const target = this.#targets.get(host.node) ?? new BackupTarget(scene.world, scene.judge);
+    target.haveSameData = (one, other) => this.#haveSameData(one, other);
     const isRetired = scene.world.retired.has(host.node);
     if (this.#retired.get(host.node) !== isRetired) target.disown();
     this.#retired.set(host.node, isRetired);
@@ -92,6 +95,7 @@ export class ScheduledBackups {
     const { timers, agreed, savedVersion } = machine.application;
     const crc = [...encodeChunks(state, STATE)].reduce((sum, chunk) => crc32(chunk, sum), 0);
     const ofStore = [store.revision, JSON.stringify([store.auth.state, store.alarms])];
+    this.#states.set(index, `${crc} ${timers.digest}`);
     this.#sharedData.set(index, [state.lines.length, ...ofStore].join());
     this.#data.set(index, [crc, timers.digest, agreed?.version, savedVersion, ...ofStore].join());
   }
@@ -139,6 +143,12 @@ export class ScheduledBackups {
       if (!isDone) return `${program.name}: ${failure}`;
     }
     return undefined;
+  }
+
+  #haveSameData(one: Stored, other: Stored): boolean {
+    const all = this.#isComparable ? this.#data : this.#sharedData;
+    const data = all.get(one.meta.index);
+    return one.clusterId === other.clusterId && data === all.get(other.meta.index);
   }
 
   /** Members that differ, or have converted their states alone, have other data than the first. */
@@ -201,10 +211,16 @@ export class ScheduledBackups {
     const { last, disk } = target;
     if (last !== undefined && !target.wasDisturbed) {
       const isNew = this.#data.get(last.meta.index) !== this.#data.get(meta.index);
+      // The state may have changed and changed back. The earlier file must then go (restore-4).
+      const { application, agreement } = program.member?.machine ?? {};
+      const since = { index: last.meta.index, term: Number.POSITIVE_INFINITY };
+      const mayHaveReturned =
+        !application?.isUnused && agreement?.lastWrite.isAfter(since) !== false;
       const detail = (): string => `entries ${last.meta.index} and ${meta.index}`;
       judge.expect(
         "backups: none equals the one before",
         isNew ||
+          mayHaveReturned ||
           target.isDamaged(last) ||
           judge.excuses("backup-after-repair", !this.#isComparable),
         program,
@@ -241,6 +257,12 @@ export class ScheduledBackups {
       const isCurrent = [...all].some(([at, one]) => at >= then.index && one === data);
       const detail = (): string => `${file.name} lacks entries up to ${then.index}`;
       judge.expect("backups: the age is true", isCurrent, program, detail);
+      // Another backup may have a state from in between, and a restore takes the highest index.
+      const state = this.#states.get(file.meta.index);
+      const isPassed = ([at, one]: [number, string]): boolean =>
+        at > file.meta.index && at <= then.index && one !== state;
+      const isNewest = !this.#isComparable || ![...this.#states].some(isPassed);
+      judge.expect("backups: no outdated state has a higher index", isNewest, program, detail);
     }
   }
 

@@ -174,6 +174,7 @@ export const CHECKS = [
   "backups: none equals the one before",
   "backups: have the state of the majority",
   "backups: the age is true",
+  "backups: no outdated state has a higher index",
   "backups: go on after the faults",
   "backup: has all earlier writes",
   "restore: exactly the state of the backup",
