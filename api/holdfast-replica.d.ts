@@ -1276,9 +1276,8 @@ class Membership {
     #private;
     constructor(parts: MembershipParts);
     list(): readonly MemberInfo[];
-    plan(change: Exclude<MemberChange, {
-        readonly do: "lead";
-    }>): readonly string[];
+    plan(change: PlannedChange): readonly string[];
+    dryRun(change: PlannedChange): Promise<unknown>;
     change(change: MemberChange, options?: ChangeOptions): Promise<void>;
     adopt(id: NodeId, file?: string, check?: Check): Promise<void>;
     setPriority(id: NodeId, priority: unknown, check?: Check): Promise<void>;
@@ -1375,6 +1374,7 @@ class PeerPort implements ClientHost {
     close(): void;
     get size(): number;
     get clusterId(): number;
+    get originId(): number | undefined;
     get members(): readonly string[];
     get isLed(): boolean;
     get isFull(): boolean;
@@ -1666,7 +1666,7 @@ class RestoredMember {
 
 class Restorer implements Restoring {
     #private;
-    readonly firstVeto: string | undefined;
+    readonly firstVeto: string;
     constructor({ target, pathOf, restore }: HostedBackups, clock: Clock);
     attach(node: RestoringNode): void;
     start(parts: RestorerParts): Promise<void>;
@@ -2481,6 +2481,7 @@ interface Claim {
 
 interface ClientHost {
     readonly clusterId: number;
+    readonly originId?: number | undefined;
     readonly members: readonly string[];
     readonly isLed: boolean;
     readonly isFull?: boolean;
@@ -3148,7 +3149,7 @@ interface Machine<S, C, Q> extends Definition<S, C, Q> {
 }
 
 interface MachineEvent {
-    readonly kind: "command-failed" | "slow-command" | "atomic-ignored" | "unstorable" | "first-state" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "unproven" | "history" | "heap" | "backup" | "backup-failed" | "earlier-backups" | "restored" | "task";
+    readonly kind: "command-failed" | "slow-command" | "atomic-ignored" | "unstorable" | "first-state" | "old-client" | "upgraded" | "upgrade-failed" | "orphaned-timers" | "differs" | "adopted" | "adopt-failed" | "set-aside" | "saved-state" | "quota" | "priority" | "members" | "other-cluster" | "unproven" | "history" | "heap" | "backup" | "backup-failed" | "restored" | "task";
     readonly subject: string;
     readonly text: string;
     readonly thrown?: unknown;
@@ -4104,6 +4105,7 @@ interface Standing {
     readonly hasLeader: boolean;
     readonly isOutside: boolean;
     readonly isRemoved: boolean;
+    readonly mustStayAlone: boolean;
     readonly electionTimeoutMs: number;
     readonly heartbeatMs: number;
 }
@@ -4943,6 +4945,10 @@ type Piece = Uint8Array | Pack;
 type Pieces = Iterable<Piece> | AsyncIterable<Piece>;
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array | PackFile>;
+
+type PlannedChange = Exclude<MemberChange, {
+    readonly do: "lead";
+}>;
 
 type Purpose = "call" | "upkeep" | "local" | "command" | "ahead";
 

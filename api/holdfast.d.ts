@@ -158,6 +158,7 @@ export interface ConnectOptions<S, C, Q, Log = Logger> extends AccessOptions {
     readonly dir?: string | undefined;
     readonly machine?: Machine<S, C, Q> | undefined;
     readonly log?: Log | undefined;
+    readonly onFailure?: ((error: Error) => void) | undefined;
 }
 
 export class DirectoryInUseError extends Error {
