@@ -141,8 +141,7 @@ describe("recovery.md", TOGETHER, () => {
     const dir = tmpDir(t);
     await (await share({ dir, log })).close();
     const program = `${here(backups.section("Change the schedule")("const").text)} return cluster;`;
-    const again = (options: OpenOptions<object, object, object>) =>
-      share({ ...options, dir, log });
+    const again = (options: OpenOptions<object, object, object>) => share({ ...options, dir, log });
     const backupsIn = (): string[] => readdirSync(to).filter((name) => name.endsWith(".snap"));
     const earlier = backupsIn();
     const empty = await new AsyncFunction("share", program)(again);

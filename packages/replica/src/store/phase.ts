@@ -99,8 +99,8 @@ interface DnsFacts {
 
 /**
  * With the option `backup`, a member vetoes an empty cluster while its folder has backups or can't
- * be read (restore-5). After 5.5 s the veto is `known`: no other member relies on an earlier answer.
- * This is the member's own veto. The vetoes of the others are in `areAllWilling`.
+ * be read (restore-5). After 5.5 s the veto is `known`: no other member relies on an earlier
+ * answer. This is the member's own veto. The vetoes of the others are in `areAllWilling`.
  */
 export type Veto = "none" | "recent" | "known";
 

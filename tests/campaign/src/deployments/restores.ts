@@ -235,7 +235,7 @@ export class Restores {
 
   /**
    * The members start empty, and must ask. The operator first insists on an empty cluster, whose
-   * backups then are among the others. Then the operator does what they have said, or too much of it.
+   * backups then are among the others. Then the operator follows the advice, or overdoes it.
    */
   async #byHand(disaster: "by-hand" | "on-each"): Promise<void> {
     const stage = this.#stage;
