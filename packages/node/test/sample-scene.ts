@@ -39,10 +39,13 @@ const holds = machine({
 });
 
 const dir = await mkdtemp(join(tmpdir(), "holdfast-scene-"));
-const [port] = await freePorts(1);
+const [port, unused] = await freePorts(2);
 /** Stands for all addresses of members in samples. */
 const memberAddress = `127.0.0.1:${port}`;
-const cluster = await open({ dir, members: { 1: memberAddress }, machine: counter });
+// A sample adds a member, so this cluster of one must list another.
+await (await open({ dir, machine: counter })).close();
+const members = { 1: memberAddress, 4: `127.0.0.1:${unused}` };
+const cluster = await open({ id: 1, dir, members, machine: counter });
 const client = await connect({ members: [memberAddress], machine: counter });
 
 let onReached: () => void = () => {};
