@@ -8,7 +8,14 @@
 import { ATOMIC_FORMAT } from "@holdfast/cluster";
 import type { Index, NodeId } from "@holdfast/raft";
 import { type Check, differenceOf, type Report } from "./digests.ts";
-import { type AccountEntry, type DisputeEntry, PARTS, type Part } from "./ledger-entries.ts";
+import {
+  type AccountEntry,
+  type Aspect,
+  type DisputeEntry,
+  PARTS,
+  type Part,
+  partOf,
+} from "./ledger-entries.ts";
 
 /** Earlier releases skip the entries of a dispute and serve on, so disputes need this format. */
 export const DISPUTE_FORMAT: number = ATOMIC_FORMAT;
@@ -72,20 +79,16 @@ export class Disputes {
    * these reports may have crashed before they could append the dispute.
    */
   findIn(check: Check, self: (part: Part) => NodeId | undefined): void {
-    const { index } = check;
     for (const part of PARTS) {
-      const served: [NodeId, Pick<Report, "ahead" | "marks">][] = [
-        ...(check.reports.get(part) ?? []),
-      ].filter(([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT);
+      const served = servedAt(check, part);
+      const [id, own] = [self(part), check.own.get(part)];
       const [member, last] = served.at(-1) ?? [];
       if (member === undefined || last === undefined) continue;
-      const [id, own] = [self(part), check.own.get(part)];
       if (id !== undefined && own) served.push([id, { ahead: check.ahead, marks: own }]);
-      for (const [other, { ahead, marks }] of served) {
-        const subject = ahead === last.ahead ? differenceOf(marks, last.marks) : undefined;
-        if (subject === undefined) continue;
-        const members = [other, member];
-        this.find({ kind: "dispute", part, check: index, aspect: part, subject, members });
+      for (const [other, { marks }] of served.filter(([, one]) => one.ahead === last.ahead)) {
+        const subject = differenceOf(marks, last.marks);
+        if (subject !== undefined)
+          this.find(findingOf(part, check.index, subject, [other, member]));
       }
     }
   }
@@ -119,6 +122,22 @@ export class Disputes {
   #isNews({ part, check }: DisputeEntry): boolean {
     return check >= this.#endedAt[part] && !this.open.has(part);
   }
+}
+
+export function findingOf(
+  aspect: Aspect,
+  check: Index,
+  subject: string,
+  members: readonly NodeId[],
+): DisputeEntry {
+  return { kind: "dispute", part: partOf(aspect), check, aspect, subject, members };
+}
+
+/** The reports of members that served this part while disputes were possible. */
+function servedAt({ reports }: Check, part: Part): [NodeId, Pick<Report, "ahead" | "marks">][] {
+  return [...(reports.get(part) ?? [])].filter(
+    ([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT,
+  );
 }
 
 function copyOf({ finding, index, accounts }: Dispute, indexMax: Index): Dispute {

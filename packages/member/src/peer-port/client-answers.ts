@@ -258,13 +258,12 @@ export class ClientAnswers {
   async #onceCompared(result: unknown, signal: Signal): Promise<unknown> {
     const { calls, store } = this.#cluster;
     const barrier = store.quarantine.state;
-    try {
-      return await calls.behind(barrier).onceCompared(result, noTimeout(signal));
-    } catch (error) {
+    const compared = calls.behind(barrier).onceCompared(result, noTimeout(signal));
+    return await compared.catch((error: unknown) => {
       // The client asks the next member, unless that has no better answer.
       const isLost = barrier.isFinal || barrier.isOpen;
       throw new NotDone(isLost ? LOST : "closed", barrier.why ?? textOf(error));
-    }
+    });
   }
 
   #proposeEntry(entry: ClientCommand, signal: Signal): Promise<ClientAnswer<unknown>> {

@@ -7,7 +7,7 @@ export type ZonesRequest = "all-differ" | "third-differs" | "state" | "trouble" 
 const options = JSON.parse(String(process.argv[2])) as { id: number; dir: string };
 const zones = machine({
   state: () => ({ zone: 0 }),
-  commands: { set: (state, third: boolean) => void (state.zone = zoneOf(third)) },
+  commands: { set: (state, third: boolean) => void Object.assign(state, { zone: zoneOf(third) }) },
   queries: { zone: ({ zone }) => zone },
 });
 const member = await open({ ...options, machine: zones });
