@@ -70,7 +70,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     changes: [
       change("consistency/replay", "    foundBy(self) {", "    foundBy(self) { return undefined;"),
       change("consistency/verdicts", "if (this.halts.has(part))", "if (this.isChecking)"),
-      change("consistency/verdicts", "this.#judgeStart(index, tally, view);", ";"),
+      change("consistency/verdicts", "this.#judgeStart(check.index, tally, view);", ";"),
     ],
     ...inLibrary("differences", [READY, STAYS]),
   },
