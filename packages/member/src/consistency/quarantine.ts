@@ -13,7 +13,10 @@ export type Quarantine = Readonly<Record<Part, Barrier>>;
 const HELD = "This member is comparing its state with the others: try again";
 const REPLACED = "Another state has replaced the one that has computed it";
 
-type Mode = Partial<Pick<Barrier, "isFinal" | "isHeld">>;
+interface Mode extends Partial<Pick<Barrier, "isFinal" | "isHeld">> {
+  /** No other member serves either, even if calls wait. Default: `isFinal`. */
+  readonly isEverywhere?: boolean;
+}
 
 export class Barrier {
   /** Why it is closed, as a sentence; undefined while it is open. */
@@ -39,11 +42,11 @@ export class Barrier {
   /** `problem` is the predicate of a sentence about this member. Undefined opens the barrier. */
   set(problem: string | undefined, mode: Mode = {}): void {
     const isHeld = mode.isHeld === true && problem === undefined;
-    const isFinal = mode.isFinal === true;
+    const { isFinal = false, isEverywhere = isFinal } = mode;
     const isOpening = this.why !== undefined && problem === undefined;
     const isNews = isOpening || isFinal !== this.isFinal || isHeld !== this.isHeld;
     this.why =
-      problem && `${isFinal ? "This member" : "Use another member, as this one"} ${problem}`;
+      problem && `${isEverywhere ? "This member" : "Use another member, as this one"} ${problem}`;
     this.isFinal = isFinal;
     this.isHeld = isHeld;
     if (!isNews) return;
