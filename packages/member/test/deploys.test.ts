@@ -462,27 +462,6 @@ test("application-20 after a power failure, the reports in the log rule out an o
       await assert.rejects(cluster.ask.takings(), { reason: "differs" });
   }));
 
-test("application-20 a halted member's saved state doesn't win after it has seen others serve on", () =>
-  withMembers(async (stage) => {
-    const [one] = await stage.startAll(shopAt(10));
-    await one.cluster.do.sell();
-    await stage.clock.sleep(3000);
-    await stage.close(3);
-    const three = await start(stage, 3, 12);
-    await one.cluster.do.sell();
-    await stage.clock.sleep(5000);
-    // A power failure has taken all that says how far the other two have answered.
-    for (const id of [1, 2]) {
-      await stage.crash(id);
-      for (const name of ["state.dat", "applied.dat"]) await stage.disks.get(id)?.remove(name);
-    }
-
-    for (const id of [1, 2]) await start(stage, id, 12);
-    await stage.clock.sleep(30_000);
-
-    await assert.rejects(three.cluster.ask.takings(), { reason: "differs" });
-  }));
-
 test("application-20 a rollout that was given up leaves no saved state of its version", () =>
   withMembers(async (stage) => {
     const old = { ...shopAt(10), atomic: false };

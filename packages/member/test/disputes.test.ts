@@ -10,6 +10,7 @@ import {
   machine,
   nextVersion,
   Refused,
+  type Unknown,
 } from "@holdfast/cluster";
 import {
   type Bank,
@@ -334,4 +335,68 @@ test("application-16 a file from before an upgrade is converted, and a store's r
       assert.deepEqual(found, [10_000, ["early", "x"], []]);
       assert.ok(parts.store.store.revision > before);
     }
+  }));
+
+test("application-11 no state is recommended while a member hasn't said what it has answered", () =>
+  withMembers(async (stage) => {
+    const { strict } = await inRollout(stage);
+    await stage.kill(3);
+    await stage.clock.sleep(5000);
+
+    assert.match(said(strict), /member 3 has not given details yet; .*adopt ID`/);
+  }));
+
+test("application-14 a member that is killed before it reports begins the dispute at its return", () =>
+  withMembers(async (stage) => {
+    const { strict } = await inRollout(stage);
+    await stage.kill(1);
+    await stage.clock.sleep(5000);
+
+    await stage.start(1, shopUpTo(1000));
+    await stage.clock.sleep(5000);
+
+    await assert.rejects(strict.cluster.ask.orders(), { ...DIFFERS, message: /adopt 1`/ });
+  }));
+
+test("application-11 with its own snapshot, a member finds a dispute far back in the log", () =>
+  withMembers(async (stage) => {
+    const own = { snapshot: (state: object) => encodeChunks(state), restore: decodeChunks };
+    const start = (id: number, rate: number) =>
+      stage.start(id, { ...bankAt(rate), ...own } as never as ReturnType<typeof bankAt>);
+    const all = [await start(1, 1), await start(2, 1), await start(3, 2)] as const;
+    await all[0].cluster.do.deposit(0);
+    await stage.clock.sleep(5000);
+    await all[2].cluster.do.rate();
+    stage.network.isolate(3);
+    await stage.clock.sleep(3000);
+    for (let nth = 0; nth < 40; nth++) await deposit(stage, all[0], 1);
+
+    stage.network.heal();
+    await stage.clock.sleep(10_000);
+
+    for (const one of all) assert.match(said(one), /members differ in the results of rate/);
+  }));
+
+test("application-12 an outcome counts as acknowledged, and is unknown after an adoption", () =>
+  withMembers(async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    odd.state.euros -= 1000;
+    const abandon = async () => {
+      const stop = new AbortController();
+      const call = odd.cluster.with({ signal: stop.signal }).do.deposit(1);
+      stage.clock.setTimer(0.1, () => stop.abort());
+      return await call.then(
+        () => assert.fail("it has succeeded"),
+        (error: Unknown) => error,
+      );
+    };
+    const [early, late] = [await abandon(), await abandon()];
+    await early.outcome();
+    await stage.clock.sleep(5000);
+    assert.match(said(leader), new RegExp(`member ${idOf(odd)} has acknowledged 1 call`));
+
+    await leader.port.repairs.adopt(idOf(leader));
+    await odd.cluster.ask.euros();
+
+    await assert.rejects(late.outcome(), { name: "Unknown" });
   }));

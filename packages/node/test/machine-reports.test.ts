@@ -97,7 +97,7 @@ test("members that differ say so, stay ready, and take the state that an operato
     assert.match(member.explain().join(), /Member \d serves no call .* differ in state\.opened/);
     assert.doesNotMatch(String(member.status().trouble), /differ/);
   }
-  assert.ok(lines.some((line) => line.includes("holdfast member adopt")));
+  await eventually("a warning", () => lines.some((line) => line.includes("holdfast member adopt")));
 
   await assert.rejects(async () => await all[0]?.members.adopt(7), { code: "MEMBERS_REFUSED" });
   await callAt(String(addresses[0]), { call: "adopt", id: 2 }, undefined);

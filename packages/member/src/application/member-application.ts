@@ -96,7 +96,11 @@ export class MemberApplication implements ApplicationPort {
     const isReady = this.isReady(name, this.#order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
-      return this.answered(name, await this.#proposals.propose(bytes, options));
+      try {
+        return this.answered(name, await this.#proposals.propose(bytes, options));
+      } catch (error) {
+        return await this.#counted(name, Promise.reject(error));
+      }
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
@@ -119,7 +123,12 @@ export class MemberApplication implements ApplicationPort {
     })();
     this.#preparing.add(proposed);
     const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
-    return this.answered(name, await answer);
+    return await this.#counted(name, answer);
+  }
+
+  /** Also counts an answer that the caller gets from the `outcome` of `Unknown`. */
+  #counted(name: string, answer: Promise<unknown>): Promise<Uint8Array> {
+    return readFrom(answer, (bytes) => this.answered(name, bytes));
   }
 
   /** Counts the answer to a command, which is about to leave this member, and returns it. */

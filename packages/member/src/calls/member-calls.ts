@@ -219,10 +219,12 @@ export class MemberCalls {
 
   #callError(error: unknown): unknown {
     stopIfBug(this.replica, error);
+    // The replica may keep a result from before an adoption until the caller asks for it.
+    const { replacements } = this.barrier;
     return callError(error, async (unknown) => {
       try {
         const { result } = await this.replica.outcome(unknown);
-        return await this.onceCompared(result, noTimeout(undefined));
+        return await this.onceCompared(result, noTimeout(undefined), replacements);
       } catch (cause) {
         throw this.#callError(cause);
       }

@@ -34,16 +34,19 @@ export class Accounts {
 
   /** Call it at the entry that opens the dispute. `self` is undefined during the replay. */
   opened(dispute: Dispute, self: NodeId | undefined): void {
-    const { counts, digests, verdicts } = this.#options;
+    const { counts, digests, verdicts, record } = this.#options;
     const { check, aspect, members } = dispute.finding;
-    const marks = digests.checks.find(({ index }) => index === check)?.own.get(aspect);
+    const found = digests.checks.find(({ index }) => index === check);
+    const marks = found?.own.get(aspect);
+    const compared = [...members, ...(found?.reports.get(aspect)?.keys() ?? [])];
+    const peers = compared.filter((id) => id !== self);
     const hash = new Hash();
     // Equal hashes may come in another order.
     for (const name of [...(marks?.keys() ?? [])].sort()) hash.word(marks?.get(name) ?? 0);
     const hasServed = verdicts.hasCaughtUp && verdicts.basis.state === "live";
     this.#facts.set(dispute, {
       hash: marks && hash.value,
-      counts: hasServed ? counts.since(members.filter((id) => id !== self)) : undefined,
+      counts: hasServed ? counts.since(peers, record.answeredBefore > 0) : undefined,
     });
   }
 

@@ -7,7 +7,7 @@
 import type { NodeId } from "@holdfast/raft";
 
 export interface Counts {
-  /** The calls that have succeeded for a caller of this member, by command. */
+  /** The calls that have succeeded for a caller of this member, by command, or by "" if it is unknown. */
   readonly acknowledged: ReadonlyMap<string, number>;
   /** The commands that were refused or have thrown here, whichever member has answered them. */
   readonly failed: number;
@@ -21,7 +21,7 @@ export class AnswerCounts {
   /** By peer: the totals at the beginning of the last round in which it has agreed. */
   readonly #agreed = new Map<NodeId, Counts>();
   /** The totals at the last adoption, for the peers that haven't agreed since. */
-  #adopted: Counts = NO_COUNTS;
+  #adopted: Counts | undefined;
 
   /** A copy of the totals of this process. */
   get totals(): Counts {
@@ -47,9 +47,14 @@ export class AnswerCounts {
     this.#adopted = this.totals;
   }
 
-  /** The counts since this member last agreed with all of these peers. */
-  since(peers: readonly NodeId[]): Counts {
-    const bases = peers.map((id) => this.#agreed.get(id) ?? this.#adopted);
+  /**
+   * The counts since this member last agreed with all of these peers. Undefined if that was before
+   * its restart, and an earlier process `hasAnswered`.
+   */
+  since(peers: readonly NodeId[], hasAnswered: boolean): Counts | undefined {
+    const known = peers.map((id) => this.#agreed.get(id) ?? this.#adopted);
+    if (hasAnswered && known.includes(undefined)) return undefined;
+    const bases = known.map((base) => base ?? NO_COUNTS);
     const growth = (total: number, before: (base: Counts) => number): number =>
       total - Math.min(total, ...bases.map(before));
     const calls = Array.from(this.#acknowledged, ([name, total]) => {

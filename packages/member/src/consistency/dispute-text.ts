@@ -4,6 +4,7 @@
  * no address and no path.
  */
 
+import type { NodeId } from "@holdfast/raft";
 import { listed, numberOf } from "@holdfast/replica";
 import { CAUSES } from "./difference.ts";
 import type { Dispute } from "./disputes.ts";
@@ -18,12 +19,17 @@ const REJOIN =
   "the store is too large to copy, so stop each member that has the wrong one, move its " +
   "directory away, and start it again";
 
-/** The predicate of a sentence about this member. `accounts` is absent until the log has it. */
+/**
+ * The predicate of a sentence about this member. `accounts` is absent until the log has the dispute.
+ * Any of `everyone` may have acknowledged a write, so no state is recommended before all have spoken.
+ */
 export function disputeText(
   { finding, accounts }: Pick<Dispute, "finding"> & Partial<Dispute>,
+  everyone: readonly NodeId[],
   isStoreTooLarge: boolean,
 ): string {
-  const { part, subject, check, members } = finding;
+  const { part, subject, check } = finding;
+  const members = everyone.length > 0 ? everyone : finding.members;
   const sides = sidesOf([...(accounts?.values() ?? [])]);
   const silent = members.filter((id) => accounts?.has(id) !== true);
   const what = part === "store" ? "keys, locks or the state machine" : "the state machine";
@@ -33,7 +39,7 @@ export function disputeText(
     ...(silent.length > 0 ? [`${listed(silent)} ${have(silent)} not given details yet`] : []),
   ].join("; ");
   if (part === "store") return `${facts}; ${isStoreTooLarge ? REJOIN : choice("store")}`;
-  const best = silent.length === 0 ? bestOf(sides) : undefined;
+  const best = everyone.length > 0 && silent.length === 0 ? bestOf(sides) : undefined;
   return `${facts}; halt any rollout, ${best ? keeping(best) : choice("state")}, and then fix the cause: ${CAUSES}`;
 }
 
@@ -73,7 +79,8 @@ function callsOf(side: Side): string {
   for (const [name, count] of side.flatMap(({ counts }) => [...(counts?.acknowledged ?? [])]))
     sums.set(name, (sums.get(name) ?? 0) + count);
   const calls = Array.from(sums, ([name, count]) => {
-    return `${count} ${count === 1 ? "call" : "calls"} of ${JSON.stringify(name)}`;
+    const noun = count === 1 ? "call" : "calls";
+    return name === "" ? `${count} resent ${noun}` : `${count} ${noun} of ${JSON.stringify(name)}`;
   });
   if (calls.length > COMMANDS_MAX) calls.splice(COMMANDS_MAX, calls.length, "...");
   return calls.join(", ") || "no command";

@@ -79,16 +79,16 @@ export class Disputes {
    * these reports may have crashed before they could append the dispute.
    */
   findIn(check: Check, self: (part: Part) => NodeId | undefined): void {
-    for (const part of PARTS) {
-      const served = servedAt(check, part);
-      const [id, own] = [self(part), check.own.get(part)];
+    for (const aspect of check.reports.keys()) {
+      const served = servedAt(check, aspect);
+      const [id, own] = [self(partOf(aspect)), check.own.get(aspect)];
       const [member, last] = served.at(-1) ?? [];
       if (member === undefined || last === undefined) continue;
       if (id !== undefined && own) served.push([id, { ahead: check.ahead, marks: own }]);
       for (const [other, { marks }] of served.filter(([, one]) => one.ahead === last.ahead)) {
         const subject = differenceOf(marks, last.marks);
         if (subject !== undefined)
-          this.find(findingOf(part, check.index, subject, [other, member]));
+          this.find(findingOf(aspect, check.index, subject, [other, member]));
       }
     }
   }
@@ -133,10 +133,11 @@ export function findingOf(
   return { kind: "dispute", part: partOf(aspect), check, aspect, subject, members };
 }
 
-/** The reports of members that served this part while disputes were possible. */
-function servedAt({ reports }: Check, part: Part): [NodeId, Pick<Report, "ahead" | "marks">][] {
-  return [...(reports.get(part) ?? [])].filter(
-    ([, { basis, format }]) => basis === "live" && format >= DISPUTE_FORMAT,
+/** The reports that can show a dispute. Results can't if the states can be compared instead. */
+function servedAt(check: Check, aspect: Aspect): [NodeId, Pick<Report, "ahead" | "marks">][] {
+  return [...(check.reports.get(aspect) ?? [])].filter(
+    ([, { basis, format, isOpaque }]) =>
+      basis === "live" && format >= DISPUTE_FORMAT && (aspect !== "results" || isOpaque),
   );
 }
 

@@ -3,9 +3,10 @@
  * caught up (application-14). The evidence is in its own files, and in the reports in the log.
  */
 
-import type { NodeId } from "@holdfast/raft";
+import type { Index, NodeId } from "@holdfast/raft";
 import type { Place } from "./difference.ts";
 import { type Check, differenceOf, type Report } from "./digests.ts";
+import { DISPUTE_FORMAT } from "./disputes.ts";
 import { isWrong } from "./ledger-entries.ts";
 
 export class ReplayEvidence {
@@ -15,6 +16,9 @@ export class ReplayEvidence {
   readonly #unlike = new Map<NodeId, Place>();
   /** The first check at which members have served another state, and none has served this one. */
   #unbacked: Place | undefined;
+
+  /** The first check at which any report has differed from the replay. */
+  firstUnlike: Check | undefined;
 
   /** A file of this member shows that the replay has differed. */
   contradicted(place: Place): void {
@@ -26,10 +30,10 @@ export class ReplayEvidence {
    * later version that has converted nothing must arrive where the version of that time did.
    * `isOpaque`: the machine has its own `snapshot`, so results are all that shows its state.
    */
-  noteCheck({ index, own, reports, ahead }: Check, isConverted: boolean, isOpaque: boolean): void {
+  noteCheck(check: Check, isConverted: boolean, isOpaque: boolean): void {
+    const { index, own, reports, ahead } = check;
     const versions = isConverted ? [ahead] : [ahead, 0];
-    for (const [aspect, marks] of own) {
-      if (aspect === "store") continue;
+    for (const [aspect, marks] of [...own].filter(([one]) => one !== "store")) {
       const served = [...(reports.get(aspect) ?? [])]
         .filter(([, one]) => wasServed(one) && versions.includes(one.ahead))
         .map(([member, one]) => ({ member, one, subject: differenceOf(marks, one.marks) }));
@@ -41,6 +45,7 @@ export class ReplayEvidence {
       if (subject !== undefined && isUnbacked && (aspect === "state" || isOpaque))
         this.#unbacked ??= { subject, index };
     }
+    if (this.#unlike.size > 0) this.firstUnlike ??= check;
   }
 
   /** Where the replay has differed; undefined if it hasn't. */
@@ -51,6 +56,18 @@ export class ReplayEvidence {
     // If a report shows another past too, the code has changed, and the members had agreed.
     return { ...own, isOfState: own.isOfState && this.#unlike.size === 0, evidence: "own" };
   }
+}
+
+/**
+ * Whether an earlier process of this member has answered all commands up to the check, and has
+ * stopped before it could report on them. If the replay agrees with its answers, a difference at
+ * that check is not one of changed code: callers may have seen it.
+ */
+export function wasUnreported({ ranAt, reports }: Check, self: NodeId, answered: Index): boolean {
+  const all = [...reports.values()].flatMap((byMember) => [...byMember]);
+  const isReported = all.some(([member, one]) => member === self && wasServed(one));
+  const mayDispute = all.some(([, { format }]) => format >= DISPUTE_FORMAT);
+  return ranAt > 0 && ranAt <= answered && !isReported && mayDispute;
 }
 
 function wasServed({ basis, past }: Report): boolean {

@@ -234,12 +234,12 @@ export class ClientAnswers {
     }
   }
 
-  /** Without `command`, it settles the place. `name` is that of a command of the application. */
+  /** Without `command`, it settles the place. `name` is that of the command, if it is known. */
   async #propose(
     { client, session, seq, floor }: Place,
     command: Uint8Array | undefined,
     signal: Signal,
-    name?: string,
+    name = "",
   ): Promise<unknown> {
     const isOwn = this.#isOwn(client, session);
     if (isOwn !== true && !(await isOwn)) return resultOf({ kind: "expired" });
@@ -252,7 +252,7 @@ export class ClientAnswers {
     // The store's results are objects, and don't depend on the application's state.
     const isSafe = this.#cluster.store.quarantine.state.isOpen || !(result instanceof Uint8Array);
     const answer = isSafe ? result : await this.#onceCompared(result, signal);
-    return name === undefined ? answer : this.#cluster.application.answered(name, answer);
+    return answer instanceof Uint8Array ? this.#cluster.application.answered(name, answer) : answer;
   }
 
   async #onceCompared(result: unknown, signal: Signal): Promise<unknown> {

@@ -8,12 +8,13 @@ import type { NodeId } from "@holdfast/raft";
 import { backoffMs } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { LedgerEntry, Part } from "../consistency/ledger-entries.ts";
+import type { View } from "../consistency/verdicts.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
 const WRITE_MS = 5000;
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 5000;
-/** The report of a dispute waits this long for the accounts of the other members. */
+/** The report of a dispute waits at most this long for the accounts of the other members. */
 const ACCOUNTS_MS = 1000;
 
 export class DisputeWriter {
@@ -35,8 +36,9 @@ export class DisputeWriter {
   }
 
   /** Does what is due, and returns when to look again. */
-  look(now: number, self: NodeId): number {
-    const reportAt = Math.min(this.#report("store", now), this.#report("state", now));
+  look(view: View): number {
+    const { now, self } = view;
+    const reportAt = Math.min(this.#report("store", view), this.#report("state", view));
     const entry = this.#isWriting ? undefined : this.#due(self);
     if (entry === undefined) return reportAt;
     if (now < this.#retryAt) return Math.min(reportAt, this.#retryAt);
@@ -69,15 +71,17 @@ export class DisputeWriter {
     this.#wake();
   }
 
-  #report(part: Part, now: number): number {
-    const text = this.#machine.agreement.disputeOf(part);
+  #report(part: Part, { now, peers }: View): number {
+    const { agreement } = this.#machine;
+    const text = agreement.disputeOf(part);
     if (text === undefined) {
       this.#reports.delete(part);
       return Number.POSITIVE_INFINITY;
     }
     const report = this.#reports.get(part) ?? { dueAt: now + ACCOUNTS_MS };
     this.#reports.set(part, report);
-    if (now < report.dueAt) return report.dueAt;
+    const isComplete = (agreement.disputes.open.get(part)?.accounts.size ?? 0) > peers.length;
+    if (now < report.dueAt && !isComplete) return report.dueAt;
     if (report.text !== text) this.#machine.observe({ kind: "differs", subject: text, text });
     report.text = text;
     return Number.POSITIVE_INFINITY;

@@ -31,7 +31,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     title: "Only the odd member stops, and the majority serves on without its write",
     cites: ["application-11"],
     changes: [
-      change("consistency/verdicts", "view.format >= DISPUTE_FORMAT)", "false)"),
+      change("consistency/verdicts", "if (view.format >= DISPUTE_FORMAT)", "if (false)"),
       change("consistency/agreement", "this.disputes.findIn(check, self);", ";"),
     ],
     ...inLibrary("differences", [STAYS]),

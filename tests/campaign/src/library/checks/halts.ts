@@ -12,7 +12,7 @@ const SILENT = "members: a halted one answers nothing";
 const LEAVE_MS = 2000;
 
 const isFinal = ({ text }: { readonly text: string }): boolean =>
-  /doesn't serve that state|either may be right/.test(text);
+  /doesn't serve that state|either may be right|taken during a difference/.test(text);
 const isDispute = ({ text }: { readonly text: string }): boolean => text.includes("members differ");
 
 export class Halts {
