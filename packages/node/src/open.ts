@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import type { Machine, NoCalls } from "@holdfast/cluster";
 import type { BackupOptions, MemberSettings } from "@holdfast/member";
+import { onAllInterfaces } from "./basics/address.ts";
 import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./basics/logger.ts";
 import { shown } from "./basics/written.ts";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
@@ -11,7 +12,6 @@ import type { ClusterMembers } from "./member/members.ts";
 import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
-import { onAllInterfaces } from "./network/interfaces.ts";
 import { accessOrDrawn, requireAccess, withAccess } from "./settings/access.ts";
 import { checkOptionsOf, checkSettings, optionsFor } from "./settings/check-options.ts";
 import { hasData, identityIn } from "./settings/directory-identity.ts";
@@ -118,7 +118,7 @@ async function openListed<S extends object, C extends object, Q extends object>(
     ...(hasAddress(settings) ? others : withAccess(others, accessOrDrawn(others))),
     id,
     peers,
-    listen: listen ?? (await listenAt(address)),
+    listen: listen ?? listenAt(address),
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
@@ -200,10 +200,10 @@ async function checkAlone(member: Pick<Member, "members" | "close">, dir: string
  * A name may resolve to an address that others can't reach, or to none yet, as in containers that
  * are just starting.
  */
-async function listenAt(address: string): Promise<string> {
+function listenAt(address: string): string {
   const [, host = "", port = ""] = /^(.*):(\d+)$/.exec(address) ?? [];
   const isName = /[a-z]/i.test(host) && !host.startsWith("[") && host !== "localhost";
-  return isName ? await onAllInterfaces(port) : address;
+  return isName ? onAllInterfaces(port) : address;
 }
 
 /** Names the option of `open` that the error is about. `listened` is where `listen` comes from. */

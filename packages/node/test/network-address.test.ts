@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { anyHost, formatAddress, parseAddress } from "../src/basics/address.ts";
+import { formatAddress, parseAddress } from "../src/basics/address.ts";
 
 test("parseAddress accepts only host:port and bracketed IPv6", () => {
   assert.deepEqual(parseAddress("localhost:80"), { host: "localhost", port: 80 });
@@ -12,13 +12,4 @@ test("parseAddress accepts only host:port and bracketed IPv6", () => {
   for (const text of wrong) {
     assert.throws(() => parseAddress(text), { code: "ADDRESS_UNUSABLE" }, text);
   }
-});
-
-test("all interfaces include IPv6 if the machine has it", () => {
-  const one = (family: "IPv4" | "IPv6", internal: boolean) => [{ family, internal } as never];
-  const lo = one("IPv4", true);
-  assert.equal(anyHost({ lo }), "0.0.0.0");
-  assert.equal(anyHost({ lo, eth0: [...one("IPv4", false), ...one("IPv6", false)] }), "[::]");
-  assert.equal(anyHost({ lo: [...lo, ...one("IPv6", true)], eth0: one("IPv4", false) }), "[::]");
-  assert.equal(anyHost({ lo, eth0: one("IPv6", false) }), "[::]");
 });

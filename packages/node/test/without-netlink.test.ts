@@ -15,20 +15,21 @@ for (const [kind, options, setUp] of [
     skip: whyNoNamespaces(),
   }, async (t) => {
     const code = `import os from "node:os";
-      const all = Object.values(os.networkInterfaces()).flat();
-      console.log(all.some(({ family }) => family === "IPv6") ? "[::]:7101" : "0.0.0.0:7101");
+      const free = (await import("node:net")).createServer().listen(0).address();
+      console.log(free.family === "IPv6" ? "[::]:7101" : "0.0.0.0:7101");
       os.networkInterfaces = () => { throw new Error("uv_interface_addresses has failed"); };
       (await import("node:module")).syncBuiltinESMExports();
       const { open } = await import(${JSON.stringify(moduleUrl("index"))});
       const member = await open(${JSON.stringify({ dir: tmpDir(t), id: 1, ...options })});
       console.log(member.status().address);
-      process.exit();`;
+      (await import("node:net")).connect(7101, "127.0.0.2", () => process.exit());`;
     const container = [...isolated(), "sh", "-c", `${setUp} ip link set lo up && exec "$@"`, "sh"];
 
-    const { stdout, stderr } = await start(code, container).ended();
+    const { code: exitCode, stdout, stderr } = await start(code, container).ended();
 
     const [expected, address] = stdout.split("\n");
     assert.equal(address, expected, stderr);
+    assert.equal(exitCode, 0, stderr);
     assert.match(stdout, /:7101/);
   });
 }

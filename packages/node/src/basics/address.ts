@@ -1,7 +1,6 @@
 /** Parses and formats addresses: `host:port`, `[::1]:7001`. */
 
 import type { Socket } from "node:net";
-import type { networkInterfaces } from "node:os";
 import type { Address } from "@holdfast/member";
 
 export { type Address, addressFlaw, isHidden, parseAddress } from "@holdfast/member";
@@ -11,10 +10,9 @@ export function formatAddress(address: Address): string {
   return `${host}:${address.port}`;
 }
 
-/** The host to listen on for all interfaces. `[::]` accepts IPv4, too, but needs IPv6. */
-export function anyHost(interfaces: ReturnType<typeof networkInterfaces>): string {
-  const all = Object.values(interfaces).flat();
-  return all.some((one) => one?.family === "IPv6") ? "[::]" : "0.0.0.0";
+/** The address for this port on all interfaces. Without IPv6, `listen` takes those of IPv4. */
+export function onAllInterfaces(port: number | string): string {
+  return `[::]:${port}`;
 }
 
 /** Whether only processes on the same host can connect to it. */

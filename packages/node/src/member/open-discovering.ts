@@ -3,10 +3,10 @@
 import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
 import { Discovery, DRAWN_MIN } from "@holdfast/member";
-import { addressFlaw, isHidden, parseAddress } from "../basics/address.ts";
+import { addressFlaw, isHidden, onAllInterfaces, parseAddress } from "../basics/address.ts";
 import { standardErrorLog, writeLog } from "../basics/logger.ts";
 import { NodeConfigError } from "../errors.ts";
-import { isOwnIp, onAllInterfaces } from "../network/interfaces.ts";
+import { isOwnIp } from "../network/interfaces.ts";
 import { lookUpReplicas } from "../network/look-up.ts";
 import { certifiedFor, requireAccess, withAccess } from "../settings/access.ts";
 import { need } from "../settings/check-options.ts";
@@ -34,7 +34,7 @@ export async function openDiscovering<S extends object, C extends object, Q exte
   const name = checkDiscover(options);
   need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
   const access = certifiedFor(name, requireAccess(options));
-  const listen = await listenFor(name, options.listen);
+  const listen = listenFor(name, options.listen);
   const address = isHidden(listen) || isIP(parseAddress(listen).host) === 0 ? undefined : listen;
   const id = options.id ?? numberFor(dir);
   const discovery = new Discovery({
@@ -63,9 +63,9 @@ export function checkDiscover(options: { readonly discover?: string | undefined 
   return name;
 }
 
-async function listenFor(name: string, given: string | undefined): Promise<string> {
+function listenFor(name: string, given: string | undefined): string {
   const { port } = parseAddress(name);
-  if (given === undefined) return await onAllInterfaces(port);
+  if (given === undefined) return onAllInterfaces(port);
   const isAddress = typeof given === "string" && addressFlaw(given) === undefined;
   need(isAddress, "listen", "must be host:port", given);
   const rule = `must have the port of ${name}, where the other replicas call`;

@@ -15,8 +15,10 @@ export function listen(server: Server, text: string, address: Address): Promise<
       if (cause.code === "EADDRINUSE") reject(new AddressInUseError(text, { cause }));
       else reject(new AddressError(text, reasonOf(cause, address), { cause }));
     });
+    // Without a host, Node takes `::` if this process may use IPv6, and otherwise `0.0.0.0`.
+    const host = address.host === "::" ? undefined : address.host;
     // exclusive: otherwise workers of node:cluster would share the port.
-    server.listen({ host: address.host, port: address.port, exclusive: true }, () => {
+    server.listen({ host, port: address.port, exclusive: true }, () => {
       server.removeAllListeners("error");
       resolve();
     });

@@ -140,9 +140,11 @@ export function lookupFault(host: string, { code, message }: NodeJS.ErrnoExcepti
   return `the DNS lookup of ${host} failed (${code ?? message})`;
 }
 
-/** With the hints that `net.connect` uses. */
-export function systemLookup(...[host, done]: Parameters<SystemLookup>): void {
-  const hints = process.platform === "win32" ? 0 : dns.ADDRCONFIG;
+/**
+ * Without `hints`, it finds the address at which a server of that name listens. `ADDRCONFIG` would
+ * leave out `::1` on a machine whose other interfaces have only IPv4.
+ */
+export function systemLookup(host: string, done: Parameters<SystemLookup>[1], hints = 0): void {
   // Only to notice a full pool.
   void new Marker();
   dns.lookup(host, { all: true, hints }, done);
