@@ -21,8 +21,8 @@ export interface EndpointOptions {
   readonly user?: { readonly name: string; readonly password: string } | undefined;
 }
 
-/** A connection can die without a word. */
-const ANSWER_MS = 20_000;
+/** A connection can die without a word. A large answer may take any time while its bytes arrive. */
+const SILENT_SECONDS_MAX = 20;
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 2000;
 
@@ -69,7 +69,7 @@ export class Endpoint {
     for (;;) {
       if (this.#isClosed) throw new CliError("The import has ended");
       const { client, ready } = this.#connect();
-      const timer = setTimeout(() => client.close(), ANSWER_MS);
+      const timer = closeWhenSilent(client);
       try {
         await ready;
         const result = await use(client);
@@ -78,7 +78,7 @@ export class Endpoint {
       } catch (error) {
         this.#failed(client, error);
       } finally {
-        clearTimeout(timer);
+        clearInterval(timer);
       }
       await sleep(backoff.next());
     }
@@ -142,6 +142,15 @@ export class Endpoint {
       throw new CliError(reason, { cause });
     }
   }
+}
+
+function closeWhenSilent(client: GrpcClient): NodeJS.Timeout {
+  let [bytes, seconds] = [client.receivedBytes, 0];
+  return setInterval(() => {
+    seconds = client.receivedBytes === bytes ? seconds + 1 : 0;
+    bytes = client.receivedBytes;
+    if (seconds >= SILENT_SECONDS_MAX) client.close(`it has sent nothing for ${seconds} s`);
+  }, 1000);
 }
 
 function remedyFor(message: string, flag: string): string {

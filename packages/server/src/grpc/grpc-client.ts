@@ -91,8 +91,14 @@ export class GrpcClient {
     return new GrpcStream(stream, remote);
   }
 
-  close(): void {
-    this.#session.destroy();
+  /** Grows while anything arrives, also a part of a response. */
+  get receivedBytes(): number {
+    return this.#session.destroyed ? 0 : this.#session.socket.bytesRead;
+  }
+
+  /** The calls that are open fail, with `why` as their message. */
+  close(why?: string): void {
+    this.#session.destroy(why === undefined ? undefined : new Error(why, { cause: why }));
   }
 }
 
