@@ -53,7 +53,8 @@ test("lineOf turns any error into one line", () => {
 test("printLines waits for its reader, and stops when that has gone", async () => {
   const output = import.meta.resolve("../src/program/output.js");
   const program = `
-    const { ignoreClosedPipes, printLines } = await import(${JSON.stringify(output)});
+    const { printLines } = await import(${JSON.stringify(output)});
+    const { ignoreClosedPipes } = await import(new URL("closed-pipes.js", ${JSON.stringify(output)}));
     ignoreClosedPipes();
     const lines = new Array(10_000).fill("-".repeat(10_000));
     console.error(await printLines(lines, (line) => line));`;

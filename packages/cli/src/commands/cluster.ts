@@ -5,7 +5,7 @@
 
 import { mkdirSync } from "node:fs";
 import { DIRECTORY_MODE, formatAddress } from "@holdfast/node";
-import { PageServer } from "@holdfast/server";
+import type { PageServer } from "@holdfast/server";
 import { openClusterData } from "../local-cluster/cluster-data.ts";
 import {
   CLUSTER_FLAGS,
@@ -68,11 +68,16 @@ async function openPage(
   controls: Supervisor,
 ): Promise<PageServer | undefined> {
   if (address === undefined) return undefined;
+  const code = await import("../server-code.ts");
   const names = clientNames(passedOn);
   const clients = servers.map(({ id, client }) => ({ id, address: formatAddress(client) }));
-  return await PageServer.open({ address, names, servers: clients, controls, isOpen: true }).catch(
-    failWith,
-  );
+  return await code.PageServer.open({
+    address,
+    names,
+    servers: clients,
+    controls,
+    isOpen: true,
+  }).catch(failWith);
 }
 
 function makeTraceDir(dir: string | undefined): void {

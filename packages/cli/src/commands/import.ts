@@ -1,8 +1,6 @@
 /** `holdfast import`: moves the keys and leases of a running etcd into a cluster of ours. */
 
-import { Endpoint } from "../import/endpoint.ts";
 import { endpointFlags, parseEndpoint } from "../import/endpoint-flags.ts";
-import { Import } from "../import/import-keys.ts";
 import type { Command } from "../program/command.ts";
 import { printError } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
@@ -21,6 +19,7 @@ export const importEtcd: Command = {
     "holdfast import --from etcd1:2379 --from-ca ca.crt --to 127.0.0.1:7001 --once",
   ],
   async run(settings) {
+    const { Endpoint, Import } = await import("../server-code.ts");
     const from = new Endpoint(parseEndpoint(settings, "from"));
     const to = new Endpoint(parseEndpoint(settings, "to"));
     const signal = watchForStop(() => printError("Stopped before the import was complete"));

@@ -1,6 +1,5 @@
 /** `holdfast page`: the live page of a cluster that runs elsewhere. It can't stop members. */
 
-import { PageServer } from "@holdfast/server";
 import { address } from "../program/addresses.ts";
 import { failWith } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
@@ -34,6 +33,7 @@ export const page: Command = {
     const access = clusterAccess(settings);
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];
+    const { PageServer } = await import("../server-code.ts");
     const stop = watchForStop();
     const options = { address: listen, names, servers, access, onLine: printLine };
     const server = await PageServer.open(options).catch(failWith);

@@ -3,7 +3,6 @@
 import type { Logger } from "@holdfast/node";
 import { claimPool, leaderIn } from "@holdfast/node";
 import { MachineVersionError } from "@holdfast/replica";
-import { openServer } from "@holdfast/server";
 import {
   isSupervised,
   notifySupervisor,
@@ -49,7 +48,7 @@ export const serve: Command = {
   },
   runForeign(argv) {
     if (asksFor("help", argv)) return show(helpFor(serve));
-    if (asksFor("version", argv)) return show(versionLines());
+    if (asksFor("version", argv)) return showVersions();
     if (argv.some((word) => /^--?secret(=|$)/.test(word))) throw secretRefusal("flag --secret");
     if (!isNamedEtcd() && !isEtcdStart(withoutMetricsPort(argv), process.env)) return undefined;
     return etcdLaunch(argv, process.env, printLine).then(start, failWith);
@@ -59,6 +58,11 @@ export const serve: Command = {
 function show(text: string): Promise<number> {
   printLine(text);
   return Promise.resolve(0);
+}
+
+async function showVersions(): Promise<number> {
+  const { SERVER_VERSION } = await import("../server-code.ts");
+  return await show(versionLines(SERVER_VERSION));
 }
 
 async function start(launch: AnyLaunch): Promise<number> {
@@ -75,6 +79,7 @@ async function start(launch: AnyLaunch): Promise<number> {
 async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   const { server: options, machineFile, logLevel } = launch;
   const { id, dir, listen } = options;
+  const { openServer } = await import("../server-code.ts");
   const machine = machineFile === undefined ? undefined : await loadMachine(machineFile);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};

@@ -2,8 +2,9 @@
 
 import { framesOf, shown } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
+import { ignoreClosedPipes } from "./closed-pipes.ts";
 import { describeFlags, type Flag, parseArguments, type Settings, valueIn } from "./flags.ts";
-import { ignoreClosedPipes, printError, printLine } from "./output.ts";
+import { printError, printLine } from "./output.ts";
 
 export interface Command {
   /** The command without flags: `holdfast serve`. */

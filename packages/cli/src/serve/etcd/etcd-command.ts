@@ -1,7 +1,6 @@
 /** What scripts expect of the command `etcd`, besides that it takes the settings. */
 
 import { basename } from "node:path";
-import { SERVER_VERSION } from "@holdfast/server";
 import { version } from "../../version.ts";
 
 /** Whether the program was started through a link named `etcd`. It is `holdfast serve` then. */
@@ -16,6 +15,6 @@ export function asksFor(name: "version" | "help", argv: readonly string[]): bool
 }
 
 /** Scripts choose flags and API by etcd's first line, so it has the version that clients get. */
-export function versionLines(): string {
-  return `etcd Version: ${SERVER_VERSION}\nHoldfast Version: ${version()}`;
+export function versionLines(etcdVersion: string): string {
+  return `etcd Version: ${etcdVersion}\nHoldfast Version: ${version()}`;
 }
