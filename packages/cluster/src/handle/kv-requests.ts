@@ -53,10 +53,12 @@ export function putWriteOf(
   return { txn: { success: [put] }, leases, ttlsMs };
 }
 
-export function rangeOf(keys: Keys): KeyRange {
-  if (!isRecord(keys) || isBytes(keys)) return { key: toBytes(keys as Text) };
+/** `check` sees the key or the prefix. */
+export function rangeOf(keys: Keys, check?: typeof whole): KeyRange {
+  if (!isRecord(keys) || isBytes(keys))
+    return { key: toBytes(check?.(keys as Text) ?? (keys as Text)) };
   checkNames(keys, ["prefix"]);
-  const key = toBytes(keys.prefix, "prefix");
+  const key = toBytes(check?.(keys.prefix, "prefix") ?? keys.prefix, "prefix");
   // The first key after all that begin with the prefix: its last byte that can grow does.
   const end = key.findLastIndex((byte) => byte < 0xff);
   if (end < 0)
@@ -107,7 +109,7 @@ function compareOf(condition: KvCondition): Compare {
   if (condition instanceof KvItem)
     return compareOf({ key: condition.keyBytes, value: condition.bytes });
   checkFields("condition", condition, ["key", "value", "revision"]);
-  const key = toBytes(condition.key);
+  const key = toBytes(whole(condition.key));
   const { value, revision } = condition as { readonly value?: Text; readonly revision?: number };
   if (value !== undefined && revision === undefined) {
     return { key, target: "value", result: "equal", operand: toBytes(value, "value") };
@@ -127,7 +129,7 @@ function operationOf(operation: KvOperation, leaseFor: LeaseFor): Operation {
   }
   if (!("put" in operation)) {
     checkNames(operation, verbs);
-    if ("delete" in operation) return { kind: "delete-range", ...rangeOf(operation.delete) };
+    if ("delete" in operation) return { kind: "delete-range", ...rangeOf(operation.delete, whole) };
     const range = rangeOf(operation.list);
     // `kv.list` finds nothing at the empty key, but the store refuses it in a transaction.
     return { kind: "range", ...(range.key.length > 0 ? range : { key: NO_KEY }) };
@@ -143,7 +145,7 @@ function putOf(
 ): Operation {
   const put = {
     kind: "put",
-    key: toBytes(key),
+    key: toBytes(whole(key)),
     value: typeof value === "string" ? pooledBytesOf(value) : toBytes(value, "value"),
   } as const;
   if (ttlMs === undefined)
@@ -161,6 +163,12 @@ function collecting(leases: TtlLease[], ttlsMs: number[], ttlLeases: TtlLeases):
     ttlsMs.push(ttlMs);
     return lease.id;
   };
+}
+
+/** Half of a surrogate pair is encoded as U+FFFD, so a write of such a key would hit another. */
+function whole(key: Text, field = "key"): Text {
+  if (typeof key !== "string" || !/\p{Surrogate}/u.test(key)) return key;
+  throw new ConfigError(field, `must not have half of a surrogate pair, got ${shown(key)}`);
 }
 
 function checkFields(field: string, value: object, names: readonly string[]): void {

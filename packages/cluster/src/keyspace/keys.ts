@@ -6,6 +6,8 @@ import { pooledBytes } from "../values/pooled-bytes.ts";
 
 const TERM_TAG = 0x1eadn;
 const TAG_SHIFT = 48n;
+/** `TextEncoder` is faster than `encodeInto` for longer text. */
+const COPIED_LENGTH_MAX = 1024;
 
 /** All keys that begin with `name/`. */
 export function keysBelow(name: string): Required<KeyRange> {
@@ -47,11 +49,13 @@ export function isTermLease(id: bigint): boolean {
 
 /** In UTF-8. */
 export function bytesOf(text: string): Uint8Array {
+  if (text.length > COPIED_LENGTH_MAX) return encodeUtf8(text);
   return encodeInto(text, new Uint8Array(text.length));
 }
 
 /** The same for bytes that are dropped soon: see `pooledBytes`. */
 export function pooledBytesOf(text: string): Uint8Array {
+  if (text.length > COPIED_LENGTH_MAX) return encodeUtf8(text);
   return encodeInto(text, pooledBytes(text.length));
 }
 
