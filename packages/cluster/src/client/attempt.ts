@@ -28,7 +28,15 @@ export interface Attempt {
   behindSince: number | undefined;
   /** Ends the attempt if it takes too long. */
   patience: Timer | undefined;
+  /** Set once it has taken too long, but stays open: when it was found to be late. */
+  lateSince: number | undefined;
 }
+
+/** The time for each step of connecting. */
+export const ATTEMPT_MS_MAX = 3000;
+/** The pause before a member's own address is dialed beside a late attempt, and its maximum. */
+const REDIAL_MS = 10_000;
+const REDIAL_MS_MAX = 30_000;
 
 /** An attempt that hasn't been dialed yet. */
 export function attemptAt(address: string, purpose?: Purpose): Attempt {
@@ -40,7 +48,21 @@ export function attemptAt(address: string, purpose?: Purpose): Attempt {
     leader: undefined,
     behindSince: undefined,
     patience: undefined,
+    lateSince: undefined,
   };
+}
+
+/**
+ * Whether to dial an address at which these attempts are open (overload-8). A late attempt may be
+ * dead, and a load balancer may choose another member next time. But each dial makes the queue of a
+ * busy member longer, so the pauses double.
+ */
+export function isDialDue(open: readonly Attempt[], isOfMember: boolean, now: number): boolean {
+  const times = open.flatMap(({ lateSince }) => lateSince ?? []);
+  if (times.length === 0) return true;
+  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const pauseMs = Math.max(last - first - ATTEMPT_MS_MAX, isOfMember ? REDIAL_MS : 0);
+  return times.length === open.length && now >= last + Math.min(pauseMs, REDIAL_MS_MAX);
 }
 
 /** Whether the client's open calls are in trouble, so that a move must not wait for them. */

@@ -208,6 +208,7 @@ export class Calls {
     this.#move?.giveUp();
     for (const id of this.#waiting.keys()) this.#giveUp(id, "closed", "The client was closed");
     this.#alarm.stop();
+    this.#hedges.close();
     this.#formers.close();
     this.link.close();
   }

@@ -2,6 +2,10 @@
  * Hedged requests: a call that is overdue also goes to the other members, each on a connection of
  * its own, and the first answer counts (locks-13). The client's connection stays as it is, so a
  * cluster that is only slow loses none of the calls in flight.
+ *
+ * A call often ends before a busy member has accepted that connection. Closing it would leave it in
+ * the member's queue, and the next overdue call would add another. So one such connection to each
+ * address is kept for the next call, until the member answers (overload-8).
  */
 
 import type { Timer } from "@holdfast/replica";
@@ -22,14 +26,19 @@ interface Hedge {
   readonly address: string;
   readonly line: Line;
   isWelcome: boolean;
+  /** Set once it has outlasted the calls that it was dialed for. */
+  expiry: Timer | undefined;
 }
+
+/** Nothing shows whether a kept connection is still alive, so it is replaced after this time. */
+const KEPT_MS_MAX = 30_000;
 
 export class Hedges {
   readonly #options: MemberLinkOptions;
   readonly #link: MemberLink;
   readonly #calls: HedgedCalls;
   readonly #overdue = new Set<number>();
-  /** Empty unless a call is overdue. */
+  /** Unless a call is overdue, it has only kept connections. */
   readonly #hedges = new Set<Hedge>();
   /** Set while further members are to be dialed. */
   #dialing: Timer | undefined;
@@ -59,17 +68,41 @@ export class Hedges {
     if (!this.#overdue.delete(id) || this.#overdue.size > 0) return;
     this.#dialing?.cancel();
     this.#dialing = undefined;
+    const kept = new Set<string>();
+    for (const hedge of this.#hedges) {
+      const { address, line, isWelcome } = hedge;
+      if (isWelcome || kept.has(address) || line.isAccepted?.() !== true) {
+        this.#close(hedge);
+        continue;
+      }
+      kept.add(address);
+      hedge.expiry ??= this.#options.clock.setTimer(KEPT_MS_MAX, () => this.#expire(hedge));
+    }
+  }
+
+  /** Call it after the last call has ended. */
+  close(): void {
     for (const hedge of this.#hedges) this.#close(hedge);
+  }
+
+  #expire(hedge: Hedge): void {
+    // It may have the only copy of an overdue call, and is closed when that call ends.
+    if (hedge.isWelcome) return;
+    this.#close(hedge);
+    if (this.#overdue.size > 0) this.#dial(hedge.address);
   }
 
   #dialEach(addresses: readonly string[]): void {
     const [address, ...rest] = addresses;
     this.#dialing = undefined;
     if (address === undefined) return;
-    const { clock, dialer } = this.#options;
-    this.#dialing = clock.setTimer(NEXT_MS, () => this.#dialEach(rest));
+    this.#dialing = this.#options.clock.setTimer(NEXT_MS, () => this.#dialEach(rest));
+    this.#dial(address);
+  }
+
+  #dial(address: string): void {
     const isOpen = (): boolean => this.#hedges.has(hedge);
-    const line = dialer.dial(address, {
+    const line = this.#options.dialer.dial(address, {
       opened: () => line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL)),
       arriving: () => {},
       received: (bytes) => {
@@ -79,7 +112,7 @@ export class Hedges {
         if (isOpen()) this.#close(hedge);
       },
     });
-    const hedge: Hedge = { address, line, isWelcome: false };
+    const hedge: Hedge = { address, line, isWelcome: false, expiry: undefined };
     this.#hedges.add(hedge);
   }
 
@@ -88,6 +121,7 @@ export class Hedges {
     if (word === "welcome" && clusterId === this.#link.clusterId) {
       hedge.isWelcome = true;
       for (const overdue of this.#overdue) this.#send(overdue, hedge.line);
+      if (this.#overdue.size === 0) this.#close(hedge);
     } else if (packet !== undefined && id !== 0 && word !== "later") {
       this.#calls.answered(packet);
     } else if (word !== "members") {
@@ -102,6 +136,7 @@ export class Hedges {
 
   #close(hedge: Hedge): void {
     this.#hedges.delete(hedge);
+    hedge.expiry?.cancel();
     hedge.line.close();
   }
 }

@@ -12,6 +12,11 @@ export interface Line {
   explain?(timeout: string): string;
   /** Why the line hasn't opened, if a caller can do something about it. */
   fault?(): LineFault | undefined;
+  /**
+   * Whether the other machine has accepted the connection. Until the line opens, it waits there in
+   * the queue of a member that is busy or frozen. Closing it doesn't take it out of that queue.
+   */
+  isAccepted?(): boolean;
 }
 
 /**

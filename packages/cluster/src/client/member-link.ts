@@ -8,7 +8,15 @@
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica";
 import { AddressBook, NEXT_MS } from "./address-book.ts";
-import { type Attempt, attemptAt, isBetter, isUrgent, type Purpose } from "./attempt.ts";
+import {
+  ATTEMPT_MS_MAX,
+  type Attempt,
+  attemptAt,
+  isBetter,
+  isDialDue,
+  isUrgent,
+  type Purpose,
+} from "./attempt.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import type { LinkEvents, MemberLinkOptions } from "./link-events.ts";
 import { Outages } from "./outages.ts";
@@ -21,7 +29,8 @@ import {
 } from "./packets.ts";
 import { type LinkState, Rebalancer } from "./rebalancer.ts";
 
-const ATTEMPT_MS_MAX = 3000;
+/** A connection that waits in the queue of a busy member is kept for this long (overload-8). */
+const LATE_MS_MAX = 300_000;
 /** Before a second try. */
 const PAUSE_MS = 25;
 const PAUSE_MS_MAX = 2000;
@@ -183,6 +192,7 @@ export class MemberLink {
     this.#clusterId ||= clusterId;
     this.#failures = 0;
     if (this.#isClosed || this.isConnected) return;
+    for (const one of this.#attempts) if (one.lateSince !== undefined) this.#drop(one);
     this.#problems.clear();
     this.#outages.reached();
     this.#next = [...new Set([...given, ...addresses.listed])];
@@ -227,19 +237,30 @@ export class MemberLink {
   #dialNext(): void {
     this.#dialing?.cancel();
     if (this.#isClosed || (this.#current !== undefined && !this.#isInDoubt)) return;
-    const address = this.#next.shift();
+    const address = this.#takeNext();
     if (address !== undefined) {
       this.#dial(attemptAt(address));
       this.#dialIn(NEXT_MS);
       return;
     }
-    if (this.#attempts.size > (this.#isInDoubt ? 1 : 0)) return;
+    for (const one of this.#attempts)
+      if (one !== this.#current && one.lateSince === undefined) return;
     this.#retire();
     this.leave(SILENT);
     this.#noteTrouble();
     this.#beginRound();
     this.#failures++;
     this.#dialIn(this.#pauseMs());
+  }
+
+  /** Skips the addresses at which a late attempt still waits for its turn. */
+  #takeNext(): string | undefined {
+    for (let address = this.#next.shift(); address !== undefined; address = this.#next.shift()) {
+      const open = [...this.#attempts].filter((one) => one.address === address);
+      const isOfMember = this.#addresses.listed.includes(address);
+      if (isDialDue(open, isOfMember, this.#options.clock.now())) return address;
+    }
+    return undefined;
   }
 
   #beginRound(): void {
@@ -291,10 +312,25 @@ export class MemberLink {
   #awaitAnswer(attempt: Attempt): void {
     if (!this.#attempts.has(attempt)) return;
     attempt.patience?.cancel();
-    attempt.patience = this.#options.clock.setTimer(ATTEMPT_MS_MAX, () => {
-      if (attempt === this.#current) return;
-      this.#end(attempt, attempt.line?.explain?.("no answer") ?? "no answer");
-    });
+    attempt.patience = this.#options.clock.setTimer(ATTEMPT_MS_MAX, () => this.#onLate(attempt));
+  }
+
+  /**
+   * A busy member accepts one connection in each turn of its event loop. A new dial would wait at
+   * the end of that queue, so the attempt stays open. It counts as failed, and the next one begins.
+   */
+  #onLate(attempt: Attempt): void {
+    const { address, line, purpose } = attempt;
+    const why = line?.explain?.("no answer") ?? "no answer";
+    if (purpose !== undefined || line?.isAccepted?.() !== true) {
+      this.#end(attempt, why);
+      return;
+    }
+    const { clock } = this.#options;
+    attempt.lateSince ??= clock.now();
+    attempt.patience = clock.setTimer(LATE_MS_MAX, () => this.#end(attempt, why));
+    this.#problems.set(address, [why, undefined]);
+    this.#dialNext();
   }
 
   #onBytes(attempt: Attempt, bytes: Uint8Array): void {
@@ -354,6 +390,8 @@ export class MemberLink {
     this.#rebalancer.noteMember(attempt);
     this.#retire();
     this.#current = attempt;
+    attempt.lateSince = undefined;
+    attempt.patience?.cancel();
     this.#offer = undefined;
     this.#rebalancer.endEscape();
     this.#stopDialing();

@@ -36,5 +36,7 @@ export function dialAfter(
     close: () => (line === undefined ? closed.fire() : line.close()),
     explain: (timeout) => line?.explain?.(timeout) ?? timeout,
     fault: () => line?.fault?.(),
+    // A detour that hasn't ended waits in the queue of the socket in the directory.
+    isAccepted: () => line === undefined || line.isAccepted?.() === true,
   };
 }

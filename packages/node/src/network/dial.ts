@@ -10,6 +10,8 @@ const RESOLVER = new Resolver();
 
 export class Dial {
   readonly socket: Socket;
+  /** The other machine has accepted the connection. Its process may not have seen that yet. */
+  isAccepted: boolean;
   readonly #dialsWith: Transport["dialsWith"];
   /** Why DNS hasn't given a fresh address. Undefined once the other side is reached. */
   #problem: string | undefined;
@@ -35,8 +37,11 @@ export class Dial {
       });
     };
     this.socket = transport.connect({ host, port, lookup }, onReady);
+    // A detour gives a socket that is connected already.
+    this.isAccepted = !this.socket.connecting;
     this.socket.once("close", () => this.#stopWaiting?.());
     this.socket.once("connect", () => {
+      this.isAccepted = true;
       this.#problem = undefined;
     });
   }

@@ -63,5 +63,6 @@ export function dialWithFallback(ways: Ways, events: LineEvents): Line {
     },
     explain: (timeout) => latest.explain?.(timeout) ?? timeout,
     fault: () => latest.fault?.(),
+    isAccepted: () => [...lines].some((line) => line.isAccepted?.() === true),
   };
 }
