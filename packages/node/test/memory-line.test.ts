@@ -14,7 +14,11 @@ function connected() {
   let member: Line | undefined;
   const serve = (line: Line) => {
     member = line;
-    return { received: () => void seen.calls++, closed: () => void seen.ends.push("member") };
+    return {
+      mayRead: () => true,
+      received: () => void seen.calls++,
+      closed: () => void seen.ends.push("member"),
+    };
   };
   const client = new MemoryLine(
     { serve },

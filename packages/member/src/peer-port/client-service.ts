@@ -5,6 +5,7 @@ import { assert } from "@holdfast/raft";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Guard } from "../peers/client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
+import { Inlet, Intake } from "./intake.ts";
 import { ServedClient, type View } from "./served-client.ts";
 
 /** An idle client costs a few KB, and a file descriptor. */
@@ -29,6 +30,7 @@ export class ClientService {
   readonly #host: ClientHost;
   readonly #clock: Clock;
   readonly #clients = new Set<ServedClient>();
+  readonly #intake: Intake;
   #timer: Timer | undefined;
   /** Checks without a leader that may still pass. */
   #checksLeft = LOST_CHECKS;
@@ -39,6 +41,8 @@ export class ClientService {
   constructor(host: ClientHost, clock: Clock) {
     this.#host = host;
     this.#clock = clock;
+    // Calls may take as much memory as the answers that wait.
+    this.#intake = new Intake(clock, host.cluster?.unsent.bytesMax);
     this.#check();
   }
 
@@ -55,17 +59,21 @@ export class ClientService {
     line: Line,
     isTrusted: boolean,
     guard: Guard = () => undefined,
-  ): Pick<ServedClient, "received" | "closed"> {
-    const client = new ServedClient(this.#host, line, isTrusted, guard, () => this.#view());
+  ): Pick<Inlet, "mayRead" | "received" | "closed"> {
+    const { calls } = this.#intake;
+    const client = new ServedClient(this.#host, line, isTrusted, guard, () => this.#view(), calls);
+    const inlet = new Inlet(this.#intake, line, (packet) => client.received(packet));
     if (this.#clients.size >= CLIENTS_MAX) {
       line.send(encodePacket(0, "refused", `It has ${CLIENTS_MAX} clients, and takes no more`));
       line.close();
     }
     this.#clients.add(client);
     return {
-      received: (packet) => client.received(packet),
+      mayRead: (packetBytes, resume) => inlet.mayRead(packetBytes, resume),
+      received: (packet) => inlet.received(packet),
       closed: () => {
         this.#clients.delete(client);
+        inlet.closed();
         client.closed();
       },
     };
@@ -96,6 +104,7 @@ export class ClientService {
     this.#timer = this.#clock.setTimer(CHECK_MS, () => {
       const { isLed, isFull, leader } = this.#host;
       this.#checkProgress();
+      this.#intake.check();
       if (!isLed || isFull) this.#checksLeft--;
       else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
       const view = this.#view();

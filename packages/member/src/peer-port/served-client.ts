@@ -33,6 +33,7 @@ import { valueBytes } from "../store/watch-reader.ts";
 import { operatorCall } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost } from "./client-host.ts";
+import { type Stage, UNCOUNTED_BYTES_MAX } from "./intake.ts";
 import { OpenCall } from "./open-call.ts";
 
 /**
@@ -72,6 +73,8 @@ export class ServedClient {
   readonly #guard: Guard;
   readonly #view: () => View;
   readonly #answers: ClientAnswers;
+  /** Counts the bytes of the open calls of all clients. */
+  readonly #memory: Stage | undefined;
   readonly #calls = new SlotMap<number, OpenCall>();
   /** How many of the calls are watches. */
   readonly #watches = { watch: 0, internal: 0 };
@@ -85,7 +88,15 @@ export class ServedClient {
   /** What the client knows about the members and the leader. */
   #told = "";
 
-  constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard, view: () => View) {
+  constructor(
+    host: ClientHost,
+    line: Line,
+    isTrusted: boolean,
+    guard: Guard,
+    view: () => View,
+    memory?: Stage,
+  ) {
+    this.#memory = memory;
     this.#view = view;
     this.#guard = guard;
     this.#host = host;
@@ -101,7 +112,7 @@ export class ServedClient {
     const packet = decodePacket(bytes);
     if (packet === undefined) this.#refuse("The member can't read what the client sends");
     else if (packet[1] === "hello") this.#greet(packet);
-    else if (this.#isWelcome) this.#onCall(packet);
+    else if (this.#isWelcome) this.#onCall(packet, bytes.length);
     else this.#refuse("The client hasn't said which version of the protocol it speaks");
   }
 
@@ -175,7 +186,7 @@ export class ServedClient {
     this.#line.close();
   }
 
-  #onCall(packet: Packet): void {
+  #onCall(packet: Packet, bytes: number): void {
     const [id, word] = packet;
     const open = this.#calls.get(id);
     if (this.turnAway()) return;
@@ -187,11 +198,11 @@ export class ServedClient {
     else {
       // A client may send a call again.
       this.#calls.take(id)?.cancel();
-      this.#begin(new OpenCall(id, word, packet.slice(2)));
+      this.#begin(new OpenCall(id, word, packet.slice(2)), bytes);
     }
   }
 
-  #begin(call: OpenCall): void {
+  #begin(call: OpenCall, bytes: number): void {
     const [kind, watches] = [kindOf(call), this.#watches];
     const count =
       kind === "single" ? this.#calls.size - watches.watch - watches.internal : watches[kind];
@@ -203,6 +214,9 @@ export class ServedClient {
     if (kind !== "single") {
       watches[kind]++;
       call.addEventListener("abort", () => watches[kind]--);
+    } else if (bytes > UNCOUNTED_BYTES_MAX) {
+      this.#memory?.hold(bytes);
+      call.addEventListener("abort", () => this.#memory?.release(bytes));
     }
     if (READS.includes(call.word)) this.#inTurn(call);
     else void this.#answer(call);

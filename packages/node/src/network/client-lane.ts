@@ -62,7 +62,24 @@ export function serveClient(
   const isOnThisMachine = isFromThisMachine(socket);
   const line = lineOn(socket);
   const client = port.serve(line, { isOnThisMachine, certificate });
-  const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet));
+  /** The member knows of the packet that is arriving. */
+  let isAnnounced = false;
+  const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => {
+    isAnnounced = false;
+    client.received(packet);
+  });
+  let isPaused = false;
+  const pauseOrResume = (): void => {
+    // Answers must not pile up here while the client doesn't read them. But a packet that the
+    // member expects is read to its end, or the client would seem silent.
+    const isBackedUp = !isAnnounced && socket.writableLength > WAITING_BYTES_MAX;
+    const { frameBytes } = frames;
+    isAnnounced = !isBackedUp && frameBytes > 0;
+    const mustPause = isBackedUp || !client.mayRead(frameBytes, pauseOrResume);
+    if (mustPause) socket.pause();
+    else if (isPaused) socket.resume();
+    isPaused = mustPause;
+  };
   let signAt = 0;
   const receive = (piece: Buffer): void => {
     if (!pushInto(frames, piece)) socket.destroy();
@@ -72,11 +89,10 @@ export function serveClient(
       signAt = performance.now() + ARRIVING_MS;
       line.send(SIGN_OF_LIFE);
     }
-    // Otherwise answers would pile up here while the client doesn't read them.
-    if (socket.writableLength > WAITING_BYTES_MAX) socket.pause();
+    pauseOrResume();
   };
   socket.setTimeout(SILENCE_MS_MAX, () => socket.destroy());
-  socket.on("drain", () => socket.resume());
+  socket.on("drain", () => isPaused && pauseOrResume());
   socket.once("close", () => client.closed());
   socket.write(HANDSHAKE);
   socket.on("data", receive);
@@ -159,7 +175,8 @@ export class ClientDialer implements Dialer {
       if (isOtherProtocol) return "other-protocol";
       return dial.isResolving ? "resolving" : undefined;
     };
-    return { explain: (timeout) => dial.explain(timeout), fault, ...lineOn(socket) };
+    const isAccepted = (): boolean => dial.isAccepted;
+    return { explain: (timeout) => dial.explain(timeout), fault, isAccepted, ...lineOn(socket) };
   }
 }
 

@@ -83,6 +83,11 @@ export class FrameReader {
     return this.bytes;
   }
 
+  /** The whole size of the incomplete frame, as far as its header is known; 0 if there is none. */
+  get frameBytes(): number {
+    return this.bytes === 0 ? 0 : this.wantedBytes;
+  }
+
   /**
    * Adds a chunk, and calls `onPayload` for each frame that is now complete. A payload is a view
    * of `chunk` if it is completely in there. Throws {@link FrameError}; don't use the reader
