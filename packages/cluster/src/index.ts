@@ -203,8 +203,10 @@ export {
 } from "./values/value-errors.ts";
 export * as valueFormat from "./values/value-format.ts";
 export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
+export { CallMemory } from "./waiting/call-memory.ts";
 export { CallWindow } from "./waiting/call-window.ts";
 export { Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";
 export { Turns } from "./waiting/turns.ts";
+export { WorkMemory } from "./waiting/work-memory.ts";

@@ -6,6 +6,8 @@ import type { Coworker } from "./coworkers/coworker.ts";
 import type { FailedCalls } from "./failed-calls.ts";
 import type { Observe } from "./machine/machine-events.ts";
 import type { StorePort } from "./store-port.ts";
+import type { CallMemory } from "./waiting/call-memory.ts";
+import type { WorkMemory } from "./waiting/work-memory.ts";
 
 /** What recipes need of the platform. */
 export interface Platform {
@@ -25,6 +27,10 @@ export interface Platform {
   readonly holder: string;
   /** The memory that unfinished lists, maps and watches may take together. Default: no limit. */
   readonly listBytesMax?: number;
+  /** Bounds the writes, commands and queries in flight. Default: no limit. */
+  readonly callMemory?: CallMemory;
+  /** Bounds the locks, jobs and schedules. Default: no limit. */
+  readonly workMemory?: WorkMemory;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
   readonly observe?: Observe;
   /** Counts a lease that its holder has lost, for the metrics. Never throws. */

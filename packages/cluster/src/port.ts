@@ -3,6 +3,7 @@
 import type { Signal } from "@holdfast/replica";
 import type { FailureCounts } from "./failed-calls.ts";
 import type { StorePort } from "./store-port.ts";
+import type { CallShare } from "./waiting/call-memory.ts";
 import type { CallOptions } from "./waiting/deadline.ts";
 
 /** What the handle of a cluster needs. It is the same on members and clients. */
@@ -55,6 +56,8 @@ export interface Caller {
 export interface PortCallOptions extends CallOptions, Caller {
   /** The command is refused unless this key of the store still exists when it is applied. */
   readonly holder?: Holder;
+  /** Gets the size of the input, before the port keeps a copy of it. That may throw `NotDone`. */
+  readonly share?: Pick<CallShare, "take"> | undefined;
 }
 
 /** The key of a lease in the store, and the revision that has created it. */

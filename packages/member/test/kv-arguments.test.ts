@@ -23,6 +23,11 @@ const WRONG_FOR_KV: readonly (readonly [RegExp, string, ...unknown[]])[] = [
   [/^limit: unknown option/, "list", { prefix: "a", limit: 1 }],
   [/^prefix: unknown option/, "delete", "a", { prefix: true }],
   [/^value: must be text or bytes/, "put", "a", 1],
+  [/^key: must not have half of a surrogate/, "put", "ann\ud83d", "1"],
+  [/^key: must not have half of a surrogate/, "delete", "\ude00"],
+  [/^prefix: must not have half of a surrogate/, "delete", { prefix: "ann\ud83d" }],
+  [/^key: must not have half of a surrogate/, "txn", { else: [{ put: "\ud83d", value: "" }] }],
+  [/^key: must not have half of a surrogate/, "txn", { if: [{ key: "\ud83d", revision: 0 }] }],
   [/^ttl: unknown option/, "put", "a", "1", { ttl: 5 }],
   [/^ttlMs: must be a number above 0/, "put", "a", "1", { ttlMs: 0 }],
   [/^options: must be an object/, "put", "a", "1", 5000],
@@ -104,4 +109,20 @@ test("without a majority, each call ends at its time limit or by its signal", ()
         assert.ok(clock.now() - beganAt <= 400, `${clock.now() - beganAt} ms`);
       }
     }
+  }));
+
+test("a value is encoded as TextEncoder does, and a key may have whole surrogate pairs", () =>
+  withKeys(async ({ client }) => {
+    for (const value of ["a\ud83d", "\ude00\ud83d😀", `${"x".repeat(2000)}\ud83d`]) {
+      await client.kv.put("ann😀", value);
+      assert.deepEqual((await client.kv.get("ann😀"))?.bytes, new TextEncoder().encode(value));
+    }
+  }));
+
+test("a schedule whose name is too long for a run is refused, without that name", () =>
+  withKeys(async ({ client }) => {
+    assert.throws(() => client.schedule("ü".repeat(1e6), { everyMs: 1000 }, () => {}), {
+      name: "ConfigError",
+      message: "name: must have at most 1500000 bytes, got 2000000",
+    });
   }));

@@ -220,8 +220,13 @@ class ClientStore implements StorePort {
   }
 }
 
-function callArgs(name: string, input: unknown, { holder }: PortCallOptions): readonly unknown[] {
+function callArgs(
+  name: string,
+  input: unknown,
+  { holder, share }: PortCallOptions,
+): readonly unknown[] {
   const bytes = encodeInput(input);
+  share?.take(bytes.length);
   return holder === undefined ? [name, bytes] : [name, bytes, holder.key, holder.token];
 }
 

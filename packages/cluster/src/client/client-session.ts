@@ -68,7 +68,9 @@ export class ClientSession {
    * `NotDone` or `Unknown`.
    */
   run(word: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
-    return this.#pacing.command(options, (deadline, slot) => this.#run(word, args, deadline, slot));
+    return this.#pacing.command(args, options, (deadline, slot) =>
+      this.#run(word, args, deadline, slot),
+    );
   }
 
   async #run(

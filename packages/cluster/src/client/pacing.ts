@@ -13,6 +13,8 @@ type Send = (deadline: Deadline, slot?: WindowSlot) => Promise<unknown>;
 const GAP_MS = 2000;
 /** Slowness is reported again only after this time without a late answer. */
 const REPEAT_MS = 60_000;
+/** A call that is sent has several more copies, so further ones wait with only their input. */
+const SENT_BYTES_MAX = 32 << 20;
 
 export class Pacing {
   readonly #calls: Calls;
@@ -30,6 +32,7 @@ export class Pacing {
     this.#calls = calls;
     this.#observe = observe;
     const options = {
+      bytesMax: SENT_BYTES_MAX,
       outage: () => {
         if (calls.link.isConnected) return undefined;
         const [message, detail] = calls.whyLate;
@@ -42,13 +45,13 @@ export class Pacing {
   }
 
   /** Calls `send` in the order of the calls. Rejects with `NotDone` if the turn comes too late. */
-  command(options: CallOptions, send: Send): Promise<unknown> {
-    return this.#run(this.#commands, options, send);
+  command(args: readonly unknown[], options: CallOptions, send: Send): Promise<unknown> {
+    return this.#run(this.#commands, args, options, send);
   }
 
   /** Like `Calls.call`. */
   read(call: Call, options: CallOptions): Promise<unknown> {
-    return this.#run(this.#reads, options, (deadline, slot) =>
+    return this.#run(this.#reads, call, options, (deadline, slot) =>
       this.#calls.call(() => call, deadline, false, slot?.free),
     );
   }
@@ -64,12 +67,19 @@ export class Pacing {
     this.#reads.open();
   }
 
-  #run(window: CallWindow, options: CallOptions, send: Send): Promise<unknown> {
+  #run(
+    window: CallWindow,
+    args: readonly unknown[],
+    options: CallOptions,
+    send: Send,
+  ): Promise<unknown> {
     const deadline = new Deadline(this.#calls.clock, options);
     // These renew leases, which must outlast an overload (overload-3).
     if (deadline.hedgeMs !== undefined) return send(deadline);
     if (window.size >= CALLS_MAX) return Promise.reject(tooManyCalls());
-    return window.run(deadline, (slot) => send(deadline, slot));
+    let bytes = 0;
+    for (const one of args) if (one instanceof Uint8Array) bytes += one.length;
+    return window.run(deadline, (slot) => send(deadline, slot), bytes);
   }
 
   /** An election makes the calls in flight late, but not those that are sent after it. */

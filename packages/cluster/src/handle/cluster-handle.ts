@@ -16,6 +16,7 @@ import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import { bindTimes } from "../schedules/timetable.ts";
+import { CallShare } from "../waiting/call-memory.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { type Contexts, NO_CONTEXTS } from "./contexts.ts";
@@ -42,6 +43,7 @@ export interface ClusterHandleOptions<S, C extends object, Q extends object> {
 }
 
 type Task<T> = (lease: Lease) => T;
+type Start = (options: PortCallOptions) => Promise<Uint8Array>;
 
 /** Each host adds its own `status`. */
 export class ClusterHandle<S, C extends object, Q extends object>
@@ -91,14 +93,17 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const { commands = {}, queries = {} } = this.#options.machine ?? {};
     const { application } = this.#options.port;
     const { lease, ...limits } = options;
-    const portOptions = (caller: Caller | undefined): PortCallOptions => {
-      const call = caller === undefined ? limits : { inContext: caller.inContext, ...limits };
-      return lease === undefined ? call : { ...call, holder: holderOf(lease) };
+    const { callMemory } = this.#options.platform;
+    const send = (caller: Caller | undefined, start: Start): Promise<Uint8Array> => {
+      const share = callMemory && new CallShare(callMemory);
+      const call = { share, inContext: caller?.inContext, ...limits };
+      const all = lease === undefined ? call : { ...call, holder: holderOf(lease) };
+      return share === undefined ? start(all) : share.during(() => start(all));
     };
     const calls = {
       do: byName(commands, (name, given) =>
         this.#call("do", name, (caller) => {
-          const answer = this.#gate.run(name, inputOf(name, given), portOptions(caller));
+          const answer = send(caller, (call) => this.#gate.run(name, inputOf(name, given), call));
           return readFrom(answer, readAnswer);
         }),
       ),
@@ -106,7 +111,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
         this.#call(
           "ask",
           name,
-          (caller) => application.ask(name, inputOf(name, given), portOptions(caller)),
+          (caller) => send(caller, (call) => application.ask(name, inputOf(name, given), call)),
           readAnswer,
         ),
       ),

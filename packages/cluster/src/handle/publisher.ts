@@ -130,9 +130,18 @@ export class Publisher {
     return publish(this.#calls, { operation, name: nameOf(name), run: start });
   }
 
-  async #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R): Promise<R> {
+  /** It isn't async, as it would then keep the caller's input in memory, even for a refused call. */
+  #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R): Promise<R> {
     try {
-      const answer: unknown = await this.#contexts.detach(run);
+      return this.#await(this.#contexts.detach(run), read);
+    } catch (error) {
+      return Promise.reject(this.#failures?.note(error) ?? error);
+    }
+  }
+
+  async #await<T, R>(call: Promise<T>, read?: (answer: T) => R): Promise<R> {
+    try {
+      const answer: unknown = await call;
       return read === undefined ? (answer as R) : read(answer as T);
     } catch (error) {
       throw this.#failures?.note(error) ?? error;

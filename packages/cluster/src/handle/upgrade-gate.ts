@@ -89,7 +89,7 @@ export class UpgradeGate {
     if (!mayWait && this.#isEmpty) return application.run(name, input, options);
     const { clock } = this.#platform;
     const deadline = new Deadline(clock, options, store.timeoutMs ?? TIMEOUT_MS);
-    const call = new Queued(name, copyInput(input), options, deadline);
+    const call = new Queued(name, copyInput(input, options.share), options, deadline);
     return new Promise((resolve, reject) => {
       Object.assign(call, { number: ++this.#count, resolve, reject });
       this.#arrived.add(call.link);

@@ -50,6 +50,9 @@ export type Written = TxnResponse & {
 const COPIES_MAX = 200;
 const GRANTS_MAX = 3;
 const QUOTE = 0x22;
+/** The memory of a condition or an operation, without its bytes. */
+const PART_BYTES = 256;
+const NONE = [] as const;
 
 const spaces = new WeakMap<StorePort, KeySpace>();
 
@@ -99,10 +102,14 @@ export class KeySpace {
    */
   write(write: Write, limits: CallOptions): Promise<Written> {
     const { txn, instead } = write;
+    const memory = this.#platform.callMemory;
+    const bytes = bytesIn(txn);
+    memory?.take(bytes);
     const touched = touchedBy(txn);
     const isSimple = instead === undefined && isOneKey(touched);
     for (const keys of touched) if (putsLookalike(keys)) this.order.suspect(keys.key);
-    return this.order.run(touched, { isSimple, limits }, (pending) => {
+    const onEnd = (): void => memory?.release(bytes);
+    return this.order.run(touched, { isSimple, limits, onEnd }, (pending) => {
       const guarded = pending.isChecked ? asChecked(write, pending) : optimistic(txn, touched);
       const first = this.#attempt(write, guarded, pending);
       if (instead === undefined) return first;
@@ -244,6 +251,23 @@ export class KeySpace {
       });
     }
   }
+}
+
+/** The size of the keys and values, with what each part takes as an object. */
+function bytesIn({ compare = NONE, success = NONE, failure = NONE }: TxnRequest): number {
+  let bytes = 0;
+  for (const { key, operand } of compare)
+    bytes += PART_BYTES + key.length + (operand instanceof Uint8Array ? operand.length : 0);
+  for (const one of success) bytes += operationBytes(one);
+  for (const one of failure) bytes += operationBytes(one);
+  return bytes;
+}
+
+function operationBytes(operation: Operation): number {
+  if (operation.kind === "txn") return bytesIn(operation);
+  if (operation.kind === "empty") return 0;
+  const valueBytes = operation.kind === "put" ? (operation.value?.length ?? 0) : 0;
+  return PART_BYTES + operation.key.length + valueBytes;
 }
 
 /** The transaction, unless a hidden key or an old mark may be in its way. */

@@ -54,6 +54,13 @@ export class PendingWrite {
   }
 }
 
+interface WriteTerms {
+  readonly isSimple: boolean;
+  readonly limits: CallOptions;
+  /** Called when the write has ended, however it has. */
+  readonly onEnd: () => void;
+}
+
 export class WriteOrder {
   readonly #clock: Clock;
   readonly #turns: Turns;
@@ -82,7 +89,7 @@ export class WriteOrder {
   /** Calls `send` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
   run<T>(
     touched: readonly KeyRange[],
-    { isSimple, limits }: { readonly isSimple: boolean; readonly limits: CallOptions },
+    { isSimple, limits, onEnd }: WriteTerms,
     send: (write: PendingWrite) => Promise<T>,
   ): Promise<T> {
     const write = new PendingWrite(++this.#count, touched, isSimple, limits);
@@ -90,6 +97,7 @@ export class WriteOrder {
     const written = isNext ? this.#send(write, send) : this.#sendInTurn(write, send);
     const end = (outcome: unknown): void => {
       const isDone = !(outcome instanceof Error);
+      onEnd();
       this.#pending.delete(link);
       this.#end(write, isDone);
       if (isDone) this.#onSuccess?.();

@@ -1,6 +1,7 @@
 /** Calls in the log, as bytes: docs/reference/value-format.md. */
 
-import type { Holder } from "../port.ts";
+import { NotDone } from "../errors.ts";
+import type { Holder, PortCallOptions } from "../port.ts";
 import { decodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../values/value-errors.ts";
 import { encodeList } from "../values/value-list.ts";
@@ -36,17 +37,26 @@ export function encodeInput(input: unknown): Uint8Array {
   return encodeList([input], INPUT);
 }
 
-/** For an input that is used later, when the caller may have changed it. Throws `ValueError`. */
-export function copyInput(input: unknown): unknown {
-  const isValue = typeof input !== "object" || input === null;
-  return isValue ? input : (decodeValue(encodeInput(input)) as readonly unknown[])[0];
+/**
+ * For an input that is used later, when the caller may have changed it. Throws `ValueError`, or
+ * `NotDone` if the copy doesn't fit the memory for calls.
+ */
+export function copyInput(input: unknown, share?: PortCallOptions["share"]): unknown {
+  if (typeof input !== "object" || input === null) {
+    share?.take(typeof input === "string" ? input.length : 0);
+    return input;
+  }
+  const bytes = encodeInput(input);
+  share?.take(bytes.length);
+  return (decodeValue(bytes) as readonly unknown[])[0];
 }
 
 /** Like `copyInput`, but on a member a query may take what can't be sent, such as a function. */
-export function copyForQuery(input: unknown): unknown {
+export function copyForQuery(input: unknown, share?: PortCallOptions["share"]): unknown {
   try {
-    return copyInput(input);
-  } catch {
+    return copyInput(input, share);
+  } catch (error) {
+    if (error instanceof NotDone) throw error;
     return input;
   }
 }

@@ -12,6 +12,7 @@ import type { CloseDeadline } from "../waiting/close-deadline.ts";
 import { noTimeout } from "../waiting/deadline.ts";
 import { isBusy, OVERLOADED, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
+import { NoWorkMemory } from "../waiting/work-memory.ts";
 import { type Arrival, busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
 import { HeldLease, type Lease } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
@@ -118,7 +119,15 @@ export class OwnedLeases {
   }
 
   /** Like `acquire`, but writes nothing and resolves with undefined if `isNeedless` says so. */
-  async acquireUnless(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
+  acquireUnless(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
+    const isJob = claim.onTurn !== undefined || claim.conditions !== undefined;
+    const release = this.#platform.workMemory?.take(isJob ? "once" : "lock", claim.name);
+    const acquired = this.#acquire(claim, isNeedless);
+    if (release !== undefined) acquired.then(release, release);
+    return acquired;
+  }
+
+  async #acquire(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
     const { name, options, deadline, permits = 1, conditions } = claim;
     // It would only ask again after a timeout, with another lease (overload-3).
     if (claim.isTerm === true) deadline.beginWait();
@@ -132,7 +141,7 @@ export class OwnedLeases {
           if (mustLook && !(await this.#isWorthQueueing(claim, isNeedless, slot))) return;
           mustLook = false;
           this.#checkWanted(name, options);
-          lease = this.#newLease(claim);
+          lease = this.#newLease(claim, this.#platform.workMemory?.take("lease", name));
           const onWait = (): void => {
             slot.free();
             if (claim.isStandby !== true) endWait = this.#longWaits.begin(name, outer);
@@ -318,13 +327,18 @@ export class OwnedLeases {
     throw new NotDone("lease-ended", `The signal for ${shown(name)} had fired before`);
   }
 
-  #newLease({ name, options, keepMs = 0, isTerm = false }: Omit<Claim, "deadline">): HeldLease {
+  /** `release` frees its memory. */
+  #newLease(claim: Omit<Claim, "deadline">, release?: () => void): HeldLease {
+    const { name, options, keepMs = 0, isTerm = false } = claim;
     const { ttlMs, signal } = options;
     const [stopped, keeper, revokes] = [this.stopped, this.#keeper, this.#revokes];
     const terms = { ttlMs, signal, keepMs, isTerm, stopped, keeper, revokes, onLost: this.#onLost };
     const lease = new HeldLease(this.#platform, name, terms);
     this.#leases.add(lease);
-    void lease.ended.then(() => this.#leases.delete(lease));
+    void lease.ended.then(() => {
+      this.#leases.delete(lease);
+      release?.();
+    });
     return lease;
   }
 
@@ -385,6 +399,7 @@ function failureOf({ name, signal }: HeldLease, error: unknown): unknown {
 
 /** A call without `waitMs` outlasts an overload (overload-3). */
 function isPutOff(error: unknown, { deadline }: Claim): boolean {
+  if (error instanceof NoWorkMemory) return false;
   const isOverloaded = error instanceof NotDone && error.reason === OVERLOADED;
   return isOverloaded && deadline.waitMs === Number.POSITIVE_INFINITY;
 }

@@ -10,6 +10,7 @@ import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import { STOPPED } from "../waiting/retry.ts";
+import { NoWorkMemory } from "../waiting/work-memory.ts";
 
 type Host = Pick<Platform, "clock" | "observe" | "whenSettled" | "atExit">;
 
@@ -142,5 +143,6 @@ export class WorkLog {
 
 /** Whether a failure passes by itself. The member or the client reports such an outage. */
 export function isPassing(error: unknown): boolean {
+  if (error instanceof NoWorkMemory) return false;
   return error instanceof NotDone && PASSING_REASONS.includes(error.reason);
 }

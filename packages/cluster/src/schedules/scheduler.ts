@@ -4,10 +4,11 @@
  */
 
 import { compareBytes } from "@holdfast/kv";
-import { seedWord } from "@holdfast/raft";
+import { ConfigError, seedWord } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica";
 import type { RunOffer } from "../coworkers/run-offers.ts";
+import { bytesOf } from "../keyspace/keys.ts";
 import type { Platform } from "../platform.ts";
 import { checkName, checkTask } from "../recipes/lease-options.ts";
 import type { OwnedLeases } from "../recipes/owned-leases.ts";
@@ -31,6 +32,8 @@ import { type ScheduleTimes, Timetable } from "./timetable.ts";
 const POLL_MS = 10_000;
 /** If the two clocks have moved apart by more, all timers are set again. */
 const DRIFT_MS_MAX = 250;
+/** The transaction that begins a run has the name five times, and may have 8 MiB by default. */
+const NAME_BYTES_MAX = 1_500_000;
 
 export class Scheduler implements ScheduleHost {
   readonly platform: Platform;
@@ -68,7 +71,7 @@ export class Scheduler implements ScheduleHost {
 
   /**
    * See `Cluster.schedule`. `code` is the user's function, which `task` wraps. Throws
-   * `ConfigError`, or `NotDone` after `close`.
+   * `ConfigError`, or `NotDone` after `close` and if the process has no memory for it.
    */
   add(
     name: string,
@@ -78,6 +81,7 @@ export class Scheduler implements ScheduleHost {
     code: object = task,
   ): void {
     checkName(name);
+    checkNameSize(name);
     const timetable = new Timetable(name, times);
     checkTask(task);
     const policy = policyOf(options);
@@ -85,6 +89,7 @@ export class Scheduler implements ScheduleHost {
     this.leases.checkOpen();
     if (timetable.next(now) === null) this.log.neverDue(name);
     if (options.signal?.aborted === true) return;
+    const release = this.platform.workMemory?.take("schedule", name);
     if (this.#byName.has(name)) this.log.duplicate(name);
     if (this.#byName.size === 0) this.#start();
     const signal = options.signal && this.#sharedSignal(options.signal);
@@ -92,7 +97,10 @@ export class Scheduler implements ScheduleHost {
     const planner = new Planner(timetable, policy, now);
     const schedule = new Schedule(this, { name, task, code, policy, planner, signal, unwanted });
     this.#byName.set(name, [...this.named(name), schedule]);
-    unwanted.addEventListener("abort", () => this.#delete(name, schedule));
+    unwanted.addEventListener("abort", () => {
+      release?.();
+      this.#delete(name, schedule);
+    });
     if (this.#differsElsewhere?.(name, code) === true) this.log.inTwoHandles(name);
     this.platform.coworker?.declare(name, this);
     schedule.wake();
@@ -201,4 +209,11 @@ export class Scheduler implements ScheduleHost {
     }
     return this.turns.run(() => {});
   }
+}
+
+/** Throws `ConfigError`. */
+function checkNameSize(name: string): void {
+  const bytes = bytesOf(name).length;
+  if (bytes <= NAME_BYTES_MAX) return;
+  throw new ConfigError("name", `must have at most ${NAME_BYTES_MAX} bytes, got ${bytes}`);
 }

@@ -26,6 +26,8 @@ export interface CallWindowOptions {
   readonly firstLimit?: number;
   /** Calls in flight, however fast the cluster is. Default: any number. */
   readonly inFlightMax?: number;
+  /** No call is sent while those in flight have this many bytes. Default: any number. */
+  readonly bytesMax?: number;
   /** The error for a call that can't be sent in time, if the cause is not the load. */
   readonly outage?: () => NotDone | undefined;
   /** Called for each answer that is late, with the time at which its call was sent. */
@@ -59,6 +61,7 @@ interface Flight {
   readonly latencyMaxMs: number;
   readonly timeoutMs: number;
   readonly hasWaited: boolean;
+  readonly bytes: number;
 }
 
 /** The latency of a call, and how many were in flight once it was sent. */
@@ -102,6 +105,7 @@ export class CallWindow {
   #alarm: Alarm | undefined;
   #limit: number;
   #inFlight = 0;
+  #bytesInFlight = 0;
   /** The latency when few calls are in flight. Fewer calls wouldn't make it shorter. */
   #baseMs = 0;
   /** The lowest latency since the window was idle. */
@@ -135,7 +139,7 @@ export class CallWindow {
    * Calls `send` after all earlier calls, at once if there is space, and ends like it. Rejects with
    * `NotDone` if the call gives up before. `send` must not throw.
    */
-  run<T>(limits: Limits, send: (slot: WindowSlot) => Promise<T>): Promise<T> {
+  run<T>(limits: Limits, send: (slot: WindowSlot) => Promise<T>, bytes = 0): Promise<T> {
     const calledAt = this.#clock.now();
     const { signal, timeoutMs } = limits;
     const { latencyMaxMs = Math.min(2 * this.#lateMs, timeoutMs / 2) } = limits;
@@ -150,13 +154,14 @@ export class CallWindow {
         latencyMaxMs,
         timeoutMs,
         hasWaited: false,
+        bytes,
       });
     }
     return new Promise((resolve, reject) => {
       const start = (): void => {
         this.#leave(link);
         const sentAt = this.#clock.now();
-        const flight = { calledAt, sentAt, latencyMaxMs, timeoutMs, hasWaited: true };
+        const flight = { calledAt, sentAt, latencyMaxMs, timeoutMs, hasWaited: true, bytes };
         this.#start(send, flight).then(resolve, reject);
       };
       const fail = (): void => {
@@ -185,12 +190,18 @@ export class CallWindow {
   }
 
   get #hasSpace(): boolean {
-    const { inFlightMax = Number.POSITIVE_INFINITY } = this.#options;
-    return this.#isOpen || this.#inFlight < Math.min(Math.floor(this.#limit), inFlightMax);
+    const { inFlightMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
+      this.#options;
+    if (this.#isOpen) return true;
+    return (
+      this.#bytesInFlight < bytesMax &&
+      this.#inFlight < Math.min(Math.floor(this.#limit), inFlightMax)
+    );
   }
 
   #start<T>(send: (slot: WindowSlot) => Promise<T>, flight: Flight): Promise<T> {
     const inFlight = ++this.#inFlight;
+    this.#bytesInFlight += flight.bytes;
     const before = this.#last;
     let isFree = false;
     const end = (isAnswered: boolean): void => {
@@ -202,6 +213,7 @@ export class CallWindow {
       this.#adapt(flight, this.#last, before, isAnswered);
       if (flight.hasWaited) this.#noteLatency(tookMs, before);
       this.#inFlight--;
+      this.#bytesInFlight -= flight.bytes;
       this.#advance();
     };
     const free = (): void => end(true);

@@ -95,10 +95,11 @@ export class MemberApplication implements ApplicationPort {
     const isReady = this.isReady(name, this.#order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
+      options.share?.take(bytes.length);
       return (await this.#proposals.propose(bytes, options)) as Uint8Array;
     }
     // At once, because the caller may change the input afterwards.
-    const copy = copyInput(input);
+    const copy = copyInput(input, options.share);
     const deadline = this.#calls.deadlineOf(options);
     const proposed = (async () => {
       if (!isReady) {
@@ -209,7 +210,7 @@ export class MemberApplication implements ApplicationPort {
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    return this.answer(name, copyForQuery(input), options);
+    return this.answer(name, copyForQuery(input, options.share), options);
   }
 
   /** Like `ask`, for an input that no caller can change any more. */

@@ -85,7 +85,7 @@ export function heapWarning(): string | undefined {
 }
 
 /** V8's figure includes the young generation, which matters only beside a small limit. */
-function oldSpaceBytes(): number {
+export function oldSpaceBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
   const mib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
   return mib > 0 ? mib * 2 ** 20 : getHeapStatistics().heap_size_limit;

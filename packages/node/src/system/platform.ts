@@ -4,15 +4,26 @@ import { randomBytes } from "node:crypto";
 import { tracingChannel } from "node:diagnostics_channel";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster";
+import { CallMemory, type HandlePlatform, type LeaseOwner, WorkMemory } from "@holdfast/cluster";
 import { systemClock } from "./clock.ts";
 import { contexts } from "./contexts.ts";
-import { usableBytes } from "./memory.ts";
+import { oldSpaceBytes, usableBytes } from "./memory.ts";
 
 /** They share one listener, because Node warns of more than ten. */
 const exitHooks = new Set<() => void>();
 
+/** What Node and a member need without any load. */
+const BASE_BYTES = 256e6;
+const CALL_BYTES_MIN = 32 << 20;
+/** The objects of a call that waits, with the garbage that V8 lets accumulate beside them. */
+const CALL_OBJECT_BYTES = 12_000;
+
+/** All handles of this process count together. */
+let bounds: Required<Pick<HandlePlatform, "callMemory" | "workMemory">> | undefined;
+
 export function systemPlatform(): HandlePlatform & LeaseOwner {
+  const memoryBytes = usableBytes();
+  bounds ??= boundsFor(memoryBytes);
   return {
     clock: systemClock(),
     date: () => Date.now(),
@@ -20,7 +31,8 @@ export function systemPlatform(): HandlePlatform & LeaseOwner {
     drawLeaseId,
     firstLeaseId: drawLeaseId(),
     holder: `${hostname()} ${process.pid}`,
-    listBytesMax: listBytesFor(usableBytes()),
+    listBytesMax: listBytesFor(memoryBytes),
+    ...bounds,
     tracingChannel,
     contexts,
     atExit,
@@ -29,7 +41,18 @@ export function systemPlatform(): HandlePlatform & LeaseOwner {
 
 /** Node and a member need about 256 MB, and up to half of the rest for keys, cache and log. */
 function listBytesFor(memoryBytes: number): number {
-  return Math.max(memoryBytes / 4, (memoryBytes - 256e6) / 2);
+  return Math.max(memoryBytes / 4, (memoryBytes - BASE_BYTES) / 2);
+}
+
+function boundsFor(memoryBytes: number): NonNullable<typeof bounds> {
+  const spareBytes = memoryBytes - BASE_BYTES;
+  // Inputs are outside of the heap, but the objects of calls and locks must fit its limit too.
+  const objectBytes = Math.min(Math.max(spareBytes, memoryBytes / 2), oldSpaceBytes());
+  const callsMax = Math.floor(objectBytes / CALL_OBJECT_BYTES);
+  return {
+    callMemory: new CallMemory(Math.max(spareBytes / 4, CALL_BYTES_MIN), callsMax),
+    workMemory: new WorkMemory(objectBytes),
+  };
 }
 
 function atExit(run: () => void): { cancel(): void } {
