@@ -673,6 +673,14 @@ class CallContext extends Deadline {
     constructor(clock: Clock, identity: Identity, options: CallOptions, defaultMs?: number);
 }
 
+class CallShare {
+    #private;
+    constructor(memory: CallMemory);
+    take(bytes: number): void;
+    readonly release: () => void;
+    during<T>(start: () => Promise<T>): Promise<T>;
+}
+
 class ClientCommands<R> implements SessionWatcher<R> {
     #private;
     hasWork: boolean;
@@ -702,7 +710,7 @@ class ClientService {
     #private;
     constructor(host: ClientHost, clock: Clock);
     get size(): number;
-    serve(line: Line, isTrusted: boolean, guard?: Guard): Pick<ServedClient, "received" | "closed">;
+    serve(line: Line, isTrusted: boolean, guard?: Guard): ServedLine;
     close(): void;
 }
 
@@ -1712,16 +1720,6 @@ class SavedState {
     take(): boolean;
     skipTo(index: Index): void;
     drop(): void;
-}
-
-class ServedClient {
-    #private;
-    constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard, view: () => View);
-    received(bytes: Uint8Array): void;
-    closed(): void;
-    tell(view: View): void;
-    sendAway(why: string): void;
-    turnAway(isOperator?: boolean): boolean;
 }
 
 class Sessions<R> {
@@ -3056,6 +3054,7 @@ interface Line {
     close(): void;
     explain?(timeout: string): string;
     fault?(): LineFault | undefined;
+    isAccepted?(): boolean;
 }
 
 interface LineEvents {
@@ -3596,6 +3595,7 @@ interface Point {
 
 interface PortCallOptions extends CallOptions, Caller {
     readonly holder?: Holder;
+    readonly share?: Pick<CallShare, "take"> | undefined;
 }
 
 interface PreCandidate {
@@ -4009,6 +4009,12 @@ interface Segment {
     isDamaged: boolean;
 }
 
+interface ServedLine {
+    mayRead(packetBytes: number, resume: () => void): boolean;
+    received(packet: Uint8Array): void;
+    closed(): void;
+}
+
 interface SessionWatcher<R> {
     opened(session: Index, request: OpenCommand): void;
     answered(id: CommandId, answer: Answer<R>): void;
@@ -4357,13 +4363,6 @@ interface View extends Electorate {
     readonly now: number;
     readonly isConverted: boolean;
     readonly isOpaque: boolean;
-}
-
-interface View {
-    readonly members: readonly string[];
-    readonly leader: Leader;
-    readonly isBehind?: boolean;
-    readonly key: string;
 }
 
 interface VoteReport {

@@ -153,3 +153,22 @@ describe("the window of calls in flight", () => {
       assert.equal(server.received.length, 32);
     }));
 });
+
+describe("large calls", () => {
+  it("overload-9 sends no further call while the bytes in flight are at their limit", () => {
+    const scheduler = new Scheduler({ eventsMax: 1000 });
+    return scheduler.run(async () => {
+      const clock = new VirtualClock(scheduler);
+      const window = new CallWindow(clock, { bytesMax: 100 });
+      const send = async (): Promise<number> => {
+        const sentAt = clock.now();
+        await clock.sleep(10);
+        return Math.round(sentAt / 10);
+      };
+
+      const calls = [60, 60, 60, 1].map((bytes) => window.run({ timeoutMs: 5000 }, send, bytes));
+
+      assert.deepEqual(await Promise.all(calls), [0, 0, 1, 1]);
+    }, hostPump);
+  });
+});

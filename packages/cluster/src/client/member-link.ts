@@ -192,7 +192,6 @@ export class MemberLink {
     this.#clusterId ||= clusterId;
     this.#failures = 0;
     if (this.#isClosed || this.isConnected) return;
-    for (const one of this.#attempts) if (one.lateSince !== undefined) this.#drop(one);
     this.#problems.clear();
     this.#outages.reached();
     this.#next = [...new Set([...given, ...addresses.listed])];

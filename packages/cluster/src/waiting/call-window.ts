@@ -192,11 +192,8 @@ export class CallWindow {
   get #hasSpace(): boolean {
     const { inFlightMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
       this.#options;
-    if (this.#isOpen) return true;
-    return (
-      this.#bytesInFlight < bytesMax &&
-      this.#inFlight < Math.min(Math.floor(this.#limit), inFlightMax)
-    );
+    if (this.#bytesInFlight >= bytesMax) return this.#isOpen;
+    return this.#isOpen || this.#inFlight < Math.min(Math.floor(this.#limit), inFlightMax);
   }
 
   #start<T>(send: (slot: WindowSlot) => Promise<T>, flight: Flight): Promise<T> {

@@ -26,6 +26,14 @@ const BEHIND_CHECKS = 3;
 const NO_LEADER = "This member has no leader";
 const NO_SPACE = "This member has no space left on its disk";
 
+/** What the member's end of a connection is told. */
+interface ServedLine {
+  /** See `Inlet.mayRead`. */
+  mayRead(packetBytes: number, resume: () => void): boolean;
+  received(packet: Uint8Array): void;
+  closed(): void;
+}
+
 export class ClientService {
   readonly #host: ClientHost;
   readonly #clock: Clock;
@@ -55,11 +63,7 @@ export class ClientService {
    * Serves the client at the other end of this line. Pass its packets to `received`, and call
    * `closed` at the end. `isTrusted`: see `ClientHost.operate`.
    */
-  serve(
-    line: Line,
-    isTrusted: boolean,
-    guard: Guard = () => undefined,
-  ): Pick<Inlet, "mayRead" | "received" | "closed"> {
+  serve(line: Line, isTrusted: boolean, guard: Guard = () => undefined): ServedLine {
     const { calls } = this.#intake;
     const client = new ServedClient(this.#host, line, isTrusted, guard, () => this.#view(), calls);
     const inlet = new Inlet(this.#intake, line, (packet) => client.received(packet));
