@@ -6,7 +6,11 @@ import { CallMemory, ClusterHandle, type Lease, machine, WorkMemory } from "@hol
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const sink = machine({ state: () => ({}), commands: { take(_, _text: string) {} } });
-const OVERLOADED = { name: "NotDone", reason: "overloaded", message: /more memory$/ };
+const OVERLOADED = {
+  name: "NotDone",
+  reason: "overloaded",
+  message: /process.*: (await|use fewer)/,
+};
 
 /** A client with memory for ten leases, and for two large calls. */
 async function clientOf(stage: ClientScene) {
@@ -19,7 +23,7 @@ async function clientOf(stage: ClientScene) {
     drawLeaseId: () => BigInt(stage.random.word()) + 1n,
     holder: "client",
     callMemory: new CallMemory(0, 4),
-    workMemory: new WorkMemory(430_000),
+    workMemory: new WorkMemory("heap", 273_000),
   };
   const client = new ClusterHandle({ port, platform, machine: sink, close: () => port.close() });
   await client.kv.put("first", "", { timeoutMs: 60_000 });

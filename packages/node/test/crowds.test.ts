@@ -28,7 +28,9 @@ function capped(t: TestContext, way: string, code: string, options: object = {})
       console.log(all.filter(({ reason }) => !reason).length);
     }
     ${code}`;
-  const cap = `ulimit -c 0; ulimit -d ${625_000 + codeKib()} && exec "$@"`;
+  // Node's default heap follows the machine, and may be below the cap.
+  const heap = "export NODE_OPTIONS=--max-old-space-size=2048";
+  const cap = `${heap}; ulimit -c 0; ulimit -d ${625_000 + codeKib()} && exec "$@"`;
   return new Program(["sh", "-c", cap, "sh", ...nodeEval(program)], { t });
 }
 
@@ -72,7 +74,7 @@ test("overload-11 locks and schedules that don't fit are refused", { skip }, asy
 
   // They may fill 3/4 and 7/8 of 384 MB.
   assert.ok(schedules > 23_000 && schedules <= 24_000, `${schedules} schedules`);
-  assert.ok(locks > 2300 && locks <= 2400, `${locks} locks`);
+  assert.ok(locks > 1100 && locks < 1300, `${locks} locks`);
   assert.equal(later, 3);
 });
 

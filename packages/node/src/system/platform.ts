@@ -15,8 +15,9 @@ const exitHooks = new Set<() => void>();
 /** What Node and a member need without any load. */
 const BASE_BYTES = 256e6;
 const CALL_BYTES_MIN = 32 << 20;
-/** The objects of a call that waits, with the garbage that V8 lets accumulate beside them. */
-const CALL_OBJECT_BYTES = 12_000;
+/** What the objects of a call take of the heap, and of the memory together with their garbage. */
+const CALL_HEAP_BYTES = 8000;
+const CALL_MEMORY_BYTES = 12_000;
 
 /** All handles of this process count together. */
 let bounds: Required<Pick<HandlePlatform, "callMemory" | "workMemory">> | undefined;
@@ -46,12 +47,14 @@ function listBytesFor(memoryBytes: number): number {
 
 function boundsFor(memoryBytes: number): NonNullable<typeof bounds> {
   const spareBytes = memoryBytes - BASE_BYTES;
-  // Inputs are outside of the heap, but the objects of calls and locks must fit its limit too.
-  const objectBytes = Math.min(Math.max(spareBytes, memoryBytes / 2), oldSpaceBytes());
-  const callsMax = Math.floor(objectBytes / CALL_OBJECT_BYTES);
+  const [heapBytes, objectBytes] = [oldSpaceBytes(), Math.max(spareBytes, memoryBytes / 2)];
+  const isHeapFirst = heapBytes <= (3 / 4) * memoryBytes;
+  const callsMax = isHeapFirst ? heapBytes / CALL_HEAP_BYTES : objectBytes / CALL_MEMORY_BYTES;
   return {
-    callMemory: new CallMemory(Math.max(spareBytes / 4, CALL_BYTES_MIN), callsMax),
-    workMemory: new WorkMemory(objectBytes),
+    callMemory: new CallMemory(Math.max(spareBytes / 4, CALL_BYTES_MIN), Math.floor(callsMax)),
+    workMemory: isHeapFirst
+      ? new WorkMemory("heap", heapBytes)
+      : new WorkMemory("memory", objectBytes),
   };
 }
 
