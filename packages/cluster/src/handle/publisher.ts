@@ -130,7 +130,7 @@ export class Publisher {
     return publish(this.#calls, { operation, name: nameOf(name), run: start });
   }
 
-  /** It isn't async, as it would then keep the caller's input in memory, even for a refused call. */
+  /** It isn't async, as that would keep the caller's input in memory, even after a refusal. */
   #run<T, R>(run: () => Promise<T>, read?: (answer: T) => R): Promise<R> {
     try {
       return this.#await(this.#contexts.detach(run), read);

@@ -16,7 +16,7 @@ import {
 
 /** Time for a resolver to try several servers. */
 const LOOKUP_MS_MAX = 15_000;
-/** Leaves out the addresses of a family that this machine lacks, as no replica would answer there. */
+/** Leaves out the addresses of a family that this machine lacks, where no replica answers. */
 const HINTS = process.platform === "win32" ? 0 : ADDRCONFIG;
 
 /** A lookup can't be canceled, so callers share one instead of filling libuv's thread pool. */
