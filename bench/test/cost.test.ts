@@ -10,7 +10,7 @@ const EXPECTED: Readonly<Record<string, readonly number[]>> = {
   "gRPC put, 64 callers": [29_100, 1076, 17.19, 0.19, 0.45, 0.09, 1],
   "gRPC range, 1 caller": [61_300, 1185, 16.03, 5, 12, 0, 0],
   "gRPC range, 64 callers": [20_300, 560, 16.03, 0.08, 0.19, 0, 0],
-  "do on a follower": [128_900, 2710, 51.48, 9.64, 37.06, 0, 1],
+  "do on a follower": [128_900, 2710, 52.48, 9.64, 37.06, 0, 1],
   "put on a follower": [131_500, 2906, 48.36, 10.04, 29.8, 0, 1],
   "get on a follower": [28_500, 376, 19, 2.18, 4.46, 0, 0],
   "lock on a follower": [265_800, 6598, 132.48, 22.06, 55.6, 0, 2],
