@@ -103,6 +103,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const calls = {
       do: byName(commands, (name, given) =>
         this.#call("do", name, (caller) => {
+          callMemory?.foresee(given[0]);
           const answer = send(caller, (call) => this.#gate.run(name, inputOf(name, given), call));
           return readFrom(answer, readAnswer);
         }),

@@ -30,6 +30,20 @@ export class CallMemory {
 
   /** Counts a call with an input of this size, until `release`. Throws `NotDone`. */
   take(bytes: number): void {
+    this.#check(bytes);
+    this.#count(bytes, 1);
+  }
+
+  /**
+   * Throws `NotDone` for large text or bytes that `take` would refuse. Encoding a flood of them
+   * first would use up the time of the calls that are admitted.
+   */
+  foresee(input: unknown): void {
+    const isSized = typeof input === "string" || input instanceof Uint8Array;
+    if (isSized && input.length > SMALL_CALL_BYTES) this.#check(input.length);
+  }
+
+  #check(bytes: number): void {
     const isSmall = bytes <= SMALL_CALL_BYTES;
     const isAssured = isSmall
       ? this.#smallBytes < RESERVE_BYTES
@@ -37,7 +51,6 @@ export class CallMemory {
     if (this.#calls >= this.#callsMax) throw refusal(`${this.#calls} calls`);
     if (!isAssured && this.#bytes + bytes > this.#bytesMax)
       throw refusal(`${Math.round(this.#bytes / 1e6)} MB of calls`);
-    this.#count(bytes, 1);
   }
 
   release(bytes: number): void {
