@@ -701,6 +701,14 @@ class CallContext extends Deadline {
     constructor(clock: Clock, identity: Identity, options: CallOptions, defaultMs?: number);
 }
 
+class CallShare {
+    #private;
+    constructor(memory: CallMemory);
+    take(bytes: number): void;
+    readonly release: () => void;
+    during<T>(start: () => Promise<T>): Promise<T>;
+}
+
 class ClientCommands<R> implements SessionWatcher<R> {
     #private;
     hasWork: boolean;
@@ -730,7 +738,7 @@ class ClientService {
     #private;
     constructor(host: ClientHost, clock: Clock);
     get size(): number;
-    serve(line: Line, isTrusted: boolean, guard?: Guard): Pick<ServedClient, "received" | "closed">;
+    serve(line: Line, isTrusted: boolean, guard?: Guard): ServedLine;
     close(): void;
 }
 
@@ -1737,16 +1745,6 @@ class SavedState {
     take(): boolean;
     skipTo(index: Index): void;
     drop(): void;
-}
-
-class ServedClient {
-    #private;
-    constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard, view: () => View);
-    received(bytes: Uint8Array): void;
-    closed(): void;
-    tell(view: View): void;
-    sendAway(why: string): void;
-    turnAway(isOperator?: boolean): boolean;
 }
 
 class Sessions<R> {
@@ -3078,6 +3076,7 @@ interface Line {
     close(): void;
     explain?(timeout: string): string;
     fault?(): LineFault | undefined;
+    isAccepted?(): boolean;
 }
 
 interface LineEvents {
@@ -3630,6 +3629,7 @@ interface Point {
 
 interface PortCallOptions extends CallOptions, Caller {
     readonly holder?: Holder;
+    readonly share?: Pick<CallShare, "take"> | undefined;
 }
 
 interface PreCandidate {
@@ -4046,6 +4046,12 @@ interface Segment {
     isDamaged: boolean;
 }
 
+interface ServedLine {
+    mayRead(packetBytes: number, resume: () => void): boolean;
+    received(packet: Uint8Array): void;
+    closed(): void;
+}
+
 interface SessionWatcher<R> {
     opened(session: Index, request: OpenCommand): void;
     answered(id: CommandId, answer: Answer<R>): void;
@@ -4397,13 +4403,6 @@ interface View extends Electorate {
     readonly format: number;
     readonly isConverted: boolean;
     readonly isOpaque: boolean;
-}
-
-interface View {
-    readonly members: readonly string[];
-    readonly leader: Leader;
-    readonly isBehind?: boolean;
-    readonly key: string;
 }
 
 interface VoteReport {

@@ -212,6 +212,7 @@ export class Calls {
     this.#move?.giveUp();
     for (const id of this.#waiting.keys()) this.#giveUp(id, ...this.#ending);
     this.#alarm.stop();
+    this.#hedges.close();
     this.#formers.close();
     this.link.close();
   }

@@ -96,6 +96,7 @@ export class MemberApplication implements ApplicationPort {
     const isReady = this.isReady(name, this.#order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
+      options.share?.take(bytes.length);
       try {
         return this.answered(name, await this.#proposals.propose(bytes, options));
       } catch (error) {
@@ -103,7 +104,7 @@ export class MemberApplication implements ApplicationPort {
       }
     }
     // At once, because the caller may change the input afterwards.
-    const copy = copyInput(input);
+    const copy = copyInput(input, options.share);
     const deadline = this.#calls.deadlineOf(options);
     const proposed = (async () => {
       if (!isReady) {
@@ -226,7 +227,7 @@ export class MemberApplication implements ApplicationPort {
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    return this.answer(name, copyForQuery(input), options);
+    return this.answer(name, copyForQuery(input, options.share), options);
   }
 
   /** Like `ask`, for an input that no caller can change any more. */
