@@ -501,6 +501,7 @@ class Agreement {
     readonly saved: SavedState;
     readonly accounts: Accounts;
     start: MachineStart | undefined;
+    members: readonly NodeId[];
     constructor(options: AgreementOptions);
     get problems(): readonly Condition[];
     get isReplaying(): boolean;
@@ -528,7 +529,7 @@ class AnswerCounts {
     noteFailed(): void;
     noteAgreement(peers: readonly NodeId[], totals: Counts): void;
     noteAdoption(): void;
-    since(peers: readonly NodeId[]): Counts;
+    since(peers: readonly NodeId[], hasAnswered: boolean): Counts | undefined;
 }
 
 class AnswerRecord {
@@ -1733,6 +1734,7 @@ class SavedState {
     #private;
     index: Index;
     reserveAt: Index;
+    isOvertaken: boolean;
     checksum: number | undefined;
     isTaken: boolean;
     constructor(options: SavedStateOptions);
@@ -1741,7 +1743,7 @@ class SavedState {
     open(start: MachineStart): Promise<void>;
     watch(machine: Machine<unknown>): void;
     follow(index: Index, step: (shadow: Shadow) => unknown): void;
-    noteReport({ check, basis }: ReportEntry): void;
+    noteReport({ check, basis }: ReportEntry, isOld: boolean): void;
     take(): boolean;
     skipTo(index: Index): void;
     drop(): void;
@@ -2424,6 +2426,7 @@ interface Check {
     readonly appliedAt: number;
     dueAt: number;
     readonly changes: number;
+    readonly ranAt: Index;
     readonly ahead: number;
     readonly own: Map<Aspect, Marks>;
     readonly reports: Map<Aspect, Map<NodeId, Report>>;
@@ -3282,6 +3285,10 @@ interface Memory {
     readonly index: Index;
 }
 
+interface Mode extends Partial<Pick<Barrier, "isFinal" | "isHeld">> {
+    readonly isEverywhere?: boolean;
+}
+
 interface Moment {
     readonly index?: number;
     readonly time: number;
@@ -3819,7 +3826,7 @@ interface Remote {
     readonly certificate?: Certificate | undefined;
 }
 
-interface Report extends Pick<ReportEntry, "ahead" | "past"> {
+interface Report extends Pick<ReportEntry, "ahead" | "past" | "isOpaque"> {
     readonly marks: Marks;
     readonly basis: Basis | undefined;
     readonly format: number;
@@ -3835,6 +3842,7 @@ interface ReportEntry {
     readonly past?: Past | undefined;
     readonly isUrgent?: boolean;
     readonly format?: number;
+    readonly isOpaque?: boolean | undefined;
 }
 
 interface Reservation {
@@ -4868,8 +4876,6 @@ type Message = VoteRequest | VoteResponse | TimeoutNow | AppendRequest | AppendR
 type Method<Args extends unknown[], Result> = {
     method(...args: Args): Result;
 }["method"];
-
-type Mode = Partial<Pick<Barrier, "isFinal" | "isHeld">>;
 
 type Move = "wait" | "found" | "restore" | "serve";
 

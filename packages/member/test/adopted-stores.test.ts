@@ -14,7 +14,7 @@ function shown(seen: readonly (string | Error)[]): readonly string[] {
   return seen.map((one) => (one instanceof Error ? (one as NotDone).reason : one));
 }
 
-/** Makes the store of a follower differ until an operator overrules it. Returns what adopts its old store. */
+/** Lets a follower's store differ, and overrules it. Returns a function that adopts that store. */
 async function setAside({ stage, leader, followerId, sleep }: KeysScene) {
   await stage.close(followerId);
   const { parts, port } = await stage.start(followerId);

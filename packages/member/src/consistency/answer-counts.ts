@@ -7,7 +7,7 @@
 import type { NodeId } from "@holdfast/raft";
 
 export interface Counts {
-  /** The calls that have succeeded for a caller of this member, by command, or by "" if it is unknown. */
+  /** The calls that have succeeded for callers of this member, by command, or else by "". */
   readonly acknowledged: ReadonlyMap<string, number>;
   /** The commands that were refused or have thrown here, whichever member has answered them. */
   readonly failed: number;

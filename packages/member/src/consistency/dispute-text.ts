@@ -20,8 +20,9 @@ const REJOIN =
   "directory away, and start it again";
 
 /**
- * The predicate of a sentence about this member. `accounts` is absent until the log has the dispute.
- * Any of `everyone` may have acknowledged a write, so no state is recommended before all have spoken.
+ * The predicate of a sentence about this member. `accounts` is absent until the log has the
+ * dispute. Any of `everyone` may have acknowledged a write, so no state is recommended before all
+ * have reported.
  */
 export function disputeText(
   { finding, accounts }: Pick<Dispute, "finding"> & Partial<Dispute>,

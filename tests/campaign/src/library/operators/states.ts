@@ -18,7 +18,7 @@ const STRAYS: Readonly<Record<string, (state: Catalog) => unknown>> = {
 /** For the members to compare and save their states. */
 const REST_MS = 5000;
 
-/** An operator ends a dispute, regrets the choice, and brings the other state back from its file. */
+/** An operator ends a dispute, regrets the choice, and adopts the other state from its file. */
 export async function adoption(service: Service): Promise<void> {
   const { cluster, files } = service;
   const { dice } = cluster;
