@@ -98,6 +98,20 @@ for (const pauseMs of [0, 3000]) {
     }));
 }
 
+test("application-11 the log rests in a dispute, also if a member has restarted with changed code", () =>
+  withMembers(async (stage) => {
+    const { old, restart } = await inRollout(stage);
+    await stage.clock.sleep(3000);
+    const restarted = await restart(2, 100);
+    await stage.clock.sleep(20_000);
+    assert.equal(codesOf(restarted), "differs-quarantined");
+    const { commit } = old.replica.coreStatus();
+
+    await stage.clock.sleep(120_000);
+
+    assert.equal(old.replica.coreStatus().commit, commit);
+  }));
+
 test("application-11 keys and locks go on in a dispute, without an election", () =>
   withMembers(async (stage) => {
     stage.priorities.set(2, 5);
