@@ -70,3 +70,19 @@ test("overload-11 a lock whose lease doesn't fit fails even without waitMs, unti
     await Promise.all(held.map((lease) => lease.release()));
     for (let nth = 0; nth < 30; nth++) assert.ok(await client.once(`job ${nth}`, () => {}));
   }));
+
+test("overload-11 a call that waits in a queue counts only as its lease", () =>
+  withClients(1, async (stage) => {
+    await using client = await clientOf(stage);
+    const held = await client.lock("name");
+    const waiters = [];
+    for (let nth = 0; nth < 8; nth++) {
+      waiters.push(client.lock("name", () => nth));
+      await stage.clock.sleep(1000);
+    }
+
+    await assert.rejects(client.lock("name"), OVERLOADED);
+    await held.release();
+
+    assert.deepEqual(await Promise.all(waiters), [0, 1, 2, 3, 4, 5, 6, 7]);
+  }));

@@ -122,12 +122,17 @@ export class OwnedLeases {
   acquireUnless(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
     const isJob = claim.onTurn !== undefined || claim.conditions !== undefined;
     const release = this.#platform.workMemory?.take(isJob ? "once" : "lock", claim.name);
-    const acquired = this.#acquire(claim, isNeedless);
+    const acquired = this.#acquire(claim, isNeedless, release);
     if (release !== undefined) acquired.then(release, release);
     return acquired;
   }
 
-  async #acquire(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
+  /** Calls `onQueued` once the call waits in the queue, where it costs no more than its lease. */
+  async #acquire(
+    claim: Claim,
+    isNeedless: Look | undefined,
+    onQueued: (() => void) | undefined,
+  ): Promise<HeldLease | undefined> {
     const { name, options, deadline, permits = 1, conditions } = claim;
     // It would only ask again after a timeout, with another lease (overload-3).
     if (claim.isTerm === true) deadline.beginWait();
@@ -144,6 +149,7 @@ export class OwnedLeases {
           lease = this.#newLease(claim, this.#platform.workMemory?.take("lease", name));
           const onWait = (): void => {
             slot.free();
+            onQueued?.();
             if (claim.isStandby !== true) endWait = this.#longWaits.begin(name, outer);
           };
           const arrival = await this.#waiters.acquire(lease, permits, deadline, onWait, conditions);

@@ -11,7 +11,7 @@ import { withoutStack } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { OVERLOADED } from "./retry.ts";
 
-/** `lock` and `once` are calls that have yet to get their name. */
+/** `lock` and `once` are calls that have yet to get their name, or a place in its queue. */
 type Work = "schedule" | "lock" | "once" | "lease";
 
 /** The limit that the process reaches first. */
@@ -50,15 +50,16 @@ export class WorkMemory {
     this.#message = `Locks and schedules fill ${space}: ${remedy}`;
   }
 
-  /** Counts the work until the result is called, once. Throws `NoWorkMemory`. */
+  /** Counts the work until the result is first called. Throws `NoWorkMemory`. */
   take(kind: Work, name: string): () => void {
-    const bytes = COSTS[kind][this.#limit] + NAME_COPIES * name.length;
+    let bytes = COSTS[kind][this.#limit] + NAME_COPIES * name.length;
     if (this.#bytes + bytes > COSTS[kind].share * this.#bytesMax) {
       throw withoutStack(() => new NoWorkMemory(OVERLOADED, this.#message));
     }
     this.#bytes += bytes;
     return () => {
       this.#bytes -= bytes;
+      bytes = 0;
     };
   }
 }
