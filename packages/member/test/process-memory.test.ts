@@ -75,7 +75,7 @@ test("overload-11 a call that waits in a queue counts only as its lease", () =>
   withClients(1, async (stage) => {
     await using client = await clientOf(stage);
     const held = await client.lock("name");
-    const waiters = [];
+    const waiters: Promise<number>[] = [];
     for (let nth = 0; nth < 8; nth++) {
       waiters.push(client.lock("name", () => nth));
       await stage.clock.sleep(1000);
