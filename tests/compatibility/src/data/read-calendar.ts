@@ -43,7 +43,8 @@ async function catchUp(member: AlarmMember, name: string, count: number): Promis
   const runs: string[] = [];
   const task = ({ dueAt, attempt }: ScheduledRun): number =>
     runs.push(`${shown(dueAt)}, attempt ${attempt}`);
-  member.schedule(name, HOURLY, task, CATCHING_UP);
+  // Only the stored lease has to be short. On a slow machine, a lost one would add an attempt.
+  member.schedule(name, HOURLY, task, { ...CATCHING_UP, ttlMs: 120_000 });
   await until(() => runs.length >= count);
   return runs;
 }

@@ -33,7 +33,8 @@ function shown(date) {
 async function catchUp(member, name, count) {
     const runs = [];
     const task = ({ dueAt, attempt }) => runs.push(`${shown(dueAt)}, attempt ${attempt}`);
-    member.schedule(name, HOURLY, task, CATCHING_UP);
+    // Only the stored lease has to be short. On a slow machine, a lost one would add an attempt.
+    member.schedule(name, HOURLY, task, { ...CATCHING_UP, ttlMs: 120_000 });
     await until(() => runs.length >= count);
     return runs;
 }
