@@ -17,6 +17,9 @@ const STATUS_MS_MAX = 1000;
 /** Arguments of Node that run a release of the `holdfast` program. */
 export type Release = readonly string[];
 
+/** Nodes by their ids, for a list of peers. */
+type Listed = readonly (readonly [number, Pick<Member, "machine">])[];
+
 interface Member {
   readonly machine: Machine;
   readonly server: Program;
@@ -55,7 +58,11 @@ export class Cluster {
   /** Adds a node on a new machine. The first one founds the cluster. */
   async add(id: number): Promise<void> {
     const machine = await this.#network.addMachine();
-    if (this.ids.length > 0) await this.#askMembers("add", String(id), peerAddress(machine));
+    const [first, second] = this.ids;
+    // A member of an application that lists only itself adds no other (identity-19).
+    if (this.#application !== undefined && first !== undefined && second === undefined)
+      await this.restart(first, [[id, { machine }]]);
+    if (first !== undefined) await this.#askMembers("add", String(id), peerAddress(machine));
     this.#start(id, machine);
     await this.settle();
   }
@@ -78,10 +85,11 @@ export class Cluster {
     await this.settle();
   }
 
-  async restart(id: number): Promise<void> {
+  /** The node also lists the `newcomers`, which are no members yet. */
+  async restart(id: number, newcomers: Listed = []): Promise<void> {
     const { server, machine } = this.#member(id);
     await server.kill("SIGTERM");
-    this.#start(id, machine);
+    this.#start(id, machine, newcomers);
     await this.settle();
   }
 
@@ -153,11 +161,11 @@ export class Cluster {
     return (await run(process.execPath, args)).stdout;
   }
 
-  #start(id: number, machine: Machine): void {
+  #start(id: number, machine: Machine, newcomers: Listed = []): void {
     const others = [...this.#members].filter(([other]) => other !== id);
     const server = this.#launch(machine, [
       `--id=${id}`,
-      `--peers=${this.#peers([[id, { machine }], ...others])}`,
+      `--peers=${this.#peers([[id, { machine }], ...others, ...newcomers])}`,
       // Relays use another address than the other nodes.
       `--listen=0.0.0.0:${PEER_PORT}`,
       `--client=http://0.0.0.0:${CLIENT_PORT}`,
@@ -166,7 +174,7 @@ export class Cluster {
     this.#members.set(id, { machine, server });
   }
 
-  #peers(members: readonly (readonly [number, Pick<Member, "machine">])[]): string {
+  #peers(members: Listed): string {
     return members.map(([id, { machine }]) => `${id}=${peerAddress(machine)}`).join(",");
   }
 
