@@ -69,7 +69,8 @@ test("application-11 the error says who has acknowledged what, and its command k
 
     const message = new RegExp(
       'member 1 has acknowledged 1 call of "order" since the last agreement; members 2 and 3 have ' +
-        "acknowledged no command since the last agreement, and refused or failed 1; .*adopt 1`",
+        "acknowledged no command since the last agreement, and 1 command was refused or failed " +
+        "there; .*adopt 1`",
     );
     await assert.rejects(strict.cluster.do.order(2), { ...DIFFERS, message });
     assert.match(String(strict.events.at(-1)?.text), message);

@@ -65,7 +65,8 @@ function describe(side: Side, { part }: DisputeEntry): string {
   const before = "may have acknowledged commands before a restart";
   if (restarted.length === side.length) return `${listed(ids)} ${before}${lost}`;
   const failed = Math.max(...side.map(({ counts }) => counts?.failed ?? 0));
-  const failures = failed === 0 ? "" : `, and refused or failed ${failed}`;
+  const commands = failed === 1 ? "1 command was" : `${failed} commands were`;
+  const failures = failed === 0 ? "" : `, and ${commands} refused or failed there`;
   const rest = restarted.length === 0 ? "" : ` (${listed(restarted)} ${before})`;
   return `${who} acknowledged ${callsOf(side)} since the last agreement${failures}${rest}${lost}`;
 }
