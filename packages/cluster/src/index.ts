@@ -1,6 +1,6 @@
 /** What the other packages of this repository use. `packages/holdfast` says what users get. */
 
-export { OWNER } from "@holdfast/kv";
+export { isOfJob, isOfRecipe, MARK_LEASE_MIN, OWNER } from "@holdfast/kv";
 export { askMember, callMember } from "./client/ask-member.ts";
 export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
 export type { CallsOptions } from "./client/calls.ts";
@@ -24,6 +24,7 @@ export {
   REFUSED,
   SIGN_OF_LIFE,
   TOO_MANY_WATCHES,
+  WRITE_PROTOCOL,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
 export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";
@@ -71,7 +72,6 @@ export type {
 export { type NameHolder, Recipes } from "./handle/recipes.ts";
 export type { DismissOptions, RetryOptions, Schedules } from "./handle/schedules.ts";
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
-export { isOfJob, isOfRecipe, MARK_LEASE_MIN } from "./keyspace/hidden-keys.ts";
 export { bytesOf } from "./keyspace/keys.ts";
 export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
@@ -205,7 +205,7 @@ export {
 export * as valueFormat from "./values/value-format.ts";
 export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
 export { CallMemory } from "./waiting/call-memory.ts";
-export { CallWindow } from "./waiting/call-window.ts";
+export { CallWindow, type WindowSlot } from "./waiting/call-window.ts";
 export { Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";

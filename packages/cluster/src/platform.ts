@@ -7,6 +7,7 @@ import type { FailedCalls } from "./failed-calls.ts";
 import type { Observe } from "./machine/machine-events.ts";
 import type { StorePort } from "./store-port.ts";
 import type { CallMemory } from "./waiting/call-memory.ts";
+import type { CallOptions } from "./waiting/deadline.ts";
 import type { WorkMemory } from "./waiting/work-memory.ts";
 
 /** What recipes need of the platform. */
@@ -29,6 +30,8 @@ export interface Platform {
   readonly listBytesMax?: number;
   /** Bounds the writes, commands and queries in flight. Default: no limit. */
   readonly callMemory?: CallMemory;
+  /** Holds a write back until the handle has passed on the commands that were called before. */
+  readonly commands?: { after<T>(options: CallOptions, send: () => Promise<T>): Promise<T> };
   /** Bounds the locks, jobs and schedules. Default: no limit. */
   readonly workMemory?: WorkMemory;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */

@@ -19,8 +19,9 @@ export interface StorePort {
   readonly isDiskStalled?: boolean;
   /**
    * Carries out a command once, however often the connection breaks. Rejects with `NotDone` or
-   * `Unknown`. If the store refuses the command, that is the response. Commands should reach the
-   * log in the order of the calls; recipes are only slower if they don't.
+   * `Unknown`. If the store refuses the command, that is the response. A command with
+   * `isOfProgram` keeps its place among its like and the application's commands. The others don't
+   * wait for those. They should keep their own order, but recipes are only slower if they don't.
    */
   execute(command: Command, options?: CallOptions): Promise<CommandResponse>;
   /** Reads what was committed before the call, or something newer. Rejects with `NotDone`. */
@@ -63,6 +64,8 @@ export interface RangeAnswer extends RangeResponse {
   readonly revision: number;
   /** What was committed when the read reached the leader. */
   readonly readRevision?: number;
+  /** Only for `countOnly`: the cluster format when the keys were read. A member of 0.10 omits it. */
+  readonly format?: number;
 }
 
 /** `revision` is the last one that is complete. There may be no events. */

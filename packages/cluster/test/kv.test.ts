@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { MARK_LEASE_MIN } from "@holdfast/kv";
 import { Unknown } from "../src/errors.ts";
 import { Kv } from "../src/handle/kv.ts";
 import { Publisher } from "../src/handle/publisher.ts";
-import { MARK_LEASE_MIN } from "../src/keyspace/hidden-keys.ts";
 import { slotKey } from "../src/schedules/record-keys.ts";
 import type { StorePort } from "../src/store-port.ts";
 import { play, type Scene } from "./recipes-scene.ts";
@@ -36,14 +36,13 @@ test("keys and values are text or bytes", () =>
     assert.equal(await kv.get("names"), undefined);
   }));
 
-test("a put is one command with one transaction, and puts in flight keep their values", () =>
+test("a put is one plain command, and puts in flight keep their values", () =>
   play(async (stage) => {
     const sent: string[] = [];
     const kv = open(stage, (port) => {
       const execute = port.execute.bind(port);
       port.execute = (command, options) => {
-        const inner = command.kind === "txn" ? [command.success, command.failure].flat() : [];
-        sent.push(inner.map((operation) => operation?.kind ?? "").join(""));
+        sent.push(command.kind);
         return execute(command, options);
       };
       return port;

@@ -25,11 +25,12 @@ export {
   type WantedValue,
 } from "./cache/value-cache.ts";
 export { checkRequest } from "./check-request.ts";
-export { guardedPutOf, mayBeMark } from "./guarded-put.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { normalizeTxn } from "./normalize-txn.ts";
+export { guarded, SPARING_FORMAT, STOPPED_BY_GUARD } from "./old-data/guarded-write.ts";
 export { CONVERTED, compactedAt } from "./old-data/history.ts";
+export { hasOldMarkShape, OLD_MARK_TTL_S } from "./old-data/old-marks.ts";
 export { ROWS as PACK_ROWS } from "./packs/pack-block.ts";
 export { PACK_SIZES, type PackSizes } from "./packs/pack-files.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
@@ -46,7 +47,6 @@ export {
   decodeKind,
   decodeKnownCommand,
   encodeCommand,
-  encodeGuardedPut,
   hasExtras,
   withCaller,
   withoutExtras,
@@ -143,8 +143,17 @@ export {
 } from "./salvage/store-content.ts";
 export { framesOf } from "./snapshot/read-frames.ts";
 export { decodeFrame, EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame.ts";
+export {
+  isOfJob,
+  isOfProgram,
+  isOfRecipe,
+  JOB_PREFIX,
+  MARK_LEASE_MIN,
+  markKey,
+} from "./spared-keys.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
+export { TTL_LEASE } from "./store/key-ttls.ts";
 export type { PartialRenewal } from "./store/lease-forecast.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";
 export { memoryOfPairs, memoryOfResponse } from "./store/response-budget.ts";

@@ -128,6 +128,17 @@ interface TxnExtras {
    * responds as it does to a revoke.
    */
   readonly revoke?: bigint | undefined;
+  /** @internal All its puts have this value, so the log needs it only once. */
+  readonly sharedValue?: Uint8Array | undefined;
+}
+
+/** What the library adds to a write of `kv` or of a map. */
+export interface OfProgram {
+  /**
+   * @internal Its conditions and deletions spare the keys of locks and jobs, and it keeps its place
+   * among the commands and writes of its caller.
+   */
+  readonly isOfProgram?: boolean | undefined;
 }
 
 export interface LeaseGrantRequest {
@@ -170,8 +181,9 @@ export interface AlarmRequest extends Alarm {
 
 /** A request that goes through the log. */
 export type Command =
-  | Extract<Operation, { readonly kind: "put" | "delete-range" }>
-  | ({ readonly kind: "txn" } & TxnRequest & TxnExtras)
+  | ({ readonly kind: "put" } & PutRequest & OfProgram)
+  | ({ readonly kind: "delete-range" } & DeleteRangeRequest)
+  | ({ readonly kind: "txn" } & TxnRequest & TxnExtras & OfProgram)
   | ({ readonly kind: "compact" } & CompactionRequest)
   | ({ readonly kind: "lease-grant" } & LeaseGrantRequest)
   | ({ readonly kind: "lease-revoke" } & LeaseRevokeRequest)

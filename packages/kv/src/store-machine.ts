@@ -13,6 +13,7 @@ import {
   type Waiter,
 } from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
+import { SPARING_FORMAT } from "./old-data/guarded-write.ts";
 import type { PackFile, PackFiles, Packing, PackSource, ReadPack } from "./packs/pack-files.ts";
 import { verifyRows } from "./packs/pack-rows.ts";
 import { decodeCaller, decodeCommand } from "./protobuf/command.ts";
@@ -134,6 +135,11 @@ export class StoreMachine {
 
   async expire({ time }: Moment): Promise<void> {
     if (this.store.expire(time) === undefined) await this.#finish();
+  }
+
+  /** @internal Called by the replica at the entry that begins a cluster format. */
+  async beginFormat(format: number): Promise<void> {
+    if (format === SPARING_FORMAT && this.store.convertMarks() === undefined) await this.#finish();
   }
 
   /** Called by the replica where a restored cluster begins. */

@@ -112,7 +112,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const releases = new Releases(calls, machine, stopped, copies);
   const parts = { replica, machine, calls, releases, stopped, clock, date, random, budget };
   const application = new MemberApplication({ ...parts, calls: calls.behind(quarantine.state) });
-  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, exchange);
+  const storeCalls = calls.behind(quarantine.store);
+  const store = new MemberStore(storeCalls, machine, stopped, exchange, application);
 
   // These run by themselves, and operators steer some of them through `membership`.
   const upkeep = new Upkeep(calls, machine, releases, stopped, () => discovery?.departed ?? []);
@@ -150,8 +151,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
       if (restorer !== undefined) await restorer.close();
       machine.authChanges.close();
       store.renewals.close();
-      const closed = application.close().then(() => upkeep.close());
-      await Promise.all([backups?.close(), closed]);
+      await Promise.all([backups?.close(), application.close().then(() => upkeep.close())]);
       preferred?.close();
     },
   };

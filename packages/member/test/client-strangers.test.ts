@@ -40,7 +40,7 @@ test("a client of another version is told what to update", () =>
   withClients(1, async (stage) => {
     await stage.startAll(counter);
     assert.deepEqual(
-      await say(stage, [0, "hello", 2, 3]),
+      await say(stage, [0, "hello", 3, 4]),
       refusal("This member is too old for the client: update it"),
     );
     assert.deepEqual(

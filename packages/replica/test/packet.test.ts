@@ -33,7 +33,7 @@ function tryDecode(bytes: Uint8Array): Packet | undefined {
   }
 }
 
-const REASONS = ["too-much-uncommitted", "too-large", "transferring"];
+const REASONS = ["too-much-uncommitted", "too-large", "transferring", "early"];
 
 /** Checks that every field has the right type and range. */
 function assertWellTyped(packet: Packet): void {

@@ -7,7 +7,7 @@ import type { TraceMessage, TraceRun } from "./trace-message.ts";
 
 export const TRACE_FORMAT = "holdfast-trace";
 /** Increases when kinds or fields change. Readers support this version and all earlier ones. */
-export const TRACE_VERSION = 2;
+export const TRACE_VERSION = 3;
 
 /** The first line of a recording. */
 export interface TraceHeader {

@@ -236,7 +236,7 @@ export const MESSAGE_FIELDS: {
   "forward-response": {
     session: "count",
     seq: "count",
-    reason: ["too-much-uncommitted", "too-large", "transferring"],
+    reason: ["too-much-uncommitted", "too-large", "transferring", "early"],
   },
   "read-request": { id: "count" },
   "read-response": { id: "count", index: "count" },

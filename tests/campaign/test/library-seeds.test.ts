@@ -37,7 +37,7 @@ test("seeds of the library pass, and the checks look at something", async () => 
 for (const [recipe, check] of [
   ["requests", "requests: the history is the model's"],
   ["waits", "watch: a busy worker wakes"],
-  ["careless", "kv.write: overlapping keys keep their order"],
+  ["careless", "kv.write: commands, keys and maps keep their order"],
   ["disputes", "disputes: no accepted order is lost"],
   ["malformed", "malformed: a message is refused"],
 ] as const) {

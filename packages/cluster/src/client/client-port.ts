@@ -1,9 +1,11 @@
 /** The way to a cluster for programs that aren't members. */
 
-import type { CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
+import type { Command, CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
 import {
   encodeCommand,
+  guarded,
   hasExtras,
+  isOfProgram,
   RANGE_REQUEST,
   WATCH_REQUEST,
   withoutExtras,
@@ -46,8 +48,9 @@ export class ClientPort implements ClusterPort {
     this.#calls = new Calls(options);
     this.#pacing = new Pacing(this.#calls, options.observe);
     const session = new ClientSession(this.#calls, this.#pacing, options.random);
-    this.application = new ClientApplication(this.#calls, this.#pacing, session);
-    this.store = new ClientStore(this.#calls, this.#pacing, session);
+    const store = new ClientStore(this.#calls, this.#pacing, session);
+    this.store = store;
+    this.application = new ClientApplication(this.#calls, this.#pacing, session, store.starts);
   }
 
   /** The member that serves this client now. */
@@ -99,8 +102,10 @@ class ClientApplication implements ApplicationPort {
   readonly #calls: Calls;
   readonly #pacing: Pacing;
   readonly #session: ClientSession;
+  readonly #starts: WatchStarts;
 
-  constructor(calls: Calls, pacing: Pacing, session: ClientSession) {
+  constructor(calls: Calls, pacing: Pacing, session: ClientSession, starts: WatchStarts) {
+    this.#starts = starts;
     this.#calls = calls;
     this.#pacing = pacing;
     this.#session = session;
@@ -111,7 +116,9 @@ class ClientApplication implements ApplicationPort {
     // The command may reach a member that is behind the one that has named this version.
     const { runningVersion } = this;
     const all = runningVersion > 1 ? [name, args[1], args[2], args[3], runningVersion] : args;
-    return this.#session.run("run", all, options) as Promise<Uint8Array>;
+    const send = (limits: CallOptions) => this.#session.run(["run", ...all], limits);
+    // An earlier write of keys may be waiting for the start of a watch.
+    return this.#starts.after(options, send) as Promise<Uint8Array>;
   }
 
   async askVersion(options: CallOptions): Promise<void> {
@@ -148,36 +155,25 @@ class ClientApplication implements ApplicationPort {
 }
 
 class ClientStore implements StorePort {
+  readonly starts: WatchStarts;
   readonly #calls: Calls;
   readonly #pacing: Pacing;
   readonly #session: ClientSession;
-  readonly #starts: WatchStarts;
 
   constructor(calls: Calls, pacing: Pacing, session: ClientSession) {
-    this.#starts = new WatchStarts(this, calls.clock);
+    this.starts = new WatchStarts(this, calls.clock);
     this.#calls = calls;
     this.#pacing = pacing;
     this.#session = session;
   }
 
-  async execute(
-    command: Parameters<StorePort["execute"]>[0],
-    options: CallOptions = {},
-  ): Promise<CommandResponse> {
-    // The extras travel beside the command, as release 0.10 expects them.
-    const args =
-      command.kind === "txn" && hasExtras(command)
-        ? [
-            encodeCommand(withoutExtras(command)),
-            command.ttlsMs,
-            command.grant?.id,
-            command.grant?.ttl,
-            command.revoke,
-          ]
-        : [encodeCommand(command)];
-    const send = (limits: CallOptions) => this.#session.run("execute", args, limits);
+  async execute(command: Command, options: CallOptions = {}): Promise<CommandResponse> {
+    const isWrite = isOfProgram(command);
+    const call: Call = isWrite ? ["write", encodeCommand(command)] : executeCall(command);
+    const forOldMember = isWrite ? () => executeCall(guarded(command)) : undefined;
+    const send = (limits: CallOptions) => this.#session.run(call, limits, forOldMember);
     // The start of a watch may be waiting for the member that a hedged command is to get around.
-    const sent = options.hedgeMs === undefined ? this.#starts.after(options, send) : send(options);
+    const sent = options.hedgeMs === undefined ? this.starts.after(options, send) : send(options);
     return (await sent) as CommandResponse;
   }
 
@@ -188,11 +184,11 @@ class ClientStore implements StorePort {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
     const call = ["range", bytes, request.onlyLeased === true, request.isPage === true] as const;
     const send = () => this.#pacing.read(call, options) as Promise<RangeAnswer>;
-    return await this.#starts.read(request, options, send);
+    return await this.starts.read(request, options, send);
   }
 
   watch(request: EventsRequest, signal: Signal): AsyncIterable<StoreEvents> {
-    return this.#events(request, this.#starts.begin(request.startRevision, signal), signal);
+    return this.#events(request, this.starts.begin(request.startRevision, signal), signal);
   }
 
   async *#events(
@@ -224,6 +220,13 @@ class ClientStore implements StorePort {
       ["events", encodeWatch({ ...request, startRevision }), true, isInternal] as const;
     yield* this.#calls.follow(next, advance, signal);
   }
+}
+
+/** The extras travel beside the command, as release 0.10 expects them. */
+function executeCall(command: Command): Call {
+  if (command.kind !== "txn" || !hasExtras(command)) return ["execute", encodeCommand(command)];
+  const { ttlsMs, grant, revoke } = command;
+  return ["execute", encodeCommand(withoutExtras(command)), ttlsMs, grant?.id, grant?.ttl, revoke];
 }
 
 function callArgs(

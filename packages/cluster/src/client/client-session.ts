@@ -11,7 +11,7 @@ import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.
 import { firesWithin, JoinedSignal, settles } from "../waiting/signals.ts";
 import type { Calls } from "./calls.ts";
 import type { Pacing } from "./pacing.ts";
-import { EXPIRED, LOST, REFUSED } from "./packets.ts";
+import { EXPIRED, LOST, REFUSED, WRITE_PROTOCOL } from "./packets.ts";
 import { type Call, CallEnded, type Request, ResultAwaited } from "./waiting-call.ts";
 
 /** The command was settled, and never will be carried out (sessions-9). */
@@ -64,18 +64,20 @@ export class ClientSession {
   }
 
   /**
-   * Has a member carry out a command: `word`, with `args`. Resolves with the answer. Rejects with
-   * `NotDone` or `Unknown`.
+   * Has a member carry out a command. A member that lacks the call `write` gets `forOldMember`
+   * instead. Resolves with the answer. Rejects with `NotDone` or `Unknown`.
    */
-  run(word: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
-    return this.#pacing.command(args, options, (deadline, slot) =>
-      this.#run(word, args, deadline, slot),
+  run(call: Call, options: CallOptions, forOldMember?: () => Call): Promise<unknown> {
+    const { link } = this.#calls;
+    const callOf = (): Call =>
+      forOldMember !== undefined && link.protocol < WRITE_PROTOCOL ? forOldMember() : call;
+    return this.#pacing.command(call, options, (deadline, slot) =>
+      this.#run(callOf, deadline, slot),
     );
   }
 
   async #run(
-    word: string,
-    args: readonly unknown[],
+    callOf: () => Call,
     deadline: Deadline,
     slot: WindowSlot | undefined,
   ): Promise<unknown> {
@@ -91,7 +93,7 @@ export class ClientSession {
           place = undefined;
         }
         place ??= this.#take();
-        return place && this.#packetOf(word, place, args);
+        return place && this.#packetOf(callOf(), place);
       };
       const restart = (): void => {
         const left = place;
@@ -178,7 +180,7 @@ export class ClientSession {
     return { session, seq };
   }
 
-  #packetOf(word: string, { session, seq }: Place, args: readonly unknown[]): Call {
+  #packetOf([word, ...args]: Call, { session, seq }: Place): Call {
     while (session.floor < seq && !session.open.has(session.floor)) session.floor++;
     return [word, this.#client, session.id, seq, session.floor, ...args];
   }
@@ -247,7 +249,7 @@ export class ClientSession {
   /** Finds out what became of a command, and prevents it if it wasn't carried out (sessions-9). */
   #settle(place: Place, given: CallEnded): Promise<unknown> {
     return this.#calls
-      .call(() => this.#packetOf("settle", place, []), FOREVER, true)
+      .call(() => this.#packetOf(["settle"], place), FOREVER, true)
       .finally(() => free(place))
       .catch((error: CallEnded) =>
         error instanceof ResultAwaited ? error.result() : Promise.reject(outcomeOf(error, given)),

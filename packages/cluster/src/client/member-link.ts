@@ -26,6 +26,7 @@ import {
   encodePacket,
   type Packet,
   SIGN_OF_LIFE,
+  WRITE_PROTOCOL,
 } from "./packets.ts";
 import { type LinkState, Rebalancer } from "./rebalancer.ts";
 import { Strangers } from "./strangers.ts";
@@ -95,6 +96,11 @@ export class MemberLink {
     });
     this.#beginRound();
     this.#dialIn(0);
+  }
+
+  /** The version of the protocol on the current connection; 0 without one. */
+  get protocol(): number {
+    return this.#current?.protocol ?? 0;
   }
 
   get isConnected(): boolean {
@@ -301,7 +307,7 @@ export class MemberLink {
         this.#awaitAnswer(attempt);
         const { machineVersion } = this.#options;
         const own = machineVersion === undefined ? [] : ["client", machineVersion];
-        attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, ...own));
+        attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, WRITE_PROTOCOL, ...own));
       },
       arriving: () => {
         if (attempt === this.#current) this.#heard();
@@ -364,7 +370,8 @@ export class MemberLink {
     else if (word === "refused") this.#end(attempt, String(content[0]));
   }
 
-  #onWelcome(attempt: Attempt, [, clusterId, ...view]: readonly unknown[]): void {
+  #onWelcome(attempt: Attempt, [protocol, clusterId, ...view]: readonly unknown[]): void {
+    attempt.protocol = Number(protocol);
     if (clusterId === 0) {
       this.#end(attempt, "it hasn't joined its cluster yet");
       return;

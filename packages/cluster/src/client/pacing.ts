@@ -19,8 +19,11 @@ const SENT_BYTES_MAX = 32 << 20;
 export class Pacing {
   readonly #calls: Calls;
   readonly #observe: MemberLinkOptions["observe"];
-  /** Reads have their own window, as they go on while the disks are slow. */
+  /** The program's commands and writes of keys share a window, which keeps their order. */
+  readonly #writes: CallWindow;
+  /** Locks and jobs don't wait for those. */
   readonly #commands: CallWindow;
+  /** Reads have their own window, as they go on while the disks are slow. */
   readonly #reads: CallWindow;
   /** The times of the first and the last late answer of the current series. */
   #firstLateAt = 0;
@@ -40,13 +43,14 @@ export class Pacing {
       },
       onLate: (sentAt: number) => this.#noteLate(sentAt),
     };
+    this.#writes = new CallWindow(calls.clock, options);
     this.#commands = new CallWindow(calls.clock, options);
     this.#reads = new CallWindow(calls.clock, options);
   }
 
   /** Calls `send` in the order of the calls. Rejects with `NotDone` if the turn comes too late. */
-  command(args: readonly unknown[], options: CallOptions, send: Send): Promise<unknown> {
-    return this.#run(this.#commands, args, options, send);
+  command(call: Call, options: CallOptions, send: Send): Promise<unknown> {
+    return this.#run(call[0] === "execute" ? this.#commands : this.#writes, call, options, send);
   }
 
   /** Like `Calls.call`. */
@@ -63,6 +67,7 @@ export class Pacing {
 
   /** Sends the calls that wait, because the client closes. */
   end(): void {
+    this.#writes.open();
     this.#commands.open();
     this.#reads.open();
   }

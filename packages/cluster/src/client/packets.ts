@@ -11,6 +11,8 @@ import type { LineLender } from "./line.ts";
 
 /** Raise it when older clients or members can't read the new packets. */
 export const CLIENT_PROTOCOL = 1;
+/** The version from which on a member knows the call `write`. A client with a handle offers it. */
+export const WRITE_PROTOCOL = 2;
 
 export type Packet = readonly [call: number, word: string, ...content: unknown[]];
 

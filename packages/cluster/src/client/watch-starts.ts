@@ -61,6 +61,11 @@ export class WatchStarts {
     };
   }
 
+  /** Otherwise a command must wait: see `after`. */
+  get areKnown(): boolean {
+    return this.#unknown.length === 0;
+  }
+
   /** Lets commands wait for a read, as after the call of a watch, unless there has been one. */
   readOnce(): void {
     if (!this.#hasRead) this.#join();

@@ -28,7 +28,8 @@ import { Schedules } from "./schedules.ts";
 import { UpgradeGate } from "./upgrade-gate.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
-export interface HandlePlatform extends Omit<Platform, "store" | "detach" | "failures"> {
+export interface HandlePlatform
+  extends Omit<Platform, "store" | "detach" | "failures" | "commands"> {
   readonly tracingChannel?: OpenChannel | undefined;
   readonly contexts?: Contexts;
 }
@@ -76,7 +77,8 @@ export class ClusterHandle<S, C extends object, Q extends object>
     this.#validatedNames = new Set(validatedNamesOf(newest));
     this.#gate = new UpgradeGate(port, platform, newest);
     const failures = new FailedCalls(platform.clock, port.failedCalls);
-    const withStore = { ...platform, failures, store: port.store, detach: this.#contexts.detach };
+    const { detach } = this.#contexts;
+    const withStore = { ...platform, failures, store: port.store, detach, commands: this.#gate };
     this.#recipes = new Recipes(withStore);
     this.#publisher = new Publisher(platform.tracingChannel, this.#contexts, failures);
     this.kv = new Kv(withStore, this.#end.signal, this.#recipes, this.#publisher);
@@ -105,6 +107,8 @@ export class ClusterHandle<S, C extends object, Q extends object>
         this.#call("do", name, (caller) => {
           callMemory?.foresee(given[0]);
           const answer = send(caller, (call) => this.#gate.run(name, inputOf(name, given), call));
+          // A release doesn't queue behind commands, so it could otherwise overtake this one.
+          if (lease !== undefined) heldLease(lease).outlast(answer);
           return readFrom(answer, readAnswer);
         }),
       ),

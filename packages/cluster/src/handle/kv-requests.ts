@@ -4,13 +4,12 @@
  */
 
 import type { Compare, KeyRange, Operation } from "@holdfast/kv";
-import { compareBytes, keyAfter } from "@holdfast/kv";
+import { compareBytes, keyAfter, TTL_LEASE } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
 import { checkTtl } from "../keyspace/call-options.ts";
 import { NO_KEY } from "../keyspace/hidden-keys.ts";
 import type { Write } from "../keyspace/key-space.ts";
 import { bytesOf, pooledBytesOf } from "../keyspace/keys.ts";
-import type { TtlLease, TtlLeases } from "../keyspace/ttl-leases.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
 import { HeldLease, type Lease } from "../recipes/lease.ts";
 import {
@@ -23,34 +22,30 @@ import {
   type Text,
 } from "./kv-types.ts";
 
-type LeaseFor = (ttlMs: number) => bigint;
+/** Collects what the puts of a write need, in their order. */
+interface Needs {
+  readonly leases: HeldLease[];
+  readonly ttlsMs: number[];
+}
 
 const VERBS = ["put", "delete", "list"] as const;
 
-export function writeOf(transaction: KvTransaction, ttlLeases: TtlLeases): Write {
+export function writeOf(transaction: KvTransaction): Write {
   checkFields("transaction", transaction, ["if", "do", "else"]);
-  const leases: TtlLease[] = [];
-  const ttlsMs: number[] = [];
-  const leaseFor = collecting(leases, ttlsMs, ttlLeases);
+  const needs: Needs = { leases: [], ttlsMs: [] };
   const txn = {
     compare: listOf("if", transaction.if).map(compareOf),
-    success: listOf("do", transaction.do).map((one) => operationOf(one, leaseFor)),
-    failure: listOf("else", transaction.else).map((one) => operationOf(one, leaseFor)),
+    success: listOf("do", transaction.do).map((one) => operationOf(one, needs)),
+    failure: listOf("else", transaction.else).map((one) => operationOf(one, needs)),
   };
-  return { txn, leases, ttlsMs };
+  return { txn, leases: needs.leases, ttlsMs: needs.ttlsMs };
 }
 
 /** Like `writeOf` for one put, whose options are known to be an object without other fields. */
-export function putWriteOf(
-  key: Text,
-  value: Text,
-  options: KvPutOptions,
-  ttlLeases: TtlLeases,
-): Write {
-  const leases: TtlLease[] = [];
-  const ttlsMs: number[] = [];
-  const put = putOf(key, value, options, collecting(leases, ttlsMs, ttlLeases));
-  return { txn: { success: [put] }, leases, ttlsMs };
+export function putWriteOf(key: Text, value: Text, options: KvPutOptions): Write {
+  const needs: Needs = { leases: [], ttlsMs: [] };
+  const txn = { success: [putOf(key, value, options, needs)] };
+  return { txn, leases: needs.leases, ttlsMs: needs.ttlsMs };
 }
 
 /** `check` sees the key or the prefix. */
@@ -88,13 +83,6 @@ export function countOf(field: string, count: number): number {
   throw new ConfigError(field, `must be a whole number, 0 or more, got ${shown(count)}`);
 }
 
-/** Keeps a release of the operations' leases from overtaking their write, which may be waiting. */
-export function keepLeases(operations: readonly object[], written: Promise<unknown>): void {
-  for (const one of operations) {
-    if ("lease" in one && one.lease instanceof HeldLease) one.lease.outlast(written);
-  }
-}
-
 /** Throws `ConfigError` for a lease that this library hasn't made. */
 export function heldLease(lease: Lease): HeldLease {
   if (lease instanceof HeldLease) return lease;
@@ -120,7 +108,7 @@ function compareOf(condition: KvCondition): Compare {
   throw new ConfigError("condition", "must have either value or revision; use two for both");
 }
 
-function operationOf(operation: KvOperation, leaseFor: LeaseFor): Operation {
+function operationOf(operation: KvOperation, needs: Needs): Operation {
   checkFields("operation", operation, [...VERBS, "value", "lease", "ttlMs"]);
   const verbs = VERBS.filter((verb) => verb in operation);
   if (verbs.length !== 1) {
@@ -134,35 +122,25 @@ function operationOf(operation: KvOperation, leaseFor: LeaseFor): Operation {
     // `kv.list` finds nothing at the empty key, but the store refuses it in a transaction.
     return { kind: "range", ...(range.key.length > 0 ? range : { key: NO_KEY }) };
   }
-  return putOf(operation.put, operation.value, operation, leaseFor);
+  return putOf(operation.put, operation.value, operation, needs);
 }
 
-function putOf(
-  key: Text,
-  value: Text,
-  { lease, ttlMs }: KvPutOptions,
-  leaseFor: LeaseFor,
-): Operation {
+function putOf(key: Text, value: Text, { lease, ttlMs }: KvPutOptions, needs: Needs): Operation {
   const put = {
     kind: "put",
     key: toBytes(whole(key)),
     value: typeof value === "string" ? pooledBytesOf(value) : toBytes(value, "value"),
   } as const;
-  if (ttlMs === undefined)
-    return lease === undefined ? put : { ...put, lease: heldLease(lease).id };
-  if (lease !== undefined) throw new ConfigError("ttlMs", "can't be used with lease: choose one");
-  checkTtl(ttlMs);
-  return { ...put, lease: leaseFor(ttlMs) };
-}
-
-/** Adds each lease that it returns to `leases`, and the TTL to `ttlsMs`. */
-function collecting(leases: TtlLease[], ttlsMs: number[], ttlLeases: TtlLeases): LeaseFor {
-  return (ttlMs) => {
-    const lease = ttlLeases.lasting(ttlMs);
-    leases.push(lease);
-    ttlsMs.push(ttlMs);
-    return lease.id;
-  };
+  if (ttlMs !== undefined) {
+    if (lease !== undefined) throw new ConfigError("ttlMs", "can't be used with lease: choose one");
+    checkTtl(ttlMs);
+    needs.ttlsMs.push(ttlMs);
+    return { ...put, lease: TTL_LEASE };
+  }
+  if (lease === undefined) return put;
+  const held = heldLease(lease);
+  needs.leases.push(held);
+  return { ...put, lease: held.id };
 }
 
 /** Half of a surrogate pair is encoded as U+FFFD, so a write of such a key would hit another. */

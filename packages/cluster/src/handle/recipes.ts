@@ -39,7 +39,7 @@ export interface NameHolder {
 
 /** Half of the time that Docker gives a process to stop. */
 export const GRACE_MS = 5000;
-/** For writes that are between two commands, which the port doesn't know of. */
+/** For writes that wait for an earlier call, which the port doesn't know of. */
 const WRITES_MS = 2000;
 /** The body of a loop may never end, and must not keep the cluster without a leader then. */
 const TERM_KEEP_MS = 30_000;
@@ -170,7 +170,7 @@ export class Recipes {
     // A program that sets a limit relies on the names being free after it.
     const openStandIn = graceMs === undefined ? () => this.#switch.open() : undefined;
     const deadline = await this.#leases.close(graceMs ?? GRACE_MS, openStandIn);
-    const written = keySpaceOf(this.#platform).order.drained(deadline.restart);
+    const written = keySpaceOf(this.#platform).drained(deadline.restart);
     if (written !== undefined) await deadline.wait(written, { timeoutMs: WRITES_MS });
     // Last, as work that winds down may use them.
     this.#closeMaps();

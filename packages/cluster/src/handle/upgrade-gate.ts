@@ -7,7 +7,7 @@
  * give it the same validator. Any other command queues up, and so do all that are called after it.
  * In each round, the gate asks for the running version, and then sends or holds the commands that
  * were called before it asked. So a held command is overtaken only until the upgrade
- * (application-3).
+ * (application-3). A write of keys queues up too, but only behind commands that aren't judged yet.
  */
 
 import { backoffMs, Chain, Link, TIMEOUT_MS } from "@holdfast/replica";
@@ -19,7 +19,7 @@ import { reporting } from "../machine/inputs.ts";
 import type { Version } from "../machine/version.ts";
 import type { Platform } from "../platform.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
-import { Deadline, gaveUp } from "../waiting/deadline.ts";
+import { type CallOptions, Deadline, gaveUp } from "../waiting/deadline.ts";
 import { OLD_MEMBERS } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 
@@ -40,8 +40,10 @@ class Queued {
   readonly deadline: Deadline;
   /** Fires when the command leaves the gate. */
   readonly left = new JoinedSignal();
+  /** Set for a write of keys, which has no name and is never held. */
+  write: (() => Promise<unknown>) | undefined;
   number = 0;
-  resolve: (answer: Promise<Uint8Array>) => void = () => {};
+  resolve: (answer: Promise<unknown>) => void = () => {};
   reject: (error: unknown) => void = () => {};
   /** The running version for which it was last judged. Undefined until then. */
   judgedFor: number | undefined;
@@ -89,7 +91,18 @@ export class UpgradeGate {
     if (!mayWait && this.#isEmpty) return application.run(name, input, options);
     const { clock } = this.#platform;
     const deadline = new Deadline(clock, options, store.timeoutMs ?? TIMEOUT_MS);
-    const call = new Queued(name, copyInput(input, options.share), options, deadline);
+    return this.#enter(new Queued(name, copyInput(input, options.share), options, deadline));
+  }
+
+  /** Calls `send` once the earlier commands have been sent, or are held. */
+  after<T>(options: CallOptions, send: () => Promise<T>): Promise<T> {
+    if (this.#arrived.size === 0) return send();
+    const call = new Queued("", undefined, options, new Deadline(this.#platform.clock, options));
+    call.write = send;
+    return this.#enter(call);
+  }
+
+  #enter<T>(call: Queued): Promise<T> {
     return new Promise((resolve, reject) => {
       Object.assign(call, { number: ++this.#count, resolve, reject });
       this.#arrived.add(call.link);
@@ -152,6 +165,8 @@ export class UpgradeGate {
   }
 
   async #runRound(): Promise<void> {
+    // A write has no need to ask for the version.
+    while (this.#arrived.first?.write !== undefined) this.#send(this.#arrived.first);
     const lastDue = this.#count;
     if (!(await this.#ask())) return;
     const { runningVersion } = this.#port.application;
@@ -161,7 +176,9 @@ export class UpgradeGate {
     for (const [nth, call] of due.entries()) {
       if (nth % CALLS_PER_TURN === CALLS_PER_TURN - 1)
         await new Promise<void>((next) => this.#platform.clock.soon(next));
-      if (!call.left.aborted) this.#judge(call, runningVersion);
+      if (call.left.aborted) continue;
+      if (call.write === undefined) this.#judge(call, runningVersion);
+      else this.#send(call);
     }
   }
 
@@ -225,7 +242,7 @@ export class UpgradeGate {
     const { name, input, options, deadline } = call;
     try {
       const rest = { ...options, timeoutMs: deadline.timeoutMs };
-      call.resolve(this.#port.application.run(name, input, rest));
+      call.resolve(call.write?.() ?? this.#port.application.run(name, input, rest));
       this.#leave(call);
     } catch (error) {
       this.#fail(call, error);

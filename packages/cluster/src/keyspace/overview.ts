@@ -4,9 +4,9 @@
  */
 
 import type { KeyRange, KeyValue, Store } from "@holdfast/kv";
-import { decodeUtf8, isBlank, keyAfter, OWNER } from "@holdfast/kv";
+import { decodeUtf8, isBlank, isOfJob, keyAfter, OWNER } from "@holdfast/kv";
 import type { Turns } from "../waiting/turns.ts";
-import { isHidden, isOfJob, isOldMark } from "./hidden-keys.ts";
+import { isHidden } from "./hidden-keys.ts";
 import { keysBelow, textOf } from "./keys.ts";
 
 /** `isWhole` is false if the limit has ended the search. */
@@ -62,7 +62,7 @@ function countPage(
     const name = nameOf(kv);
     names.add(name);
     last = kv.key.slice();
-    isItem = name !== undefined && !isHidden(kv, ALL) && !isOldMark(kv) && isJson(kv.value);
+    isItem = name !== undefined && !isHidden(kv, ALL) && isJson(kv.value);
     if (isItem && name !== undefined) sizes.set(name, (sizes.get(name) ?? 0) + 1);
     return ++looked < PAGE_KEYS;
   });

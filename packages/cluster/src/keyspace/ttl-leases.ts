@@ -1,15 +1,11 @@
 /**
- * Leases for keys with a time to live. Nothing renews them, so they outlive their process. Keys
- * that end at about the same time share one.
- *
- * From cluster format 6 on, the store moves the keys of programs to more exact leases of its own.
- * A writer can't know which release will take its write, so it always brings one of these along.
+ * Leases for the marks of jobs. Nothing renews them, so they outlive their process. Marks that end
+ * at about the same time share one.
  */
 
-import { TTL_MAX_S } from "@holdfast/kv";
+import { MARK_LEASE_MIN, TTL_MAX_S } from "@holdfast/kv";
 import type { Platform } from "../platform.ts";
 import { JUMP_MS, SPEED_RATIO } from "../recipes/lease.ts";
-import { MARK_LEASE_MIN } from "./hidden-keys.ts";
 
 /** A lease that may not be in the store yet. */
 export interface TtlLease {
@@ -33,13 +29,11 @@ const FOREVER_MS = 1000 * (TTL_MAX_S - 2 * STEP_MAX_S);
 
 export class TtlLeases {
   readonly #platform: Platform;
-  readonly #purpose: "keys" | "marks";
   /** The newest lease of each length. */
   readonly #newest = new Map<number, Drawn>();
 
-  constructor(platform: Platform, purpose: "keys" | "marks") {
+  constructor(platform: Platform) {
     this.#platform = platform;
-    this.#purpose = purpose;
   }
 
   /** A lease that ends `ttlMs` from now at the earliest, and at most 1 s and 1.5 steps later. */
@@ -55,15 +49,9 @@ export class TtlLeases {
       const ageMs = Math.max(clock.now() - newest.steadyMs, date() - newest.dateMs);
       if (ageMs * SPEED_RATIO + neededMs <= ttlS * 1000) return newest;
     }
-    const id = this.#drawId();
+    const id = MARK_LEASE_MIN | this.#platform.drawLeaseId();
     const lease = { id, ttlS, isGranted: false, steadyMs: clock.now(), dateMs: date() };
     this.#newest.set(ttlS, lease);
     return lease;
-  }
-
-  /** Locks and marks have positive ids, so one comparison in the store rules out both. */
-  #drawId(): bigint {
-    const drawn = this.#platform.drawLeaseId();
-    return this.#purpose === "keys" ? -drawn : MARK_LEASE_MIN | drawn;
   }
 }

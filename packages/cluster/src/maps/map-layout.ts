@@ -5,9 +5,9 @@
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { decodeUtf8 } from "@holdfast/kv";
+import { decodeUtf8, isOfRecipe, keyAfter } from "@holdfast/kv";
 import { concatBytes, startsWith } from "@holdfast/replica";
-import { isHidden, isOldMark } from "../keyspace/hidden-keys.ts";
+import type { Write } from "../keyspace/key-space.ts";
 import { bytesOf, keysBelow } from "../keyspace/keys.ts";
 
 /** The place of an item. If both of its keys are in use, the spare one counts. */
@@ -42,41 +42,41 @@ export class MapLayout {
 
   /** False for locks, marks and the items of other maps. A value without a tag is in all maps. */
   isItem(kv: KeyValue, { key }: Slot): boolean {
-    if (this.isHidden(kv)) return false;
-    return kv.value[0] !== TAB || !this.isShared(key) || startsWith(kv.value, bytesOf(this.#tag));
+    if (isOfRecipe(kv)) return false;
+    return kv.value[0] !== TAB || !this.#isShared(key) || startsWith(kv.value, bytesOf(this.#tag));
   }
 
-  isHidden(kv: KeyValue): boolean {
-    return isHidden(kv, this.keys) || isOldMark(kv);
-  }
-
-  /** Puts the item, unless it needs its spare key. Then `putSpare` does. */
-  put(key: string, json: Uint8Array, lease: bigint): TxnRequest {
-    const put = { kind: "put", key: this.#usualKey(key), value: json, lease } as const;
-    if (!this.isShared(key)) return { success: [put] };
-    const tagged = { ...put, value: concatBytes([bytesOf(this.#tag), json]) };
-    const spare = this.#spareKey(key);
-    const compare: Compare[] = [{ key: spare, target: "create", result: "equal", operand: 0 }];
-    return { compare, success: [this.#unlessTaken(put.key, tagged)] };
-  }
-
-  putSpare(key: string, json: Uint8Array, lease: bigint): TxnRequest {
-    const value = concatBytes([bytesOf(this.#tag), json]);
+  /** Puts the item at its usual key, unless another map has that, or the spare one is in use. */
+  put(key: string, json: Uint8Array, lease: bigint): Pick<Write, "txn" | "sharedValue"> {
     const usual = this.#usualKey(key);
-    // Otherwise an earlier value would be back once this one has expired.
-    const clear = this.#unlessTaken(usual, { kind: "delete-range", key: usual });
-    return { success: [{ kind: "put", key: this.#spareKey(key), value, lease }, clear] };
+    if (!this.#isShared(key))
+      return { txn: { success: [{ kind: "put", key: usual, value: json, lease }] } };
+    const value = concatBytes([bytesOf(this.#tag), json]);
+    const put = { kind: "put", key: usual, value, lease } as const;
+    const spare = { ...put, key: this.#spareKey(key) };
+    const compare: Compare[] = [{ key: spare.key, target: "create", result: "equal", operand: 0 }];
+    const success = [this.#unlessTaken(usual, put, [spare])];
+    // Without the deletion, an earlier value would be back once this one has expired.
+    const failure = [spare, this.#unlessTaken(usual, this.#deleteUsual(key))];
+    return { txn: { compare, success, failure }, sharedValue: value };
   }
 
   delete(key: string): TxnRequest {
-    const usual = { kind: "delete-range", key: this.#usualKey(key) } as const;
-    if (!this.isShared(key)) return { success: [usual] };
+    const usual = this.#deleteUsual(key);
+    if (!this.#isShared(key)) return { success: [usual] };
     const spare = { kind: "delete-range", key: this.#spareKey(key) } as const;
     return { success: [this.#unlessTaken(usual.key, usual), spare] };
   }
 
+  /** The key of a lock ends with a lease's id, and the store spares it only within a range. */
+  #deleteUsual(item: string): Operation & KeyRange {
+    const key = this.#usualKey(item);
+    const rangeEnd = /(^|\/)[\da-f]+$/.test(item) ? keyAfter(key) : undefined;
+    return { kind: "delete-range", key, rangeEnd };
+  }
+
   /** Tags of other maps sort between a tab and this map's tag, or between that and a line feed. */
-  #unlessTaken(key: Uint8Array, operation: Operation): Operation {
+  #unlessTaken(key: Uint8Array, operation: Operation, ifTaken: Operation[] = []): Operation {
     const between = (above: string, below: string): Compare[] => [
       { key, target: "value", result: "greater", operand: bytesOf(above) },
       { key, target: "value", result: "less", operand: bytesOf(below) },
@@ -85,13 +85,14 @@ export class MapLayout {
     const inner: Operation = {
       kind: "txn",
       compare: between(afterTag, "\n"),
+      success: ifTaken,
       failure: [operation],
     };
-    return { kind: "txn", compare: between("\t", this.#tag), failure: [inner] };
+    return { kind: "txn", compare: between("\t", this.#tag), success: ifTaken, failure: [inner] };
   }
 
   /** Whether another map could have the same key in the store. */
-  isShared(key: string): boolean {
+  #isShared(key: string): boolean {
     return this.#isNested || key.includes("/");
   }
 

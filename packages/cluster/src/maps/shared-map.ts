@@ -1,6 +1,6 @@
 /** A map in the store with a live copy in this process. */
 
-import type { OperationResponse, TxnResponse } from "@holdfast/kv";
+import { TTL_LEASE } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
 import { NotDone, Refused, readFrom, Unknown } from "../errors.ts";
 import type { KvCallOptions } from "../handle/kv-types.ts";
@@ -171,13 +171,8 @@ export class LiveMap<V> implements SharedMap<V> {
     const json = encodeJson(value);
     const limits = this.#space.limits(options);
     const ttlsMs = ttlMs === undefined ? [] : [ttlMs];
-    const leases = ttlsMs.map((ms) => this.#space.keyLeases.lasting(ms));
-    const id = leases[0]?.id ?? 0n;
-    const spare = (done: Written) =>
-      hasPut(done) ? undefined : this.#layout.putSpare(key, json, id);
-    const instead = this.#layout.isShared(key) ? spare : undefined;
-    const txn = this.#layout.put(key, json, id);
-    const written = this.#write({ txn, leases, ttlsMs, instead }, limits);
+    const put = this.#layout.put(key, json, ttlMs === undefined ? 0n : TTL_LEASE);
+    const written = this.#write({ ...put, ttlsMs }, limits);
     const seen = this.#seen(written, limits, ({ revision }) => this.#revision >= revision);
     try {
       await readFrom(seen, () => undefined);
@@ -191,7 +186,7 @@ export class LiveMap<V> implements SharedMap<V> {
     checkKey(key);
     checkCallOptions(options);
     const limits = this.#space.limits(options);
-    const written = this.#write({ txn: this.#layout.delete(key), leases: [] }, limits);
+    const written = this.#write({ txn: this.#layout.delete(key) }, limits);
     // If nothing was deleted, the revision may belong to other keys and be reported much later.
     const isShown = (done: Written): boolean =>
       this.#revision >= done.revision ||
@@ -226,9 +221,7 @@ export class LiveMap<V> implements SharedMap<V> {
   }
 
   #write(write: Write, limits: CallOptions): Promise<Written> {
-    return detached(this.#platform, () =>
-      this.#space.write({ ...write, isHidden: (kv) => this.#layout.isHidden(kv) }, limits),
-    );
+    return detached(this.#platform, () => this.#space.write(write, limits));
   }
 
   /** After a write, this process must see it. The outcome of `Unknown` waits for that, too. */
@@ -329,8 +322,4 @@ function checkKey(key: string): void {
   if (typeof key === "string" && !/\p{Surrogate}/u.test(key)) return;
   const rule = typeof key === "string" ? "must not have half of a surrogate pair" : "must be text";
   throw new ConfigError("key", `${rule}, got ${shown(key)}`);
-}
-
-function hasPut(response: OperationResponse | TxnResponse): boolean {
-  return "responses" in response ? response.responses.some(hasPut) : response.kind === "put";
 }

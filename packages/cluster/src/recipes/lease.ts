@@ -384,7 +384,7 @@ export class HeldLease implements Lease {
     this.fire("was released");
   }
 
-  /** The lease isn't revoked before this put of one of its keys has ended. */
+  /** The lease isn't revoked before this write or command, which needs it, has ended. */
   outlast(put: Promise<unknown>): void {
     this.#puts = Promise.allSettled([this.#puts, put]).then(() => {});
   }

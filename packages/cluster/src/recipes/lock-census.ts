@@ -5,8 +5,7 @@
  */
 
 import type { KeyValue, Store } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv";
-import { isOfRecipe, MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
+import { isOfRecipe, MARK_LEASE_MIN, OWNER } from "@holdfast/kv";
 import { isPlainLease, isTermLease, queueIdOf, queueOf } from "../keyspace/keys.ts";
 import { Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
 import { type HeldName, heldName, type NameClaim } from "./held-names.ts";

@@ -1,8 +1,8 @@
 /** Where the store keeps the records of schedules, and their histories. */
 
 import type { KeyRange } from "@holdfast/kv";
+import { markKey } from "@holdfast/kv";
 import { concatBytes, startsWith } from "@holdfast/replica";
-import { markKey } from "../keyspace/hidden-keys.ts";
 import { bytesOf, textOf } from "../keyspace/keys.ts";
 
 /**

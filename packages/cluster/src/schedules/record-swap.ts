@@ -1,11 +1,10 @@
 /** The one way in which the record of a schedule is written: a compare-and-swap. */
 
 import type { CommandResponse, Compare, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { decodeUtf8, keyText, TTL_MAX_S } from "@holdfast/kv";
+import { decodeUtf8, keyText, MARK_LEASE_MIN, TTL_MAX_S } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
 import { startsWith } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
-import { MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
 import { bytesOf } from "../keyspace/keys.ts";
 import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
 import { excerpt, type TextLimit } from "../recipes/excerpt.ts";

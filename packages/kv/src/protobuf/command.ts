@@ -4,7 +4,8 @@
  */
 
 import type { Caller } from "../auth/auth-request.ts";
-import { mayBeMark } from "../guarded-put.ts";
+import { mapPuts } from "../map-puts.ts";
+import { mayBeMark } from "../old-data/guarded-write.ts";
 import type { Command, LeaseGrantRequest } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
 import { constant, optional, repeated, single } from "./field.ts";
@@ -21,9 +22,10 @@ import {
   type RequestOf,
   TXN_REQUEST,
 } from "./requests.ts";
-import { BYTES, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
+import { BOOL, BYTES, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
 
 type Kind = Command["kind"];
+type Txn = Extract<Command, { readonly kind: "txn" }>;
 
 /** The first byte is the position in this list, from 1. */
 const KINDS: readonly Kind[] = [
@@ -91,13 +93,16 @@ const GRANT: Message<LeaseGrantRequest> = new Message("Grant", {
 });
 
 /** Only in the log. It has a kind of its own, so that no request of etcd can have its extras. */
-const TTL_TXN: Message<Extract<Command, { readonly kind: "txn" }>> = new Message("TtlTxn", {
+const TTL_TXN: Message<Txn> = new Message("TtlTxn", {
   ...TXN_REQUEST.fields,
   ttlsMs: repeated(4, "ttls_ms", UINT64),
   grant: optional(5, "grant", GRANT),
   revoke: optional(6, "revoke", LEASE_ID),
+  isOfProgram: optional(7, "is_of_program", BOOL),
+  sharedValue: optional(8, "shared_value", BYTES),
 });
 const TTL_TXN_KIND = 127;
+/** The short form in which releases 0.6 to 0.10 have logged a put unless `mayBeMark`. */
 const GUARDED_PUT_KIND = 126;
 
 const output = new ProtoWriter();
@@ -118,19 +123,11 @@ export function withoutExtras(command: Command): Command {
 
 export function encodeCommand(command: Command): Uint8Array {
   output.reset();
-  const isExtended = command.kind === "txn" && hasExtras(command);
-  if (isExtended) TTL_TXN.writeFields(output, command);
+  const isExtended = command.kind === "txn" && (command.isOfProgram === true || hasExtras(command));
+  if (isExtended) TTL_TXN.writeFields(output, withPutValues(command, undefined));
   else writeRequest(command.kind, command);
   output.varint(isExtended ? TTL_TXN_KIND : KINDS.indexOf(command.kind) + 1, 0);
   return output.take();
-}
-
-/** Needs cluster format 6: see `guardedPutOf`. The next command overwrites it. */
-export function encodeGuardedPut(put: RequestOf<"put">): Uint8Array {
-  output.reset();
-  PUT_REQUEST.writeFields(output, put);
-  output.varint(GUARDED_PUT_KIND, 0);
-  return output.view();
 }
 
 /** The command with a request that a client has encoded. The next command overwrites it. */
@@ -156,7 +153,10 @@ export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
  */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   const plain = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1)?.command : bytes;
-  if (plain?.[0] === TTL_TXN_KIND) return TTL_TXN.decode(plain, 1);
+  if (plain?.[0] === TTL_TXN_KIND) {
+    const txn = TTL_TXN.decode(plain, 1);
+    return txn && withPutValues(txn, txn.sharedValue);
+  }
   if (plain?.[0] === GUARDED_PUT_KIND) {
     const put = PUT_REQUEST.decode(plain, 1);
     return put && { kind: "txn", compare: mayBeMark(put.key), success: [], failure: [put] };
@@ -182,6 +182,11 @@ export function decodeKind(bytes: Uint8Array): Kind | undefined {
 export function decodeCaller(bytes: Uint8Array): Caller | undefined {
   const called = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1) : undefined;
   return called && CALLER.decode(called.caller);
+}
+
+/** Gives each put this value, if the transaction has a shared one. */
+function withPutValues(txn: Txn, value: Uint8Array | undefined): Txn {
+  return txn.sharedValue === undefined ? txn : mapPuts(txn, (put) => ({ ...put, value }));
 }
 
 function writeRequest<K extends Kind>(kind: K, request: RequestOf<K>): void {

@@ -146,7 +146,7 @@ export class Commands {
     if (grant !== undefined && mayAttach(plan, grant.id)) this.#grant(grant.id, grant.ttl, timeMs);
     const budget = this.newBudget();
     this.#operations.txns++;
-    const response = yield* this.writer.carryOut(plan, budget);
+    const response = yield* this.writer.carryOut(plan, budget, command.isOfProgram === true);
     const outcome = yield* budget.checked(response, this.writer.changes > 0);
     if (revoke === undefined || !plan.succeeded) return outcome;
     yield* this.writer.revoke(revoke);

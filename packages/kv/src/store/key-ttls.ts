@@ -6,7 +6,8 @@
  * So snapshots, watches and etcd's API see nothing new, and a million keys need few leases.
  */
 
-import type { Operation, TxnRequest } from "../request.ts";
+import { mapPuts } from "../map-puts.ts";
+import type { TxnRequest } from "../request.ts";
 import { type Leases, TTL_MAX_S } from "./leases.ts";
 
 /** A writer counts from the acknowledgment, which comes a little later than the entry. */
@@ -17,28 +18,23 @@ const STEP_MS_MIN = 128;
 const STEP_MS_MAX = 2 ** 21;
 /** Ids count down from this arbitrary one. They are negative, unlike the ids of locks. */
 const FIRST_ID = -0x5474_0000_0000_0000n;
+/** What a writer passes as the lease of a key with a TTL. No lease of the store has this id. */
+export const TTL_LEASE: bigint = FIRST_ID;
 
 /** Returns the transaction with each negative lease replaced by one for the next of `ttlsMs`. */
-export function withTtlLeases(
-  txn: TxnRequest,
+export function withTtlLeases<T extends TxnRequest>(
+  txn: T,
   ttlsMs: readonly number[],
   leases: Leases,
   timeMs: number,
-): TxnRequest {
+): T {
   let next = 0;
-  const inTxn = ({ compare, success, failure }: TxnRequest): TxnRequest => ({
-    compare,
-    success: success?.map(inOperation),
-    failure: failure?.map(inOperation),
-  });
-  const inOperation = (one: Operation): Operation => {
-    if (one.kind === "txn") return { kind: "txn", ...inTxn(one) };
-    if (one.kind !== "put" || (one.lease ?? 0n) >= 0n) return one;
+  return mapPuts(txn, (put) => {
+    if ((put.lease ?? 0n) >= 0n) return put;
     const ttlMs = ttlsMs[next++] ?? ttlsMs.at(-1);
-    if (ttlMs === undefined || ttlMs > TTL_MAX_S * 1000) return one;
-    return { ...one, lease: leaseFor(ttlMs, leases, timeMs) };
-  };
-  return inTxn(txn);
+    if (ttlMs === undefined || ttlMs > TTL_MAX_S * 1000) return put;
+    return { ...put, lease: leaseFor(ttlMs, leases, timeMs) };
+  });
 }
 
 function leaseFor(ttlMs: number, leases: Leases, timeMs: number): bigint {

@@ -4,8 +4,9 @@
  */
 
 import { type Steps, visitValues } from "../cache/late-values.ts";
-import { compareBytes } from "../key-range.ts";
-import type { Compare, Operation, TxnRequest } from "../request.ts";
+import { compareBytes, isSingleKey } from "../key-range.ts";
+import type { Compare, OfProgram, Operation, TxnRequest } from "../request.ts";
+import { isSpared } from "../spared-keys.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { Versions } from "../storage/versions.ts";
 import { visitRange } from "./read-range.ts";
@@ -26,37 +27,43 @@ interface Undecided {
   readonly versions: readonly number[];
 }
 
-/** The conditions that have been decided with values from the disk. */
-type Verdicts = ReadonlyMap<Compare, boolean>;
+/** What conditions are evaluated on. */
+interface View {
+  readonly keys: KeySpace;
+  readonly revision: number;
+  /** The keys of locks and jobs count as missing. */
+  readonly spares?: boolean | undefined;
+  /** The conditions that have been decided with values from the disk. */
+  verdicts?: Map<Compare, boolean>;
+}
 
 /**
  * Chooses the branch of a transaction, and those of the transactions inside. It waits only for the
  * values that the choice depends on, and never guesses one (cache-5).
  */
-export function* planOf(txn: TxnRequest, keys: KeySpace, revision: number): Steps<Plan> {
-  for (let verdicts: Map<Compare, boolean> | undefined; ; ) {
-    const plan = tryToPlan(txn, keys, revision, verdicts);
+export function* planOf(
+  txn: TxnRequest & OfProgram,
+  keys: KeySpace,
+  revision: number,
+): Steps<Plan> {
+  const view: View = { keys, revision, spares: txn.isOfProgram };
+  for (;;) {
+    const plan = tryToPlan(txn, view);
     if (plan.kind === "plan") return plan;
     const { compare, versions } = plan;
     const isMet = (value: Uint8Array): boolean =>
       isTrue(compare.result, compareBytes(value, compare.operand));
-    verdicts ??= new Map();
-    verdicts.set(compare, yield* visitValues(keys, versions, isMet));
+    view.verdicts ??= new Map();
+    view.verdicts.set(compare, yield* visitValues(keys, versions, isMet));
   }
 }
 
-function tryToPlan(
-  txn: TxnRequest,
-  keys: KeySpace,
-  revision: number,
-  verdicts: Verdicts | undefined,
-): Plan | Undecided {
-  const outcome = allHold(txn.compare ?? [], keys, revision, verdicts);
+function tryToPlan(txn: TxnRequest, view: View): Plan | Undecided {
+  const outcome = allHold(txn.compare ?? [], view);
   if (typeof outcome !== "boolean") return outcome;
   const steps: Step[] = [];
   for (const operation of (outcome ? txn.success : txn.failure) ?? []) {
-    const step =
-      operation.kind === "txn" ? tryToPlan(operation, keys, revision, verdicts) : operation;
+    const step = operation.kind === "txn" ? tryToPlan(operation, view) : operation;
     if (step.kind === "undecided") return step;
     if (step.kind !== "empty") steps.push(step);
   }
@@ -64,15 +71,10 @@ function tryToPlan(
 }
 
 /** One condition that is false decides, whatever the others would need. */
-function allHold(
-  compares: readonly Compare[],
-  keys: KeySpace,
-  revision: number,
-  verdicts: Verdicts | undefined,
-): boolean | Undecided {
+function allHold(compares: readonly Compare[], view: View): boolean | Undecided {
   let outcome: true | Undecided = true;
   for (const compare of compares) {
-    const verdict = verdicts?.get(compare) ?? holds(compare, keys, revision);
+    const verdict = view.verdicts?.get(compare) ?? holds(compare, view);
     if (verdict === false) return false;
     if (outcome === true) outcome = verdict;
   }
@@ -93,15 +95,16 @@ export function operationsOf(
 
 /** The versions whose values the condition may need from the disk. */
 export function unreadBy(compare: Compare, keys: KeySpace, revision: number): readonly number[] {
-  const verdict = compare.target === "value" && holds(compare, keys, revision);
+  const verdict = compare.target === "value" && holds(compare, { keys, revision });
   return typeof verdict === "boolean" ? [] : verdict.versions;
 }
 
-function holds(compare: Compare, keys: KeySpace, revision: number): boolean | Undecided {
+function holds(compare: Compare, { keys, revision, spares }: View): boolean | Undecided {
   let isMissing = true;
   let areAll = true;
   let unread: number[] | undefined;
   visitRange(keys, compare, revision, (version) => {
+    if (spares === true && isSpared(keys.versions, version, isSingleKey(compare))) return true;
     isMissing = false;
     if (compare.target !== "value" || !keys.versions.isOnDisk(version)) {
       areAll = isTrue(compare.result, difference(compare, keys.versions, version));

@@ -10,6 +10,7 @@ import { type LateValues, type Steps, withoutWaits } from "../cache/late-values.
 import type { ValueCache } from "../cache/value-cache.ts";
 import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../old-data/history.ts";
+import { copyOldMarks } from "../old-data/old-marks.ts";
 import type { PackReading, Pieces } from "../packs/pack-files.ts";
 import { type CheckpointOptions, writeCheckpoint } from "../packs/write-checkpoint.ts";
 import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";
@@ -224,6 +225,13 @@ export class Store {
     this.#timeMs = timeMs;
     this.#commands.writer.begin();
     this.#work = this.#expire(timeMs);
+    return this.resume();
+  }
+
+  /** @internal See `copyOldMarks`. Returns as `apply` does. */
+  convertMarks(): CommandResponse | undefined {
+    assert(this.#work === undefined, "convert marks: the command before isn't complete");
+    this.#work = this.#convertMarks();
     return this.resume();
   }
 
@@ -488,6 +496,11 @@ export class Store {
       this.#endRevision();
     }
     return { kind: "expire", revision: this.revision };
+  }
+
+  *#convertMarks(): Steps<CommandResponse> {
+    yield* copyOldMarks(this.#keys, this.#leases, this.#commands.writer);
+    return this.#respond({ kind: "expire" }, undefined);
   }
 
   #respond(outcome: Outcome, caller: Caller | undefined): CommandResponse {

@@ -12,6 +12,7 @@ import type {
   OperationResponse,
   RangeResponse,
 } from "../response.ts";
+import { isSpared } from "../spared-keys.ts";
 import { Int32List } from "../storage/int32-list.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
@@ -41,7 +42,7 @@ export class Writer {
   revision: number;
   /** Versions written in it. */
   changes = 0;
-  /** Keys and leases removed since the last pause of this command. */
+  /** Keys and leases removed or spared since the last pause of this command. */
   #inPart = 0;
   /**
    * Keys that may have left a lease, and those leases. Readers need them until the revision is
@@ -111,9 +112,11 @@ export class Writer {
     return { kind: "put", prevKv };
   }
 
+  /** With `spares`, the keys of locks and jobs stay. */
   *deleteRange(
     request: DeleteRangeRequest,
     budget: ResponseBudget,
+    spares = false,
   ): Generator<undefined, DeleteRangeResponse> {
     const { versions } = this.#keys;
     const prevKvs: KeyValue[] = [];
@@ -124,10 +127,14 @@ export class Writer {
       this.#leave(version, 0n);
       this.#delete(version);
     };
-    if (isSingleKey(request)) {
+    const isByFullName = isSingleKey(request);
+    const mayGo = (version: number): boolean =>
+      version !== NONE && !(spares && isSpared(versions, version, isByFullName));
+    if (isByFullName) {
       const version = this.#keys.find(request.key);
-      if (version !== NONE) remove(version);
-      return { deleted: Number(version !== NONE), prevKvs };
+      const isDeleted = mayGo(version);
+      if (isDeleted) remove(version);
+      return { deleted: Number(isDeleted), prevKvs };
     }
     let { from, end } = intervalOf(request);
     for (let deleted = 0; ; ) {
@@ -135,8 +142,10 @@ export class Writer {
       this.#keys.scan({ from, end }, this.revision, (version) => part.push(version) < PART);
       const last = part.at(-1);
       if (last !== undefined) from = keyAfter(versions.key(last));
-      for (const version of part) remove(version);
-      deleted += part.length;
+      const gone = part.filter(mayGo);
+      for (const version of gone) remove(version);
+      deleted += gone.length;
+      this.#inPart += part.length - gone.length;
       if (this.#endsPart()) yield;
       if (part.length < PART) return { deleted, prevKvs };
     }
@@ -174,7 +183,11 @@ export class Writer {
     return false;
   }
 
-  *carryOut({ succeeded, steps }: Plan, budget: ResponseBudget): Steps<ResponseOf<"txn">> {
+  *carryOut(
+    { succeeded, steps }: Plan,
+    budget: ResponseBudget,
+    spares: boolean,
+  ): Steps<ResponseOf<"txn">> {
     const responses: OperationResponse[] = [];
     for (const step of steps) {
       if (step.kind === "put")
@@ -183,8 +196,12 @@ export class Writer {
         );
       else if (step.kind === "range")
         responses.push({ kind: "range", ...(yield* this.#range(step, budget)) });
-      else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget));
-      else responses.push({ kind: "delete-range", ...(yield* this.deleteRange(step, budget)) });
+      else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget, spares));
+      else
+        responses.push({
+          kind: "delete-range",
+          ...(yield* this.deleteRange(step, budget, spares)),
+        });
     }
     return { kind: "txn", succeeded, responses };
   }

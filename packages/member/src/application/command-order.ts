@@ -1,7 +1,7 @@
 /**
- * Keeps the commands of one caller in the order of their calls while some wait for the members'
- * versions. Only a command that not all members know is overtaken, by those that they do: an
- * upgrade may take days.
+ * Keeps the commands and key writes of one caller in the order of their calls while some have to
+ * wait, for example for the members' versions or for the disk. Only a command that not all members
+ * know is overtaken: an upgrade may take days.
  *
  * For example, `a` is new and `b` is not. Of the calls a1, b2, a3, b2 runs at once. When the last
  * member has been upgraded, a3 and all later calls wait until a1 has gone on or given up.
@@ -12,17 +12,23 @@ import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica";
 
+/** The name of a write of keys, which every member knows. No command has it. */
+export const KEY_WRITE: unique symbol = Symbol("key write");
+type Name = string | typeof KEY_WRITE;
+
 const LEAVES_PER_TURN = 1000;
 
 /** The place of a command in the order. */
 export class Ticket {
-  readonly name: string;
+  readonly name: Name;
   readonly number: number;
   readonly link: Link<Ticket> = new Link(this);
   /** Set while the command waits for nothing but its turn. */
   turn: JoinedSignal | undefined;
+  /** The command has found that a member lacks it. Until then its own member may just be behind. */
+  isPutOff = false;
 
-  constructor(name: string, number: number) {
+  constructor(name: Name, number: number) {
     this.name = name;
     this.number = number;
   }
@@ -32,7 +38,7 @@ export class CommandOrder {
   readonly #clock: Clock;
   readonly #isAllowed: (name: string) => boolean;
   /** By name, oldest first. None is empty. */
-  readonly #queues = new Map<string, Chain<Ticket>>();
+  readonly #queues = new Map<Name, Chain<Ticket>>();
   #count = 0;
   #leaves = 0;
 
@@ -47,7 +53,7 @@ export class CommandOrder {
   }
 
   /** Pass the ticket to `leave` when the command is proposed, or has given up. */
-  enter(name: string): Ticket {
+  enter(name: Name): Ticket {
     const ticket = new Ticket(name, this.#count++);
     const queue = this.#queues.get(name) ?? new Chain<Ticket>();
     this.#queues.set(name, queue);
@@ -61,6 +67,12 @@ export class CommandOrder {
     this.#wakeFirst();
     if (ticket.turn.aborted || (await firesWithin(this.#clock, ticket.turn, options))) return;
     throw gaveUp(options, "An earlier command still waits for the members: try again");
+  }
+
+  /** Lets later calls pass the command for as long as a member lacks it. */
+  putOff(ticket: Ticket): void {
+    ticket.isPutOff = true;
+    this.#wakeFirst();
   }
 
   leave({ name, link }: Ticket): void {
@@ -78,8 +90,10 @@ export class CommandOrder {
     for (const [name, { first }] of this.#queues) {
       assert(first !== undefined, "command order: a queue is empty");
       // If a rollback has taken its command away, it must find that out.
-      if (!this.#isAllowed(name)) first.turn?.fire();
-      else if (first.number < (oldest?.number ?? this.#count)) oldest = first;
+      const isAllowed = name === KEY_WRITE || this.#isAllowed(name);
+      if (!isAllowed) first.turn?.fire();
+      if ((isAllowed || !first.isPutOff) && first.number < (oldest?.number ?? this.#count))
+        oldest = first;
     }
     oldest?.turn?.fire();
   }

@@ -33,7 +33,7 @@ import type { MemberCalls } from "../calls/member-calls.ts";
 import { PacedProposals } from "../calls/paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { canRun, type Versions } from "./activation.ts";
-import { CommandOrder } from "./command-order.ts";
+import { CommandOrder, type Ticket } from "./command-order.ts";
 import { hasFired, QueryWatches } from "./query-watches.ts";
 import type { Releases } from "./releases.ts";
 
@@ -50,14 +50,15 @@ const RETRY_MS = 100;
 const CLOSE_MS = 1000;
 
 export class MemberApplication implements ApplicationPort {
+  /** The commands of this member's own handle share these two with its writes of keys. */
+  readonly order: CommandOrder;
+  readonly proposals: PacedProposals;
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #releases: Releases;
   readonly #stopped: JoinedSignal;
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
-  readonly #order: CommandOrder;
-  readonly #proposals: PacedProposals;
   readonly #watches: QueryWatches;
   /** For each command that an older client has called, the version that ran at the warning. */
   readonly #warnedOfClients = new Map<string, number>();
@@ -68,10 +69,10 @@ export class MemberApplication implements ApplicationPort {
     this.#releases = releases;
     this.#stopped = stopped;
     this.#date = date;
-    this.#order = this.newOrder();
+    this.order = this.newOrder();
     this.#watches = new QueryWatches(calls, machine);
     // Commands may be slow, and all members may begin at once, before the leader knows their cost.
-    this.#proposals = new PacedProposals(calls, { firstLimit: 16 });
+    this.proposals = new PacedProposals(calls, { firstLimit: 16, isOrdered: true });
   }
 
   /** For the commands of one caller. */
@@ -85,20 +86,27 @@ export class MemberApplication implements ApplicationPort {
   }
 
   /** Resolves if every member knows the command (application-3). Rejects with `NotDone`. */
-  async checkKnown(name: string, options: CallOptions): Promise<void> {
+  async checkKnown(
+    name: string,
+    order: CommandOrder,
+    ticket: Ticket,
+    options: CallOptions,
+  ): Promise<void> {
     await this.#releases.settle("command", options);
     const refusal = this.#releases.whyNot(name);
-    if (refusal !== undefined) throw refusal;
+    if (refusal === undefined) return;
+    order.putOff(ticket);
+    throw refusal;
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder } = options;
-    const isReady = this.isReady(name, this.#order);
+    const isReady = this.isReady(name, this.order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
       options.share?.take(bytes.length);
       try {
-        return this.answered(name, await this.#proposals.propose(bytes, options));
+        return this.answered(name, await this.proposals.propose(bytes, options));
       } catch (error) {
         return await this.#counted(name, Promise.reject(error));
       }
@@ -108,18 +116,19 @@ export class MemberApplication implements ApplicationPort {
     const deadline = this.#calls.deadlineOf(options);
     const proposed = (async () => {
       if (!isReady) {
-        const ticket = this.#order.enter(name);
+        const ticket = this.order.enter(name);
         try {
-          await this.#awaitMembers(() => this.checkKnown(name, deadline), deadline);
-          await this.#order.turn(ticket, deadline);
+          const check = () => this.checkKnown(name, this.order, ticket, deadline);
+          await this.#awaitMembers(check, deadline);
+          await this.order.turn(ticket, deadline);
         } finally {
-          guard(this.#calls.replica, () => this.#order.leave(ticket));
+          guard(this.#calls.replica, () => this.order.leave(ticket));
         }
       }
       const bytes = this.#checkedBytes(name, copy, options, deadline);
       // Any wait would let a later command overtake this one.
       return {
-        answer: this.#proposals.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
+        answer: this.proposals.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
       };
     })();
     this.#preparing.add(proposed);
@@ -182,7 +191,7 @@ export class MemberApplication implements ApplicationPort {
 
   /** Gives the commands that were called some time to reach the replica, before it is closed. */
   async close(): Promise<void> {
-    this.#proposals.end();
+    this.proposals.end();
     if (this.#preparing.size === 0) return;
     await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { timeoutMs: CLOSE_MS });
   }

@@ -9,6 +9,7 @@ import {
   JoinedSignal,
   NotDone,
   noTimeout,
+  type WindowSlot,
 } from "@holdfast/cluster";
 import {
   backoffMs,
@@ -33,8 +34,27 @@ const RETRY_MS = 50;
 const RETRY_MS_MAX = 1000;
 /** A timer may fire this early. */
 const TIMER_SLACK_MS = 1;
+const OVERTAKEN =
+  "A later write has gone ahead while this member's state was out of service: call it again";
 /** Makes a read wait for the barrier, which then says why. */
 const CLOSED = new NotDone(DIFFERS, "");
+
+/** What commands have in common that keep their order, although their barriers may differ. */
+export interface WriteLane {
+  readonly backoff: Backoff;
+  /** The numbers of the last command, and of the latest one that has reached the replica. */
+  count: number;
+  sent: number;
+}
+
+/** Of a command that has to wait. */
+interface Place {
+  readonly lane: WriteLane;
+  readonly nth: number;
+  readonly slot: WindowSlot | undefined;
+  /** It waits behind others. */
+  readonly isHeld: boolean;
+}
 
 export class MemberCalls {
   readonly replica: MemberReplica;
@@ -42,9 +62,9 @@ export class MemberCalls {
   readonly barrier: Barrier;
   /** Shared with the copies from `behind`. The first call that succeeds ends it. */
   readonly #starting: { until: number };
-  readonly #backoff: Backoff;
+  /** For the commands that bring none. */
+  readonly #lane: WriteLane;
   readonly #timeouts: CallTimeouts | undefined;
-  #proposals = 0;
 
   constructor(
     replica: MemberReplica,
@@ -58,7 +78,7 @@ export class MemberCalls {
     this.replica = replica;
     this.clock = clock;
     this.#starting = starting;
-    this.#backoff = new Backoff(replica);
+    this.#lane = { backoff: new Backoff(replica), count: 0, sent: 0 };
   }
 
   /** A copy whose calls wait while `barrier` is closed, as they do for a leader. */
@@ -74,7 +94,7 @@ export class MemberCalls {
 
   /** Whether commands are held back, because the leader or this member has refused one as busy. */
   get isBackingOff(): boolean {
-    return this.#backoff.cause !== undefined;
+    return this.#lane.backoff.cause !== undefined;
   }
 
   /** About the place and time of an entry that is proposed now. */
@@ -89,25 +109,45 @@ export class MemberCalls {
       : new Deadline(this.clock, options, this.timeoutMs);
   }
 
-  /** Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. */
-  async propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
+  /**
+   * Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. With `ordered`, it
+   * never takes effect after a later command of that lane. It frees `slot` while the barrier holds
+   * it up, because the writes of keys go on then.
+   */
+  async propose(
+    bytes: Uint8Array,
+    options: CallOptions,
+    ordered?: WriteLane,
+    slot?: WindowSlot,
+  ): Promise<unknown> {
     const deadline = this.deadlineOf(options);
     const limitMs = deadline.timeoutMs;
     if (limitMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
-    const nth = ++this.#proposals;
+    const lane = ordered ?? this.#lane;
+    const nth = ++lane.count;
     for (let tries = 1; ; tries++) {
       let held: NotCommittedError | undefined;
       try {
         this.barrier.check();
-        held = deadline.signal?.aborted === true ? undefined : this.#backoff.cause;
+        const { signal, timeoutMs } = deadline;
+        held = signal?.aborted === true ? undefined : lane.backoff.cause;
         if (held !== undefined) throw held;
-        const { result } = await this.replica.propose(bytes, deadline);
+        lane.sent = Math.max(lane.sent, nth);
+        const isOrdered = lane === ordered;
+        const { result } = await this.replica.propose(bytes, { signal, timeoutMs, isOrdered });
         this.#starting.until = STARTED;
         this.#timeouts?.answered("writes");
-        return this.barrier.isOpen ? result : await this.onceCompared(result, deadline);
+        if (this.barrier.isOpen) return result;
+        slot?.free();
+        return await this.onceCompared(result, deadline);
       } catch (error) {
         this.#noteFailure("writes", error, deadline, limitMs);
-        await this.#beforeRetry(error, deadline, tries, nth, error === held);
+        await this.#beforeRetry(error, deadline, tries, {
+          lane,
+          nth,
+          slot,
+          isHeld: error === held,
+        });
       }
     }
   }
@@ -166,27 +206,26 @@ export class MemberCalls {
   }
 
   /**
-   * Resolves when it is time for the next attempt. Otherwise rejects for the caller. `nth` is the
-   * number of a command, and `isHeld` says that it waits behind others.
+   * Resolves when it is time for the next attempt. Otherwise rejects for the caller.
    */
   async #beforeRetry(
     error: unknown,
     deadline: Deadline,
     tries: number,
-    nth?: number,
-    isHeld = false,
+    place?: Place,
   ): Promise<void> {
-    if (error instanceof NotDone && error.reason === DIFFERS) return await this.#opened(deadline);
+    if (error instanceof NotDone && error.reason === DIFFERS)
+      return await this.#openedFor(place, deadline);
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
     // The replica itself waits for a leader.
-    const isWorthIt = isHeld || isBusy(error.reason) || error.reason === "superseded";
+    const isWorthIt = place?.isHeld || isBusy(error.reason) || error.reason === "superseded";
     if (!isWorthIt) throw this.#explained(error);
     // Each pause of an aborted call ends at once, so further attempts would block the event loop.
     if (deadline.signal?.aborted === true)
       throw new NotDone("aborted", `Aborted. ${error.message}`);
     const firstMs = (error.retryAfterMs ?? RETRY_MS) / 2;
     const pauseMs = backoffMs(this.clock, firstMs, RETRY_MS_MAX, tries);
-    const turn = nth === undefined ? undefined : this.#backoff.join(nth, error, pauseMs);
+    const turn = place?.lane.backoff.join(place.nth, error, pauseMs);
     if (turn !== undefined) await this.#until(turn, deadline);
     else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);
     turn?.fire();
@@ -199,6 +238,14 @@ export class MemberCalls {
     const either = new JoinedSignal(event, signal);
     await this.replica.pause(Math.min(timeoutMs, PAUSE_MS_MAX), either);
     either.fire();
+  }
+
+  /** The writes of keys have another barrier, so they may pass a command that waits here. */
+  async #openedFor(place: Place | undefined, deadline: Deadline): Promise<void> {
+    place?.slot?.free();
+    await this.#opened(deadline);
+    const isOvertaken = place && place.lane !== this.#lane && place.lane.sent > place.nth;
+    if (isOvertaken) throw new NotDone(DIFFERS, OVERTAKEN);
   }
 
   /** Rejects with `NotDone`. */

@@ -6,7 +6,8 @@ import { decodeKind } from "@holdfast/kv";
 import { NO_NODE } from "@holdfast/raft";
 import { splitCommand } from "@holdfast/replica";
 import { unmarked } from "../state/format-mark.ts";
-import type { MemberCalls } from "./member-calls.ts";
+import { Backoff } from "./backoff.ts";
+import type { MemberCalls, WriteLane } from "./member-calls.ts";
 
 /** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
 export const PACED: readonly Command["kind"][] = [
@@ -24,19 +25,31 @@ export function isPaced(entry: Uint8Array): boolean {
   return kind === undefined ? part === "app" : PACED.includes(kind);
 }
 
+interface PacingOptions {
+  readonly firstLimit?: number;
+  /** The commands must take effect in the order of their calls, also after a failure. */
+  readonly isOrdered?: boolean;
+}
+
 export class PacedProposals {
   readonly #calls: MemberCalls;
   readonly #window: CallWindow;
+  readonly #lane: WriteLane | undefined;
 
-  constructor(calls: MemberCalls, options: { readonly firstLimit?: number } = {}) {
+  constructor(calls: MemberCalls, { isOrdered, ...options }: PacingOptions = {}) {
     this.#calls = calls;
     this.#window = new CallWindow(calls.clock, { outage: () => this.#outage(), ...options });
+    this.#lane = isOrdered ? { backoff: new Backoff(calls.replica), count: 0, sent: 0 } : undefined;
   }
 
-  /** Like `MemberCalls.propose`, in the order of the calls. */
-  propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
-    const deadline = this.#calls.deadlineOf(options);
-    return this.#window.run(deadline, () => this.#calls.propose(bytes, deadline));
+  /** Like `calls.propose`, in the order of the calls. */
+  propose(
+    bytes: Uint8Array,
+    options: CallOptions,
+    calls: MemberCalls = this.#calls,
+  ): Promise<unknown> {
+    const deadline = calls.deadlineOf(options);
+    return this.#window.run(deadline, (slot) => calls.propose(bytes, deadline, this.#lane, slot));
   }
 
   /** Hands the commands that wait to the replica, which is about to close. */

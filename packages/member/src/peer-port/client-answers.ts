@@ -18,14 +18,21 @@ import {
   SETTLED,
   textOf,
 } from "@holdfast/cluster";
-import { decodeCommand, decodeKnownCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv";
+import {
+  type Command,
+  decodeCommand,
+  decodeKnownCommand,
+  isOfProgram,
+  RANGE_REQUEST,
+  WATCH_REQUEST,
+} from "@holdfast/kv";
 import {
   type ClientAnswer,
   type ClientCommand,
   NotCommittedError,
   type Signal,
 } from "@holdfast/replica";
-import type { CommandOrder, Ticket } from "../application/command-order.ts";
+import { type CommandOrder, KEY_WRITE, type Ticket } from "../application/command-order.ts";
 import type { Guard } from "../peers/client-guard.ts";
 import type { ClientHost, ServedCluster } from "./client-host.ts";
 import { inParts } from "./event-parts.ts";
@@ -73,6 +80,8 @@ export class ClientAnswers {
       case "run":
         store.quarantine.state.check();
         return this.#runInOrder(placeIn(args), call);
+      case "write":
+        return this.#writeInOrder(placeIn(args), call);
       case "execute":
         return this.#execute(placeIn(args), bytes(args[4]), args.slice(5), signal);
       case "settle":
@@ -139,48 +148,82 @@ export class ClientAnswers {
     extras: readonly unknown[],
     signal: Signal,
   ): Promise<unknown> {
-    const { store } = this.#cluster;
     const known = decodeKnownCommand(encoded);
     const plain = valid(known ?? decodeCommand(encoded));
+    if (isOfProgram(plain)) malformed();
     const command =
       plain.kind === "txn" && extras.length > 0 ? { ...extrasIn(extras), ...plain } : plain;
+    return this.#write(place, command, command === known ? encoded : undefined, signal);
+  }
+
+  /** `encoded` is left out if a later release might apply a field of it that this one ignores. */
+  #write(
+    place: Place,
+    command: Command,
+    encoded: Uint8Array | undefined,
+    signal: Signal,
+  ): Promise<unknown> {
+    const { store } = this.#cluster;
+    const isOrdered = isOfProgram(command);
     return store.write(command, store.contextOf(noTimeout(signal)), {
-      // A later release might apply a field that this one doesn't know, so that is left out.
-      encoded: command === known ? encoded.subarray(1) : undefined,
-      propose: (entry) => this.#propose(place, entry, signal),
+      encoded: encoded?.subarray(1),
+      propose: (entry) => this.#propose(place, entry, signal, { isOrdered }),
     });
+  }
+
+  #writeInOrder(place: Place, call: OpenCall): Promise<unknown> {
+    const { application, store } = this.#cluster;
+    const encoded = bytes(call.args[4]);
+    const known = decodeKnownCommand(encoded);
+    const plain = valid(known ?? decodeCommand(encoded));
+    if (plain.kind !== "put" && plain.kind !== "txn") return malformed();
+    const command = { ...plain, isOfProgram: true };
+    const write = () =>
+      this.#write(place, command, known?.kind === "put" ? encoded : undefined, call);
+    const read = store.readAhead(command, store.contextOf(noTimeout(call)));
+    this.#order ??= application.newOrder();
+    if (read === undefined && this.#order.isEmpty && this.#canPropose(place)) return write();
+    return this.#inTurn(this.#order, KEY_WRITE, place, call, () => read, write);
   }
 
   #runInOrder(place: Place, call: OpenCall): Promise<unknown> {
     const { application, calls } = this.#cluster;
     const name = text(call.args[4]);
     this.#order ??= application.newOrder();
-    const canPropose =
-      this.#sessions.get(place.session) === true && !calls.replica.clients.overload;
-    if (canPropose && application.isReady(name, this.#order) && !this.#isBehind(call))
+    const order = this.#order;
+    if (this.#canPropose(place) && application.isReady(name, order) && !this.#isBehind(call))
       return this.#run(place, call.args, call);
     // A call that can never run must not wait.
     inputIn(bytes(call.args[5]));
-    return this.#runInTurn(name, this.#order, place, call);
+    const prepare = async (ticket: Ticket): Promise<void> => {
+      if (this.#isBehind(call)) await calls.read(() => {}, noTimeout(call));
+      await application.checkKnown(name, order, ticket, noTimeout(call));
+    };
+    return this.#inTurn(order, name, place, call, prepare, () => this.#run(place, call.args, call));
+  }
+
+  #canPropose({ session }: Place): boolean {
+    return this.#sessions.get(session) === true && !this.#cluster.calls.replica.clients.overload;
   }
 
   /**
-   * A command that must wait for an upgrade or for space is sent back, so that the client can fail
-   * it with certainty at its deadline. It keeps its ticket meanwhile.
+   * Calls `send` after `prepare`, and after the earlier commands and writes. A call that must wait
+   * for an upgrade or for space is sent back, so that the client can fail it with certainty at its
+   * deadline. It keeps its ticket meanwhile.
    */
-  async #runInTurn(
-    name: string,
+  async #inTurn(
     order: CommandOrder,
+    name: Ticket["name"],
     place: Place,
     call: OpenCall,
+    prepare: (ticket: Ticket) => Promise<void> | undefined,
+    send: () => Promise<unknown>,
   ): Promise<unknown> {
-    const { application, calls } = this.#cluster;
-    const { clients } = calls.replica;
+    const { clients } = this.#cluster.calls.replica;
     const ticket = this.#deferred.get(call.id) ?? order.enter(name);
     this.#deferred.delete(call.id);
     try {
-      if (this.#isBehind(call)) await calls.read(() => {}, noTimeout(call));
-      await application.checkKnown(name, noTimeout(call));
+      await prepare(ticket);
       await this.#isOwn(place.client, place.session);
       if (clients.overload === undefined) await order.turn(ticket, noTimeout(call));
       if (clients.overload !== undefined) throw clients.overload;
@@ -192,7 +235,7 @@ export class ClientAnswers {
       throw error;
     }
     order.leave(ticket);
-    return await this.#run(place, call.args, call);
+    return await send();
   }
 
   /**
@@ -215,10 +258,10 @@ export class ClientAnswers {
     if (this.machineVersion !== undefined) {
       this.#cluster.application.noteClientCall(text(args[4]), this.machineVersion);
     }
-    const name = text(args[4]);
-    if (command instanceof Uint8Array) return this.#propose(place, command, signal, name);
+    const terms = { name: text(args[4]), isOrdered: true };
+    if (command instanceof Uint8Array) return this.#propose(place, command, signal, terms);
     return command.then(
-      (checked) => this.#propose(place, checked, signal, name),
+      (checked) => this.#propose(place, checked, signal, terms),
       (error: unknown) => this.#refuse(place, error, signal),
     );
   }
@@ -239,7 +282,7 @@ export class ClientAnswers {
     { client, session, seq, floor }: Place,
     command: Uint8Array | undefined,
     signal: Signal,
-    name = "",
+    { name = "", isOrdered = false } = {},
   ): Promise<unknown> {
     const isOwn = this.#isOwn(client, session);
     if (isOwn !== true && !(await isOwn)) return resultOf({ kind: "expired" });
@@ -248,7 +291,7 @@ export class ClientAnswers {
       command === undefined
         ? { kind: "settle", session, seq, floor }
         : { kind: "apply", session, seq, floor, command };
-    const result = resultOf(await this.#proposeEntry(entry, signal));
+    const result = resultOf(await this.#proposeEntry(entry, signal, isOrdered));
     // The store's results are objects, and don't depend on the application's state.
     const isSafe = this.#cluster.store.quarantine.state.isOpen || !(result instanceof Uint8Array);
     const answer = isSafe ? result : await this.#onceCompared(result, signal);
@@ -266,9 +309,13 @@ export class ClientAnswers {
     });
   }
 
-  #proposeEntry(entry: ClientCommand, signal: Signal): Promise<ClientAnswer<unknown>> {
+  #proposeEntry(
+    entry: ClientCommand,
+    signal: Signal,
+    isOrdered = false,
+  ): Promise<ClientAnswer<unknown>> {
     const timeoutMs = Number.POSITIVE_INFINITY;
-    return this.#cluster.calls.replica.clients.propose(entry, { signal, timeoutMs });
+    return this.#cluster.calls.replica.clients.propose(entry, { signal, timeoutMs, isOrdered });
   }
 
   /** Without this, anybody could use up the numbers of another client, or of a member. */

@@ -20,6 +20,7 @@ import {
   SMALL_BYTES,
   TOO_MANY_WATCHES,
   textOf,
+  WRITE_PROTOCOL,
   withDetail,
 } from "@holdfast/cluster";
 import type { WatchEvent } from "@holdfast/kv";
@@ -51,7 +52,7 @@ const READS_MAX = 64;
 const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
-const COMMANDS: readonly string[] = ["run", "execute", "settle"];
+const COMMANDS: readonly string[] = ["run", "write", "execute", "settle"];
 const REMOVED = "This member was removed from the cluster: use another one";
 
 /** `internal` is a watch on which a lock or a schedule depends. */
@@ -162,7 +163,7 @@ export class ServedClient {
     this.#isOperator = role === "operator";
     const forbidden = this.#isOperator ? undefined : this.#guard();
     const refusal = this.#isOperator ? undefined : (forbidden ?? this.#whyNoClients);
-    if (Number(oldest) > CLIENT_PROTOCOL) {
+    if (Number(oldest) > WRITE_PROTOCOL) {
       this.#refuse("This member is too old for the client: update it");
     } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
       this.#refuse("The client is too old for this member: update the client");
@@ -179,7 +180,8 @@ export class ServedClient {
       const fields = originId ? [members, leader, isBehind, originId] : fieldsOf(view);
       this.#isWelcome = true;
       this.#told = view.key;
-      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, ...fields));
+      const protocol = Math.min(Number(newest), WRITE_PROTOCOL);
+      this.#line.send(encodePacket(0, "welcome", protocol, clusterId, ...fields));
     }
   }
 

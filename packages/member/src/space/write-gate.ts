@@ -2,8 +2,8 @@
  * Admits writes of data only while the members have space for them (space-10).
  *
  * Most shortages end with the next snapshot, so a write first waits, which slows writers down to
- * the speed of the disk. If the shortage lasts, the write is refused. Deletes and locks need no
- * space here, but they wait behind earlier writes, because the writes of a caller keep their order.
+ * the speed of the disk. If the shortage lasts, the write is refused. Deletes need no space
+ * here, but they wait behind earlier writes, because the writes of a caller keep their order.
  */
 
 import { type Deadline, gaveUp, NotDone } from "@holdfast/cluster";

@@ -1,8 +1,8 @@
 /** What a command may add to the memory of a member, as the quota counts it. */
 
-import { isHistoryKey, isOfRecipe } from "@holdfast/cluster";
+import { isHistoryKey } from "@holdfast/cluster";
 import type { AuthCommand, Command, Operation, PutRequest, Store } from "@holdfast/kv";
-import { accountBytesAddedBy, ROOT, versionBytes } from "@holdfast/kv";
+import { accountBytesAddedBy, isOfJob, isOfRecipe, ROOT, versionBytes } from "@holdfast/kv";
 
 /**
  * `locks` are the keys of holders, waiters and jobs. `access` is users, roles and alarms, which
@@ -82,6 +82,13 @@ export function writesData(command: Command | Operation): boolean {
     return !isLockKey(command.key, command.value?.length ?? 0, command.lease ?? 0n);
   if (command.kind !== "txn") return false;
   return command.success?.some(writesData) === true || command.failure?.some(writesData) === true;
+}
+
+/** Whether it may delete a key that isn't one of a job. */
+export function deletesData(command: Command | Operation): boolean {
+  if (command.kind === "delete-range") return !isOfJob({ key: command.key, lease: 1n });
+  if (command.kind !== "txn") return false;
+  return command.success?.some(deletesData) === true || command.failure?.some(deletesData) === true;
 }
 
 /** Operators must always get these through. Repeating one of them adds nothing more. */

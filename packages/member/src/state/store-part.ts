@@ -171,6 +171,14 @@ export class StorePart {
     skip(this.store);
   }
 
+  /** See `StoreMachine.beginFormat`. A copy on its way does the same. */
+  async beginFormat(format: number, copies: Copies): Promise<void> {
+    this.#runtime()?.wake(false);
+    copies.note("store", 0, (shadow) => shadow.store.beginFormat(format));
+    await this.store.beginFormat(format);
+    this.changed();
+  }
+
   changed(): void {
     this.quota.check();
     this.authChanges.check();

@@ -119,7 +119,9 @@ export class StoreReads {
       const answer = this.#burst.isFull ? this.#turns.run(read) : read();
       // The call may end before it looks at the answer.
       if (answer instanceof Promise) answer.catch(() => {});
-      return { answer, origin: { readRevision: this.#machine.store.revisionAt(readIndex) } };
+      const readRevision = this.#machine.store.revisionAt(readIndex);
+      const { format } = this.#calls.replica;
+      return { answer, origin: request.countOnly ? { readRevision, format } : { readRevision } };
     };
     const peek = () => {
       const { answer, origin } = this.peek(() => look(this.#calls.replica.status().applied));

@@ -256,14 +256,19 @@ export class ApplyPump<R> {
 
   #applyOne(batch: Batch, entry: Entry): Promise<void> | undefined {
     assert(entry.index === this.#at.index + 1, "apply pump: gap");
-    const command = this.#parts.sessions.take(entry);
+    const { sessions } = this.#parts;
+    const { format } = sessions;
+    const command = sessions.take(entry);
     this.#command = command;
     const isNew = entry.index > this.#options.machineHas;
     if (command === undefined || !isNew) {
       const { machine } = this.#options;
       if (isNew) applySkip(machine, entry);
+      const begun = sessions.format > format ? machine.beginFormat?.(sessions.format) : undefined;
       const isDue = isNew && entry.time >= (machine.deadline ?? Number.POSITIVE_INFINITY);
-      return isDue ? this.#expire(batch, entry) : this.#pass(batch, entry);
+      return isDue || begun !== undefined
+        ? this.#expire(batch, entry, begun)
+        : this.#pass(batch, entry);
     }
     let result: R | Promise<R>;
     try {
@@ -285,10 +290,12 @@ export class ApplyPump<R> {
     this.#parts.outcomes.passed(entry);
   }
 
-  async #expire(batch: Batch, entry: Entry): Promise<void> {
+  /** `begun` is what the machine does first, because the entry begins a cluster format. */
+  async #expire(batch: Batch, entry: Entry, begun?: Promise<void>): Promise<void> {
     this.busySince = this.#options.clock.now();
     try {
       const { machine } = this.#options;
+      if (begun !== undefined) await begun;
       await machine.expire?.(entry);
       // The leader would append one entry after the other (log-time-4).
       if (entry.time >= (machine.deadline ?? Number.POSITIVE_INFINITY)) {

@@ -67,6 +67,12 @@ export class AdmissionQueue {
     return (this.#queue.size === 0 && this.#space >= 1) || !this.#isPaced(command);
   }
 
+  /** Whether the command at this place waits here. This node must lead. */
+  has(place: CommandPlace): boolean {
+    this.#followTerm();
+    return this.#queue.has(keyOf(place));
+  }
+
   /** Appends or queues the commands: all of them or none. This node must lead. */
   submit(commands: readonly ServiceCommand[], from: NodeId = NO_NODE): StepResult {
     if (commands.length === 0 || (this.#queue.size === 0 && this.#space >= commands.length)) {

@@ -11,6 +11,11 @@ export interface CallOptions {
   readonly signal?: Signal | undefined;
   /** Maximum time to wait for the result, in milliseconds. Default 5000. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * @internal The command takes effect after the earlier ones of its session that have this option,
+   * unless those have been given up (sessions-15).
+   */
+  readonly isOrdered?: boolean | undefined;
 }
 
 export const TIMEOUT_MS = 5000;

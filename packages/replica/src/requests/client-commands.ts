@@ -16,7 +16,8 @@ import type { ForwardResponse } from "../wire/forward-packets.ts";
 import type { CommandId, ServiceCommand } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
-import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, ORDER_FORMAT, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { SessionOrders } from "./session-orders.ts";
 import { withoutStack } from "./without-stack.ts";
 
 /** What a client can ask for: a session, or something in it. */
@@ -43,12 +44,14 @@ interface Pending<R> {
   tries: number;
   /** This node has skipped entries since it was asked, and may have missed the command. */
   isMissed: boolean;
+  /** Its number among those of its session that keep their order. */
+  inOrder: Link<number> | undefined;
   readonly end: (answer: ClientAnswer<R> | NotCommittedError) => void;
 }
 
 /** What this node knows about the commands that were sent before. */
 interface Known<R> extends LogEntrance {
-  readonly sessions: Pick<Sessions<R>, "clientOf" | "answerTo">;
+  readonly sessions: Pick<Sessions<R>, "clientOf" | "answerTo" | "format">;
 }
 
 /** What is sent with each command, at most. */
@@ -70,6 +73,9 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   #ledTerm: Term = 0;
   /** Nothing is sent during it, so that no command overtakes one that was refused. */
   readonly #pause: RefusalPause;
+  /** One lost packet makes all later ones early, but needs only one repetition. */
+  readonly #repetitions: RefusalPause;
+  readonly #orders = new SessionOrders();
   #ended: NotCommittedError | undefined;
 
   /** @internal */
@@ -77,6 +83,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     this.#core = core;
     this.#known = known;
     this.#pause = new RefusalPause(core);
+    this.#repetitions = new RefusalPause(core);
     this.#countMax = countMax;
     this.#alarm = new Alarm(clock, () => this.#onAlarm());
   }
@@ -104,7 +111,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
    */
   propose(
     command: ClientCommand,
-    { signal, timeoutMs = TIMEOUT_MS }: CallOptions = {},
+    { signal, timeoutMs = TIMEOUT_MS, isOrdered = false }: CallOptions = {},
   ): Promise<ClientAnswer<R>> {
     return new Promise((resolve, reject) => {
       // The command is encoded in a later turn, where a bad field would stop the replica.
@@ -112,25 +119,36 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const refusal = this.#refusalOf(command, signal);
       if (refusal !== undefined) throw refusal;
       const isOpen = command.kind === "open";
-      const known = isOpen ? undefined : this.#known.sessions.answerTo(command);
-      if (known !== undefined) return resolve(known);
+      const known = !isOpen && this.#known.sessions.answerTo(command);
+      if (known) return resolve(known);
       const map = isOpen ? this.#opening : this.#inSessions;
       const first = isOpen ? command.client : command.session;
       const second = isOpen ? command.nth : command.seq;
       // The client has given up the earlier request, or the connection on which it has sent it.
-      refuse(map.get(first, second), "superseded", "The client has sent the command again");
+      const earlier = map.get(first, second);
+      const inOrder = isOrdered ? this.#enterOrder(first, second, earlier) : undefined;
+      refuse(earlier, "superseded", "The client has sent the command again");
       const onAbort = (): void => refuse(pending, "aborted", "The client has given up");
       signal?.addEventListener("abort", onAbort);
       const end: Pending<R>["end"] = (answer) => {
         if (this.#pending.delete(link)) this.#pendingBytes -= bytesOf(pending.command);
         map.delete(first, second);
+        this.#leaveOrder(pending);
         signal?.removeEventListener("abort", onAbort);
         if (answer instanceof NotCommittedError) reject(answer);
         else if (answer.kind === "void" && pending.refusal) reject(pending.refusal);
         else resolve(answer);
       };
       const deadline = this.#core.now() + timeoutMs;
-      const pending: Pending<R> = { command, deadline, retryAt: 0, tries: 0, isMissed: false, end };
+      const pending: Pending<R> = {
+        command,
+        deadline,
+        retryAt: 0,
+        tries: 0,
+        isMissed: false,
+        inOrder,
+        end,
+      };
       const link = new Link(pending);
       this.#pending.add(link);
       this.#pendingBytes += bytesOf(command);
@@ -174,6 +192,10 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   /** The leader can't take this command. */
   refused({ session, seq, from, reason }: ForwardResponse): void {
+    if (reason === "early") {
+      if (this.#repetitions.tryToBegin()) this.#repeat(({ inOrder }) => inOrder !== undefined);
+      return;
+    }
     const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
     if (reason === "too-large") {
@@ -250,13 +272,33 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     this.#pendingBytes -= bytesOf(command);
     pending.command = { kind: "settle", session, seq, floor };
     pending.refusal = refusal;
+    this.#leaveOrder(pending);
     pending.retryAt = 0;
     this.hasWork = true;
     this.#core.requestTurn();
   }
 
+  /** A command that is sent again keeps the place of its earlier copy. */
+  #enterOrder(session: Index, seq: number, earlier: Pending<R> | undefined): Link<number> {
+    const link = earlier?.inOrder ?? this.#orders.add(session, seq);
+    if (earlier !== undefined) earlier.inOrder = undefined;
+    return link;
+  }
+
+  #leaveOrder(pending: Pending<R>): void {
+    const { command, inOrder } = pending;
+    if (inOrder !== undefined && command.kind !== "open")
+      this.#orders.delete(command.session, inOrder);
+    pending.inOrder = undefined;
+  }
+
   #send(batch: readonly Pending<R>[], bytes: number, leader: NodeId): void {
-    const commands = batch.map(({ command }) => command);
+    const isChecked =
+      leader !== this.#core.raft.config.id && this.#known.sessions.format >= ORDER_FORMAT;
+    const commands = batch.map(({ command, inOrder }) => {
+      const after = isChecked ? inOrder?.previous?.value : undefined;
+      return after === undefined ? command : { ...command, after };
+    });
     const isSent = sendToLeader(this.#core, this.#known, commands, leader);
     const retryAt = isSent
       ? resendAt(this.#core, batch, bytes, this.#pendingBytes)
@@ -270,7 +312,11 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   #repeatAll(): void {
     this.#pause.end();
-    for (const pending of this.#pending) pending.retryAt = 0;
+    this.#repeat(() => true);
+  }
+
+  #repeat(isLost: (pending: Pending<R>) => boolean): void {
+    for (const pending of this.#pending.filter(isLost)) pending.retryAt = 0;
     this.hasWork = true;
     this.#core.requestTurn();
   }

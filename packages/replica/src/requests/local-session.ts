@@ -64,7 +64,7 @@ export class LocalSession<R> {
   }
 
   /** What to send for this proposal, each time. The session must be open and have room. */
-  commandFor(proposal: Proposal<R>): ServiceCommand {
+  commandFor(proposal: Proposal<R>, after = 0): ServiceCommand {
     if (proposal.seq === 0) {
       proposal.seq = this.#next++;
       this.#open.set(proposal.seq, proposal);
@@ -72,9 +72,9 @@ export class LocalSession<R> {
     const { seq, command, refusal } = proposal;
     const session = this.#id;
     const floor = this.#floor;
-    return refusal === undefined
-      ? { kind: "apply", session, seq, floor, command }
-      : { kind: "settle", session, seq, floor };
+    if (refusal !== undefined) return { kind: "settle", session, seq, floor };
+    const apply = { kind: "apply", session, seq, floor, command } as const;
+    return after === 0 ? apply : { ...apply, after };
   }
 
   placeOf({ seq }: Proposal<R>): CommandPlace {

@@ -7,7 +7,7 @@
 import type { Entry, Index, Term } from "@holdfast/raft";
 import { assert, sometimes, unreachable } from "@holdfast/raft";
 import type { Position } from "../basics/machine.ts";
-import { NotCommittedError, ResultLostError } from "../errors.ts";
+import { ResultLostError } from "../errors.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";
 import type { CommandId } from "../wire/service-command.ts";
 import type { ClientCommands } from "./client-commands.ts";
@@ -144,7 +144,7 @@ export class Outcomes<R> implements SessionWatcher<R> {
       this.#proposals.giveUp(proposal, "forgotten", message);
     } else if (proposal.term !== term) {
       sometimes("proposals: another leader's entry has the index of a command");
-      this.#supersede(proposal);
+      this.#proposals.superseded(proposal);
     } else if (outcome === undefined) {
       this.#proposals.reject(proposal, new ResultLostError(proposal));
     } else {
@@ -162,13 +162,8 @@ export class Outcomes<R> implements SessionWatcher<R> {
     for (const proposal of this.#proposals.all) {
       if (proposal.stage === "appended" && proposal.index > index && proposal.term < term) {
         sometimes("proposals: a newer term supersedes a command before its index is applied");
-        this.#supersede(proposal);
+        this.#proposals.superseded(proposal);
       }
     }
-  }
-
-  #supersede(proposal: Proposal<R>): void {
-    const message = `Another leader's entry took index ${proposal.index}`;
-    this.#proposals.reject(proposal, new NotCommittedError("superseded", message));
   }
 }

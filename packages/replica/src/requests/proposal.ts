@@ -25,7 +25,9 @@ export class Proposal<R> {
   /** Its places among all proposals, and among those to send. */
   readonly inAll: Link<Proposal<R>> = new Link(this);
   readonly inToSend: Link<Proposal<R>> = new Link(this);
-  /** `seeking`, `forwarded`: the command, which may have to be sent again. */
+  /** Its place among the proposals that keep their order. It has none once it is given up. */
+  readonly inOrder: Link<Proposal<R>> = new Link(this);
+  /** `seeking`, `forwarded`, or with a place in the order: the command, to send it again. */
   command: Uint8Array;
   /** The time at which the caller stops waiting; Infinity once it has. */
   deadline: number;
@@ -39,7 +41,7 @@ export class Proposal<R> {
   isMissed = false;
   /**
    * `forwarded`: it is no longer wanted. It is settled instead of applied (sessions-9), and ends
-   * like this if it wasn't applied before.
+   * like this if it wasn't applied before. `settled`: it was refused like this at once.
    */
   refusal: NotCommittedError | undefined = undefined;
   /** `appended`: its index and term. */

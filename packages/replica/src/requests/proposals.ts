@@ -3,7 +3,7 @@
  * committed. If its caller stops waiting earlier, the outcome is unknown to it (I4, I5).
  */
 
-import { EMPTY, sometimes } from "@holdfast/raft";
+import { EMPTY, sometimes, type Term } from "@holdfast/raft";
 import type { Position, Signal } from "../basics/machine.ts";
 import {
   NotCommittedError,
@@ -42,6 +42,12 @@ export class Proposals<R> {
   readonly toSend: Omit<Chain<Proposal<R>>, "add" | "delete"> = this.#toSend;
   /** What commands come to whose callers have stopped waiting. */
   readonly #late = new WeakMap<OutcomeUnknownError, Promise<Applied<R>>>();
+  /** The proposals that keep their order, and whose callers still wait (sessions-15). */
+  readonly #ordered = new Chain<Proposal<R>>();
+  /** The last of those that this node has appended. */
+  #lastAppended: Proposal<R> | undefined;
+  /** A proposal is to be sent again, but stands behind later ones in `toSend`. */
+  isOutOfOrder = false;
   #unsentBytes = 0;
 
   constructor(limits: ProposalLimits, session: LocalSession<R>) {
@@ -66,16 +72,23 @@ export class Proposals<R> {
    * Adds a command, as `seeking`. If there are too many, or the signal has already fired, the
    * proposal is rejected at once.
    */
-  add(command: Uint8Array, deadline: number, signal: Signal | undefined): Proposal<R> {
+  add(
+    command: Uint8Array,
+    deadline: number,
+    signal: Signal | undefined,
+    isOrdered = false,
+  ): Proposal<R> {
     const proposal = new Proposal<R>(command, deadline, signal);
     const refusal = this.#refusalOf(proposal);
     if (refusal !== undefined) {
       proposal.stage = "settled";
+      proposal.refusal = refusal;
       proposal.reject(refusal);
       return proposal;
     }
     this.#all.add(proposal.inAll);
     this.#toSend.add(proposal.inToSend);
+    if (isOrdered) this.#ordered.add(proposal.inOrder);
     this.#unsentBytes += command.length;
     if (signal !== undefined) {
       proposal.onAbort = () => this.#abort(proposal);
@@ -101,6 +114,7 @@ export class Proposals<R> {
    */
   sendAgain(): void {
     this.session.requestAt = 0;
+    this.isOutOfOrder = false;
     for (const proposal of this.#all) {
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       proposal.retryAt = 0;
@@ -115,11 +129,31 @@ export class Proposals<R> {
     this.#toSend.add(proposal.inToSend);
   }
 
+  /** Another leader's entry has taken its index. It starts again if it has to keep its place. */
+  superseded(proposal: Proposal<R>): void {
+    if (!proposal.inOrder.isLinked) {
+      const message = `Another leader's entry took index ${proposal.index}`;
+      this.reject(proposal, new NotCommittedError("superseded", message));
+      return;
+    }
+    this.byIndex.remove(proposal);
+    this.#unsentBytes += proposal.command.length;
+    this.restart(proposal);
+    this.isOutOfOrder = true;
+  }
+
+  /** Whether an ordered command that this node has appended before `term` may yet start again. */
+  isUndecidedBefore(term: Term): boolean {
+    return this.#lastAppended?.stage === "appended" && this.#lastAppended.term < term;
+  }
+
   /** This node leads and has appended it at this position. */
   appended(proposal: Proposal<R>, at: Position): void {
     this.#toSend.delete(proposal.inToSend);
     this.session.remove(proposal);
-    this.#release(proposal);
+    this.#unsentBytes -= proposal.command.length;
+    if (proposal.inOrder.isLinked) this.#lastAppended = proposal;
+    else proposal.command = EMPTY;
     proposal.stage = "appended";
     proposal.index = at.index;
     proposal.term = at.term;
@@ -226,12 +260,14 @@ export class Proposals<R> {
     proposal.signal?.removeEventListener("abort", proposal.onAbort);
     const error = new OutcomeUnknownError(reason, sent, proposal);
     this.#late.set(error, proposal.leave(error));
+    this.#release(proposal);
     if (proposal.stage === "forwarded") this.settle(proposal, refusal);
   }
 
-  /** Its command needn't be sent again. */
+  /** Its command needn't be sent again, and no later one waits for it. */
   #release(proposal: Proposal<R>): void {
-    this.#unsentBytes -= proposal.command.length;
+    if (proposal.stage !== "appended") this.#unsentBytes -= proposal.command.length;
+    this.#ordered.delete(proposal.inOrder);
     proposal.command = EMPTY;
   }
 
@@ -239,11 +275,11 @@ export class Proposals<R> {
   #close(proposal: Proposal<R>): boolean {
     if (proposal.stage === "settled") return false;
     if (proposal.stage === "appended") this.byIndex.remove(proposal);
+    this.#release(proposal);
     proposal.stage = "settled";
     this.#all.delete(proposal.inAll);
     this.#toSend.delete(proposal.inToSend);
     this.session.remove(proposal);
-    this.#release(proposal);
     proposal.signal?.removeEventListener("abort", proposal.onAbort);
     return true;
   }

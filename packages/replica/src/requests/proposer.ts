@@ -6,6 +6,7 @@
 
 import { leaderOf, NO_NODE, type NodeId, sometimes, type Term } from "@holdfast/raft";
 import { NotCommittedError } from "../errors.ts";
+import type { Link } from "../pending/chain.ts";
 import type { Clock } from "../ports.ts";
 import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
@@ -14,7 +15,7 @@ import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";
-import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, ORDER_FORMAT, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 
 /** What is sent with each command, at most. */
 const COMMAND_OVERHEAD_BYTES = 32;
@@ -34,6 +35,10 @@ export class Proposer<R> {
   #fullUntil = 0;
   /** Nothing is sent during it, so that no command overtakes one that was refused. */
   readonly #pause: RefusalPause;
+  /** One lost packet makes all later ones early, but needs only one repetition. */
+  readonly #repetitions: RefusalPause;
+  /** Set for the rest of a turn in which an ordered command was refused, until its caller knows. */
+  #overload: NotCommittedError | undefined;
   readonly #alarm: Alarm;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
 
@@ -44,6 +49,7 @@ export class Proposer<R> {
     this.#retryMs = core.raft.config.heartbeatMs;
     this.#entrance = entrance;
     this.#pause = new RefusalPause(core);
+    this.#repetitions = new RefusalPause(core);
     this.#alarm = new Alarm(clock, () => {
       this.#expire();
       this.retry();
@@ -52,14 +58,18 @@ export class Proposer<R> {
 
   /** See `Replica.propose`. */
   propose(command: Uint8Array, options: CallOptions): Promise<Applied<R>> {
-    const refusal = this.#refusalOf(command);
+    const { timeoutMs = TIMEOUT_MS, isOrdered = false } = options;
+    const refusal = this.#refusalOf(command) ?? (isOrdered ? this.#overload : undefined);
+    if (isOrdered && refusal !== undefined) this.#noteRefusal(refusal);
     if (refusal !== undefined) return Promise.reject(refusal);
-    const { timeoutMs = TIMEOUT_MS } = options;
     const flaw = badTimeout(timeoutMs);
     if (flaw !== undefined) return Promise.reject(flaw);
     const deadline = this.#clock.now() + timeoutMs;
-    const proposal = this.#proposals.add(command, deadline, options.signal);
-    if (proposal.stage === "settled") return proposal.outcome;
+    const proposal = this.#proposals.add(command, deadline, options.signal, isOrdered);
+    if (proposal.stage === "settled") {
+      if (isOrdered && proposal.refusal !== undefined) this.#noteRefusal(proposal.refusal);
+      return proposal.outcome;
+    }
     this.#alarm.by(deadline);
     // What goes to another leader is sent at the end of the turn, all in one packet.
     const { role, term } = this.#core.raft;
@@ -74,6 +84,10 @@ export class Proposer<R> {
     const { from, reason } = response;
     const now = this.#core.now();
     if (reason === "too-much-uncommitted") this.#fullUntil = now + this.#retryMs;
+    if (reason === "early") {
+      if (this.#repetitions.tryToBegin()) this.#proposals.sendAgain();
+      return;
+    }
     const proposal = this.#proposals.session.find(response);
     if (proposal === undefined) return;
     if (reason === "too-large") {
@@ -101,13 +115,18 @@ export class Proposer<R> {
       this.#ledTerm = raft.term;
       this.#repeatAll();
     }
-    if (this.#proposals.toSend.size === 0) return;
+    if (this.#proposals.isOutOfOrder) this.#proposals.sendAgain();
+    if (this.#proposals.toSend.size > 0) this.#sendDue(leader);
+  }
+
+  #sendDue(leader: NodeId): void {
     const now = this.#core.now();
-    const isHere = leader === raft.config.id;
+    const isHere = leader === this.#core.raft.config.id;
     const toForward: Proposal<R>[] = [];
     for (const proposal of this.#proposals.toSend.filter(() => true)) {
       // Keep the order of the calls: after a forwarded command, forward the rest, too.
       if (proposal.retryAt > now || now < this.#pause.until) break;
+      if (proposal.stage === "settled" || this.#isHeldBack(proposal)) continue;
       if (isHere && toForward.length === 0 && this.#mayAppend(proposal)) this.#append(proposal);
       else toForward.push(proposal);
     }
@@ -157,9 +176,13 @@ export class Proposer<R> {
     let { room } = session;
     let batch: Proposal<R>[] = [];
     let bytes = 0;
+    let isOrderHeld = false;
     for (const proposal of proposals) {
       // Without room in the session, it waits for the answers to others.
-      if (proposal.seq === 0 && room-- <= 0) continue;
+      const isOrdered = proposal.inOrder.isLinked;
+      const mustWait: boolean = (isOrdered && isOrderHeld) || (proposal.seq === 0 && room-- <= 0);
+      isOrderHeld ||= isOrdered && mustWait;
+      if (mustWait) continue;
       batch.push(proposal);
       bytes += proposal.command.length + COMMAND_OVERHEAD_BYTES;
       if (bytes < messageBytesMax) continue;
@@ -174,7 +197,10 @@ export class Proposer<R> {
   /** False if the batch was certainly not sent. */
   #forwardBatch(batch: readonly Proposal<R>[], bytes: number, leader: NodeId): boolean {
     const { session } = this.#proposals;
-    const commands = batch.map((proposal) => session.commandFor(proposal));
+    const isChecked = this.#entrance.sessions.format >= ORDER_FORMAT;
+    const commands = batch.map((proposal) =>
+      session.commandFor(proposal, (isChecked && proposal.inOrder.previous?.value.seq) || 0),
+    );
     const isSent = this.#send(commands, leader);
     if (isSent) {
       const retryAt = resendAt(this.#core, batch, bytes, this.#proposals.unsentBytes);
@@ -188,9 +214,27 @@ export class Proposer<R> {
     return isSent;
   }
 
-  /** Otherwise a leader puts its own command into a session, where it queues like any other. */
-  #mayAppend({ stage, command }: Proposal<R>): boolean {
-    return stage === "seeking" && this.#entrance.admission.admits(command);
+  /** An earlier command may have been superseded, and would have to be sent first. */
+  #isHeldBack({ inOrder }: Proposal<R>): boolean {
+    return inOrder.isLinked && this.#proposals.isUndecidedBefore(this.#core.raft.term);
+  }
+
+  /**
+   * Otherwise a leader puts its own command into a session, where it queues like any other. One that
+   * starts again can't be refused any more, as later ones may have been sent.
+   */
+  #mayAppend(proposal: Proposal<R>): boolean {
+    if (proposal.stage !== "seeking" || this.#isHeldBack(proposal)) return false;
+    return proposal.term === 0 && this.#entrance.admission.admits(proposal.command);
+  }
+
+  /** The caller will try again, so later ordered commands must not get in first. */
+  #noteRefusal(refusal: NotCommittedError): void {
+    if (refusal.reason !== "overloaded" || this.#overload !== undefined) return;
+    this.#overload = refusal;
+    this.#clock.soon(() => {
+      this.#overload = undefined;
+    });
   }
 
   /** This node leads. */
@@ -200,7 +244,12 @@ export class Proposer<R> {
       this.#proposals.appended(proposal, { index: result.first, term: result.term });
     } else if (result.reason === "too-much-uncommitted") {
       const error = new NotCommittedError("overloaded", result.detail, this.#retryMs);
-      this.#proposals.reject(proposal, error);
+      if (proposal.inOrder.isLinked) this.#noteRefusal(error);
+      for (let link: Link<Proposal<R>> | undefined = proposal.inOrder; link !== undefined; ) {
+        const { value, next }: Link<Proposal<R>> = link;
+        if (value.stage === "seeking") this.#proposals.reject(value, error);
+        link = next;
+      }
     } else {
       this.#retryAt(proposal, this.#pause.begin());
     }

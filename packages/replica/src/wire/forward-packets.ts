@@ -20,11 +20,11 @@ export interface ForwardRequest {
  * - `too-much-uncommitted`: it can't take more now. Try again soon.
  * - `too-large`: the command exceeds its `commandBytesMax`.
  * - `transferring`: it is handing over leadership. Try again soon.
+ * - `early`: it lacks the command that this one must follow. Send that again, and the later ones.
  */
-export type ForwardRefusal = Extract<
-  Refusal,
-  "too-much-uncommitted" | "too-large" | "transferring"
->;
+export type ForwardRefusal =
+  | Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">
+  | "early";
 
 export interface ForwardResponse {
   readonly kind: "forward-response";
@@ -42,6 +42,7 @@ const REASONS: readonly (ForwardRefusal | undefined)[] = [
   "too-much-uncommitted",
   "too-large",
   "transferring",
+  "early",
 ];
 
 export const FORWARD_REQUEST: PacketCodec<ForwardRequest> = {
@@ -50,14 +51,28 @@ export const FORWARD_REQUEST: PacketCodec<ForwardRequest> = {
   write(writer, { commands }) {
     writer.count(commands.length);
     for (const command of commands) writeServiceCommand(writer, command);
+    // Only cluster format 7 has these numbers.
+    if (commands.some(afterOf)) for (const command of commands) writer.count(afterOf(command));
   },
-  read: (reader, from, to) => ({
-    kind: "forward-request",
-    from,
-    to,
-    commands: reader.list(() => readServiceCommand(reader)),
-  }),
+  read(reader, from, to) {
+    const plain = reader.list(() => readServiceCommand(reader));
+    const withAfter = (command: ServiceCommand): ServiceCommand => {
+      const after = reader.count();
+      if (after === 0) return command;
+      if (command.kind !== "apply") reader.fail("Only a command can follow another");
+      return command.kind === "apply" ? { ...command, after } : command;
+    };
+    if (reader.isDone) return { kind: "forward-request", from, to, commands: plain };
+    const commands = plain.map(withAfter);
+    if (!commands.some(afterOf)) reader.fail("Packet has bytes after its end");
+    return { kind: "forward-request", from, to, commands };
+  },
 };
+
+/** 0 if the command needs no other before it. */
+export function afterOf(command: ServiceCommand): number {
+  return command.kind === "apply" ? (command.after ?? 0) : 0;
+}
 
 export const FORWARD_RESPONSE: PacketCodec<ForwardResponse> = {
   code: 8,

@@ -33,7 +33,12 @@ export type ServiceCommand =
       readonly ttlMs: number;
     }
   /** Applies a command, unless that was done before. */
-  | (CommandId & { readonly kind: "apply"; readonly command: Uint8Array })
+  | (CommandId & {
+      readonly kind: "apply";
+      readonly command: Uint8Array;
+      /** @internal The number that must be in the log first (sessions-15). No entry has it. */
+      readonly after?: number;
+    })
   /** Makes sure that a command is never applied, unless that was done before (sessions-9). */
   | (CommandId & { readonly kind: "settle" })
   /** Lets log time pass, so that something can expire (sessions-7). */

@@ -52,7 +52,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
       {
         file: OUTCOMES,
         find: "this.#conclude(proposal, terms.termAt(proposal.index), undefined);",
-        put: "this.#supersede(proposal);",
+        put: "this.#proposals.superseded(proposal);",
       },
     ],
     expect: WRONG,

@@ -37,7 +37,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: 'this.#calls\n            .call(() => this.#packetOf("settle", place, []), FOREVER, true)',
+        find: 'this.#calls\n            .call(() => this.#packetOf(["settle"], place), FOREVER, true)',
         put: "Promise.reject({ reason: SETTLED })",
       },
     ],

@@ -8,18 +8,30 @@ function bug(name: string, title: string, check: string, ...changes: Change[]): 
   return { name, title, cites, changes, ...inLibrary("careless", [check]) };
 }
 
-const WRITE_ORDER = "cluster/keyspace/write-order.js";
 const STARTS = "cluster/client/watch-starts.js";
-const WRITES = "kv.write: overlapping keys";
+const WRITES = "kv.write: commands, keys and maps";
 
 export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
-  bug(
-    "second-try-overtaken",
-    "Later writes of a key don't wait for a put that needs a second try",
-    WRITES,
-    { file: WRITE_ORDER, find: 'if (write.state === "failed")', put: "if (true)" },
-    { file: WRITE_ORDER, find: "this.#suspects.size > 0 &&", put: "false &&" },
-  ),
+  bug("early-command-appended", "The leader appends a command whose predecessor is lost", WRITES, {
+    file: "replica/requests/peer-requests.js",
+    find: "const isDue = after === 0 ||",
+    put: "const isDue = true ||",
+  }),
+  bug("client-commands-unordered", "A member forwards a client's commands in any order", WRITES, {
+    file: "replica/requests/client-commands.js",
+    find: "inOrder?.previous?.value",
+    put: "undefined",
+  }),
+  bug("keys-have-own-window", "A member's writes of keys don't wait for its commands", WRITES, {
+    file: "member/store/member-store.js",
+    find: "this.#commands.proposals.propose(",
+    put: "this.#proposals.propose(",
+  }),
+  bug("command-passes-watch-start", "A command overtakes a write that waits for a watch", WRITES, {
+    file: "cluster/client/client-port.js",
+    find: "this.#starts.after(options, send)",
+    put: "send(options)",
+  }),
   bug("write-passes-waiting-write", "A write overtakes one that has waited for a watch", WRITES, {
     file: STARTS,
     find: "resolve(sendNow())",

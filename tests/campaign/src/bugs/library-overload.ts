@@ -28,8 +28,8 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
   ]),
   bug("member-calls-unlimited", "Only clients limit their calls in flight", "overload-1", [
     "member/calls/paced-proposals",
-    "this.#window.run(deadline, () => this.#calls.propose(bytes, deadline))",
-    "this.#calls.propose(bytes, deadline)",
+    "this.#window.run(deadline, (slot) => calls.propose(bytes, deadline, this.#lane, slot))",
+    "calls.propose(bytes, deadline, this.#lane)",
   ]),
   bug("all-commands-admitted", "The leader appends commands however it lags", "overload-6", [
     "replica/requests/admission-queue",

@@ -135,9 +135,10 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/keyspace/hidden-keys.js",
-        find: "!isSingleKey(keys) && queueOf(kv) !== undefined",
-        put: "false",
+        find: "isSingleKey(keys) ?",
+        put: "true ?",
       },
+      { file: "kv/spared-keys.js", find: "isByFullName ?", put: "true ?" },
     ],
     ...inLibrary("overlap", ["kv.", "map.", "lease.signal:", "lock:"]),
   },

@@ -127,8 +127,8 @@ export const STORE_BUGS: readonly PlantedBug[] = [
       SHORT_PARTS,
       {
         file: "kv/store-machine.js",
-        find: "await this.#finish();",
-        put: "void this.#finish();",
+        find: "(time) === undefined)\n            await this.#finish();",
+        put: "(time) === undefined) void this.#finish();",
       },
     ],
     ...BY_STORE,

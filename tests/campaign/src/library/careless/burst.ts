@@ -1,6 +1,7 @@
 /** The calls that one process makes in a round without awaiting them, and the checks on those. */
 
 import { type KvItem, NotDone, Unknown } from "@holdfast/cluster";
+import { assert } from "@holdfast/raft";
 import { PATIENT } from "../checks/checker.ts";
 import { callsOf } from "../waits/office.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";
@@ -17,18 +18,23 @@ import {
 
 /** What the processes of a round have in common. */
 export interface Conditions {
-  /** There are faults, so calls may be sent again and be overtaken. */
+  /** There are faults, so calls may fail. */
   readonly isRough: boolean;
   /** Other processes write the same keys. */
   readonly isShared: boolean;
   /** The values whose writes have resolved in any process, and the highest of their revisions. */
   readonly acknowledged: { readonly values: Set<string>; revision: number };
+  /** By the result of a command: the revision of the store when the members have applied it. */
+  readonly beatRevisions: ReadonlyMap<number, number>;
 }
 
 interface Made extends Write {
-  /** The highest revision that was acknowledged before its call. */
-  readonly knownRevision: number;
   outcome: Result | NotDone | Unknown | undefined;
+}
+
+/** A command. Its result is its place among all commands, and is undefined if it has failed. */
+interface Beat {
+  result: number | undefined;
 }
 
 /** A watch, and the read that has followed it. */
@@ -49,8 +55,8 @@ export class Burst {
   readonly #model = new Model();
   readonly #writes: Made[] = [];
   readonly #handlers: Handler[] = [];
-  /** The result of each command is its place among all commands. */
-  readonly #commands: Promise<number | undefined>[] = [];
+  /** The writes and the commands, in the order of their calls. */
+  readonly #calls: (Made | Beat)[] = [];
   readonly #pending: Promise<unknown>[] = [];
 
   constructor(cluster: ScriptedCluster, tools: Tools, conditions: Conditions) {
@@ -77,13 +83,9 @@ export class Burst {
   async check(history: readonly Change[]): Promise<void> {
     for (const write of this.#writes) this.#checkEffect(write, history);
     for (const handler of this.#handlers) await this.#checkHandler(handler, history);
-    const { isRough, isShared } = this.#conditions;
-    if (isRough) return;
-    const places = await Promise.all(this.#commands);
-    const isOrdered = places.every((place = -1, at) => place > (places[at - 1] ?? 0));
-    this.#expect("do: unawaited commands keep their order", isOrdered, `they ran as ${places}`);
-    this.#checkRevisions(history);
-    if (!isShared) this.#checkModel(history);
+    this.#checkOrder(history);
+    const hasFailed = this.#writes.some(({ outcome }) => outcome instanceof Error);
+    if (!this.#conditions.isShared && !hasFailed) this.#checkModel(history);
   }
 
   /** Calls follow each other within a turn, in the next one, or as an answer arrives. */
@@ -99,11 +101,14 @@ export class Burst {
   }
 
   #command(): void {
-    const command = callsOf(this.#tools.program)
-      .do.beat()
-      .catch((error: unknown) => void this.#failure(error, "a command"));
-    this.#commands.push(command);
-    this.#await(command);
+    const beat: Beat = { result: undefined };
+    const done = (result: number): void => {
+      beat.result = result;
+    };
+    this.#cluster.judge.say(this.#tools.program, "beat");
+    this.#calls.push(beat);
+    const command = callsOf(this.#tools.program).do.beat();
+    this.#await(command.then(done, (error: unknown) => this.#failure(error, "a command")));
   }
 
   #write(): void {
@@ -111,13 +116,13 @@ export class Burst {
     const { acknowledged } = this.#conditions;
     const write: Made = {
       ...drawWrite(program.dice, this.#tools, this.#model),
-      knownRevision: acknowledged.revision,
       outcome: undefined,
     };
     const { deletedItem } = write;
     const older = deletedItem === undefined ? undefined : new Set(acknowledged.values);
     this.#cluster.judge.say(program, write.text);
     this.#writes.push(write);
+    this.#calls.push(write);
     const done = async (result: Result): Promise<void> => {
       write.outcome = result;
       acknowledged.revision = Math.max(acknowledged.revision, result.revision ?? 0);
@@ -187,41 +192,29 @@ export class Burst {
     }
   }
 
-  #checkRevisions(history: readonly Change[]): void {
-    const lastOf = new Map<string, Made>();
-    for (const write of this.#writes) {
-      const { text, keys } = write;
-      const revision = revisionOf(write);
-      if (revision === undefined) continue;
-      for (const key of keys) {
-        const last = lastOf.get(key) ?? write;
-        const lastRevision = revisionOf(last) ?? 0;
-        const detail = `${text} has revision ${revision}, the earlier ${last.text} ${lastRevision}`;
-        const isKept =
-          lastRevision <= revision ||
-          this.#cluster.judge.excuses("passed-second-try", this.#isRaced(last, revision, history));
-        this.#expect(ORDER, isKept, detail);
-        lastOf.set(key, write);
-      }
+  /** The calls that have succeeded stand in the log as they were made, whatever their keys. */
+  #checkOrder(history: readonly Change[]): void {
+    let last = { text: "the start", revision: 0, beats: 0 };
+    for (const call of this.#calls) {
+      const place = "text" in call ? placeOf(call, history) : this.#placeOfBeat(call);
+      if (place === undefined) continue;
+      const { text, revision, isChange = false, beats = last.beats } = place;
+      const detail = `${text} is at revision ${revision}, the earlier ${last.text} at ${last.revision}`;
+      const isLater = isChange ? revision > last.revision : revision >= last.revision;
+      this.#expect(ORDER, isLater, detail);
+      this.#expect("do: unawaited commands keep their order", beats >= last.beats, detail);
+      last = { text, revision, beats };
     }
   }
 
-  /**
-   * Whether another process may have replaced a value that turns this write back, after its call
-   * and up to `revision`. The first change may replace the mark of a job, which no watch shows.
-   */
-  #isRaced({ keys, knownRevision }: Made, revision: number, history: readonly Change[]): boolean {
-    if (!this.#conditions.isShared) return false;
-    const own = new Set(this.#writes.flatMap(({ value }) => value ?? []));
-    const isRace = (change: Change, before: Change | undefined): boolean =>
-      (before === undefined || before.value?.startsWith('"') === true) &&
-      (change.value === undefined || !own.has(change.value)) &&
-      change.revision > knownRevision &&
-      change.revision <= revision;
-    return keys.some((key) => ofKey(history, key).some((one, at, all) => isRace(one, all[at - 1])));
+  #placeOfBeat({ result }: Beat): Place | undefined {
+    if (result === undefined) return undefined;
+    const revision = this.#conditions.beatRevisions.get(result);
+    assert(revision !== undefined, "careless: no member has applied a command that has a result");
+    return { text: `beat ${result}`, revision, beats: result };
   }
 
-  /** If overlapping writes keep their order, all is as if each write had been awaited. */
+  /** If writes keep their order, all is as if each write had been awaited. */
   #checkModel(history: readonly Change[]): void {
     for (const item of ITEMS) {
       const key = this.#tools.prefix + item;
@@ -261,11 +254,25 @@ export class Burst {
   }
 }
 
-const ORDER = "kv.write: overlapping keys keep their order";
+const ORDER = "kv.write: commands, keys and maps keep their order";
 const NO_GAP = "kv.watch: no change falls before a later read";
 
-function revisionOf({ outcome }: Made): number | undefined {
-  return outcome instanceof Error ? undefined : outcome?.revision;
+/** Where a call stands in the log. */
+interface Place {
+  readonly text: string;
+  readonly revision: number;
+  /** It has made that revision. Otherwise it may have come after the write that has. */
+  readonly isChange?: boolean;
+  readonly beats?: number;
+}
+
+/** Undefined if the write has failed, and for a delete, which only the model checks. */
+function placeOf({ text, value, outcome }: Made, history: readonly Change[]): Place | undefined {
+  if (outcome instanceof Error) return undefined;
+  const change = value === undefined ? undefined : history.find((one) => one.value === value);
+  const revision = outcome?.revision ?? change?.revision;
+  const isChange = change !== undefined || outcome?.answer === true;
+  return revision === undefined ? undefined : { text, revision, isChange };
 }
 
 function revisionsOf(changes: readonly Change[]): string {

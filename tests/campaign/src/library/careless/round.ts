@@ -14,6 +14,7 @@ interface RoundOptions {
   readonly isRough: boolean;
   /** The processes are idle between `prepare` and `play`, so they hold no lease to renew. */
   readonly isIdle: boolean;
+  readonly beatRevisions: Conditions["beatRevisions"];
 }
 
 /** Leases outlast every fault. */
@@ -39,6 +40,7 @@ export class Round {
       isRough: options.isRough,
       isShared: cluster.dice.chance(50),
       acknowledged,
+      beatRevisions: options.beatRevisions,
     };
   }
 

@@ -9,6 +9,7 @@ import type { Setting } from "../checks/checker.ts";
 import { officeOf } from "../waits/office.ts";
 import type { Program } from "../world/program.ts";
 import { programOf, ScriptedCluster } from "../world/scripted-cluster.ts";
+import type { Host } from "../world/world.ts";
 import { Round } from "./round.ts";
 
 const ROUNDS = 4;
@@ -19,8 +20,13 @@ const RECOVERY_MS = 3000;
 
 export async function playCareless(setting: Setting): Promise<void> {
   const { plan, judge } = setting;
+  const beatRevisions = new Map<number, number>();
+  const noteBeat = ({ program }: Host, beats: number): void => {
+    const revision = program?.member?.parts?.port.store.local.revision;
+    if (revision !== undefined) beatRevisions.set(beats, revision);
+  };
   const cluster = new ScriptedCluster(setting, {
-    machineOf: (host) => officeOf(host, { count: 0, ms: 0 }),
+    machineOf: (host) => officeOf(host, { count: 0, ms: 0 }, (beats) => noteBeat(host, beats)),
     opened: shortenSessionsOfClients,
   });
   const { dice, clock } = cluster;
@@ -35,12 +41,20 @@ export async function playCareless(setting: Setting): Promise<void> {
   const callers = hosts.map(programOf);
   for (let nth = 1; nth <= ROUNDS; nth++) {
     const isIdle = nth > 1 && dice.chance(25);
-    const hasFault = nth > 1 && dice.chance(35);
-    const round = new Round(cluster, callers, { name: `round${nth}`, isRough: hasFault, isIdle });
+    const hasFault = nth > 1 && dice.chance(60);
+    const round = new Round(cluster, callers, {
+      name: `round${nth}`,
+      isRough: hasFault,
+      isIdle,
+      beatRevisions,
+    });
     await round.prepare();
     if (isIdle) await clock.sleep(1.2 * SESSION_MS);
     isRough = hasFault;
-    await Promise.all([round.play(), isRough && disturb(cluster)]);
+    await Promise.all([
+      round.play(),
+      isRough && (dice.chance(35) ? losePackets : disturb)(cluster),
+    ]);
     await round.check();
     isRough = false;
     if (hasFault && nth < ROUNDS) await clock.sleep(RECOVERY_MS);
@@ -55,6 +69,19 @@ function shortenSessionsOfClients({ member }: Program): void {
   const propose = clients.propose.bind(clients);
   clients.propose = (command, options) =>
     propose(command.kind === "open" ? { ...command, ttlMs: SESSION_MS } : command, options);
+}
+
+/** Loses some of the commands that members forward, and of the leader's refusals, without a sign. */
+async function losePackets({ dice, members, world, clock, judge }: ScriptedCluster): Promise<void> {
+  const links = members.flatMap((one) => members.map(({ node }) => ({ from: one.node, to: node })));
+  const messages = ["forward-request", "forward-response"] as const;
+  const drop = world.network.drop(
+    links.filter(({ from, to }) => from !== to),
+    { messages, lost: dice.pick([100, 300, 700]) },
+  );
+  judge.say(undefined, "fault: forwarded commands are lost");
+  await clock.sleep(dice.spreadWhole(10, 2000));
+  drop.lift();
 }
 
 /** Causes one fault while calls are in flight, and resolves when the cluster has recovered. */

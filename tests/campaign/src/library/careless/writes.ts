@@ -138,12 +138,10 @@ const deleteItem: Draw = (dice, { map, prefix }, model) => {
 /** On a lease, a JSON string begins like an old mark of `once`, and `"host 12"` is like one. */
 function drawPut(
   dice: Dice,
-  { prefix, lease, map, nextNumber }: Tools,
+  { prefix, lease, nextNumber }: Tools,
 ): { readonly key: string; readonly value: string; readonly options: KvPutOptions } {
   const number = nextNumber();
-  const values = [`${number}`, `"step${number}"`];
-  // A map would hide it.
-  if (map === undefined) values.push(`"host ${number}"`);
+  const values = [`${number}`, `"step${number}"`, `"host ${number}"`];
   const leased = lease === undefined ? [] : [{ lease }, { lease }, { lease }];
   const options = dice.pick<KvPutOptions>([{}, {}, { ttlMs: 1e8 }, ...leased]);
   return { key: prefix + drawItem(dice), value: dice.pick(values), options };

@@ -30,12 +30,22 @@ type OfficeHandle = ClusterHandle<Office, Commands, Queries>;
 /** The evaluations of the query `report` on all members, and their CPU time. */
 export type Reports = Record<"count" | "ms", number>;
 
-/** Each evaluation of `report` takes the CPU time of the host, and is added to `reports`. */
-export function officeOf(host: Host, reports: Reports): Application {
+/**
+ * Each evaluation of `report` takes the CPU time of the host, and is added to `reports`.
+ * `onBeat` gets the result of each `beat` while the host applies it.
+ */
+export function officeOf(
+  host: Host,
+  reports: Reports,
+  onBeat?: (beats: number) => void,
+): Application {
   const commands: Commands = {
     add: ({ jobs }, queue) => void jobs.set(queue, (jobs.get(queue) ?? 0) + 1),
     take: ({ jobs }, queue) => void jobs.delete(queue),
-    beat: (state) => ++state.beats,
+    beat(state) {
+      onBeat?.(state.beats + 1);
+      return ++state.beats;
+    },
   };
   const queries: Queries = {
     pending: ({ jobs }, queue) => jobs.get(queue) ?? 0,
