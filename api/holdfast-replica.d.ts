@@ -32,6 +32,7 @@ export class CallError extends Error {
 export interface CallOptions {
     readonly signal?: Signal | undefined;
     readonly timeoutMs?: number | undefined;
+    readonly isOrdered?: boolean | undefined;
 }
 
 export class ClusterMembers {
@@ -636,6 +637,13 @@ class Backlog {
     awaits({ index, term }: Moment): boolean;
 }
 
+class Backoff {
+    #private;
+    constructor(replica: Pick<Replica<unknown>, "isDeposed" | "pause" | "status">);
+    get cause(): NotCommittedError | undefined;
+    join(nth: number, cause: NotCommittedError, pauseMs: number): JoinedSignal;
+}
+
 class Backups {
     #private;
     constructor(parts: BackupsParts, options: HostedBackups);
@@ -717,7 +725,7 @@ class ClientCommands<R> implements SessionWatcher<R> {
     get size(): number;
     get overload(): NotCommittedError | undefined;
     clientOf(session: Index): number | undefined;
-    propose(command: ClientCommand, { signal, timeoutMs }?: CallOptions): Promise<ClientAnswer<R>>;
+    propose(command: ClientCommand, { signal, timeoutMs, isOrdered }?: CallOptions): Promise<ClientAnswer<R>>;
     retry(): void;
     lost(peer: NodeId): void;
     refused({ session, seq, from, reason }: ForwardResponse): void;
@@ -747,8 +755,9 @@ class CommandOrder {
     #private;
     constructor(clock: Clock, isAllowed: (name: string) => boolean);
     get isEmpty(): boolean;
-    enter(name: string): Ticket;
+    enter(name: Name): Ticket;
     turn(ticket: Ticket, options: CallOptions): Promise<void>;
+    putOff(ticket: Ticket): void;
     leave({ name, link }: Ticket): void;
 }
 
@@ -1198,10 +1207,12 @@ class Meetings implements WatchOrigin {
 
 class MemberApplication implements ApplicationPort {
     #private;
+    readonly order: CommandOrder;
+    readonly proposals: PacedProposals;
     constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts);
     newOrder(): CommandOrder;
     isReady(name: string, order: CommandOrder): boolean;
-    checkKnown(name: string, options: CallOptions): Promise<void>;
+    checkKnown(name: string, order: CommandOrder, ticket: Ticket, options: CallOptions): Promise<void>;
     run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
     answered(name: string, answer: unknown): Uint8Array;
     get runningVersion(): number;
@@ -1234,7 +1245,7 @@ class MemberCalls {
     get isBackingOff(): boolean;
     get moment(): Moment;
     deadlineOf(options: CallOptions): Deadline;
-    propose(bytes: Uint8Array, options: CallOptions): Promise<unknown>;
+    propose(bytes: Uint8Array, options: CallOptions, ordered?: WriteLane, slot?: WindowSlot): Promise<unknown>;
     read<T>(look: (readIndex: number) => T, options: CallOptions): Promise<T>;
     onceCompared<T>(result: T, options: CallOptions, replacements?: number): Promise<T>;
     peek<T>(look: () => T): T;
@@ -1298,7 +1309,7 @@ class MemberStore implements StorePort {
     readonly renewals: RenewalRelay;
     readonly gate: WriteGate;
     failedWrites: number;
-    constructor(calls: MemberCalls, machine: MemberMachine, stopped?: Signal, peers?: Exchange);
+    constructor(calls: MemberCalls, machine: MemberMachine, stopped?: Signal, peers?: Exchange, commands?: Commands);
     compactAsLeader(revision: number): Promise<boolean>;
     get local(): Store;
     get timeoutMs(): number;
@@ -1310,6 +1321,7 @@ class MemberStore implements StorePort {
     stopIfBug(error: unknown): boolean;
     contextOf(options: CallOptions, identity?: Identity): CallContext;
     execute(command: Command, options?: CallOptions): Promise<CommandResponse>;
+    readAhead(command: Command, context: CallContext): Promise<void> | undefined;
     write(command: Command, context: CallContext, options?: WriteOptions): Promise<CommandResponse>;
     skipTo(revision: number, options: CallOptions): Promise<void>;
     range(request: KeysRequest, options?: RangeOptions): Promise<RangeAnswer>;
@@ -1355,6 +1367,13 @@ class OpenWatch {
     share({ events, revision, hasMore }: WatchBatch): void;
     waitForChange(signal: Signal, ms?: number): Promise<boolean>;
     close(): void;
+}
+
+class PacedProposals {
+    #private;
+    constructor(calls: MemberCalls, { isOrdered, ...options }?: PacingOptions);
+    propose(bytes: Uint8Array, options: CallOptions, calls?: MemberCalls): Promise<unknown>;
+    end(): void;
 }
 
 class PackReader implements PackSource {
@@ -1878,6 +1897,7 @@ class Store {
     apply(command: Command, timeMs: number, caller?: Caller): CommandResponse | undefined;
     get deadlineMs(): number;
     expire(timeMs: number): CommandResponse | undefined;
+    convertMarks(): CommandResponse | undefined;
     skipTo(revision: number, unconfirmed?: number): void;
     startOver(revision: number): void;
     get hasGaps(): boolean;
@@ -1928,6 +1948,7 @@ class StoreMachine {
     readAhead(command: Command, caller: Caller | undefined, waiter?: Waiter): Promise<void> | undefined;
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
+    beginFormat(format: number): Promise<void>;
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
     startOver(revision: number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
@@ -2008,11 +2029,12 @@ class TermStarts {
 }
 
 class Ticket {
-    readonly name: string;
+    readonly name: Name;
     readonly number: number;
     readonly link: Link<Ticket>;
     turn: JoinedSignal | undefined;
-    constructor(name: string, number: number);
+    isPutOff: boolean;
+    constructor(name: Name, number: number);
 }
 
 class Timers {
@@ -2225,6 +2247,8 @@ class WriteGate {
 }
 
 const ALL_NOTED = "noted";
+
+const KEY_WRITE: unique symbol;
 
 const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
 
@@ -3188,6 +3212,7 @@ interface MachineHooks extends PackingMachine {
     readonly isWatched?: boolean;
     noteTime?(leadership: Leadership, time: number): void;
     skip?(raise: (counter: number) => number, at: Moment, unconfirmed: number): void;
+    beginFormat?(format: number): Promise<void>;
     attachSnapshots?(requests: SnapshotRequests): void;
     ruleOnSnapshot?(reason: SnapshotReason): SnapshotRuling;
     readonly logLimit?: LogLimit | undefined;
@@ -3348,6 +3373,10 @@ interface Occasion {
     readonly timerKey?: string | undefined;
     changedTimers?: Map<string, Scheduled | undefined> | undefined;
     isRunning: boolean;
+}
+
+interface OfProgram {
+    readonly isOfProgram?: boolean | undefined;
 }
 
 interface Offer {
@@ -3760,6 +3789,7 @@ interface RaftConfig {
 interface RangeAnswer extends RangeResponse {
     readonly revision: number;
     readonly readRevision?: number;
+    readonly format?: number;
 }
 
 interface RangeOptions extends CallOptions {
@@ -4331,6 +4361,7 @@ interface TxnExtras {
     readonly ttlsMs?: readonly number[] | undefined;
     readonly grant?: LeaseGrantRequest | undefined;
     readonly revoke?: bigint | undefined;
+    readonly sharedValue?: Uint8Array | undefined;
 }
 
 interface TxnRequest {
@@ -4521,6 +4552,10 @@ interface Who {
     readonly release?: Uint8Array | undefined;
 }
 
+interface WindowSlot {
+    readonly free: () => void;
+}
+
 interface WorkNote extends Omit<WorkProblem, "state"> {
     readonly state: WorkProblem["state"] | "paused" | "open";
 }
@@ -4550,6 +4585,12 @@ interface WriteInFlight {
     readonly vote: NodeId;
     readonly snapshot: Index;
     readonly since: number;
+}
+
+interface WriteLane {
+    readonly backoff: Backoff;
+    count: number;
+    sent: number;
 }
 
 interface WriteOptions extends Encoding {
@@ -4640,11 +4681,13 @@ type ClientCommand = Exclude<ServiceCommand, {
     kind: "tick" | "skip" | "format";
 }>;
 
-type Command = Extract<Operation, {
-    readonly kind: "put" | "delete-range";
-}> | ({
+type Command = ({
+    readonly kind: "put";
+} & PutRequest & OfProgram) | ({
+    readonly kind: "delete-range";
+} & DeleteRangeRequest) | ({
     readonly kind: "txn";
-} & TxnRequest & TxnExtras) | ({
+} & TxnRequest & TxnExtras & OfProgram) | ({
     readonly kind: "compact";
 } & CompactionRequest) | ({
     readonly kind: "lease-grant";
@@ -4743,7 +4786,7 @@ type Follower = Peer & {
     readonly following: Following;
 };
 
-type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
+type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring"> | "early";
 
 type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : {
     readonly [Name in keyof F]: Name extends keyof I ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest> : F[Name];
@@ -4878,6 +4921,8 @@ type Method<Args extends unknown[], Result> = {
 }["method"];
 
 type Move = "wait" | "found" | "restore" | "serve";
+
+type Name = string | typeof KEY_WRITE;
 
 type NoCalls = Readonly<Record<never, never>>;
 
@@ -5143,6 +5188,7 @@ type ServiceCommand =
  | (CommandId & {
     readonly kind: "apply";
     readonly command: Uint8Array;
+    readonly after?: number;
 })
  | (CommandId & {
     readonly kind: "settle";

@@ -1328,7 +1328,7 @@ type Flap = OnLinks<"flap"> & {
 
 type Flow = "probe" | "stream" | "snapshot";
 
-type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
+type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring"> | "early";
 
 type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting & {
     readonly upset?: (typeof UPSETS)[number];
@@ -1616,6 +1616,7 @@ type ServiceCommand =
  | (CommandId & {
     readonly kind: "apply";
     readonly command: Uint8Array;
+    readonly after?: number;
 })
  | (CommandId & {
     readonly kind: "settle";

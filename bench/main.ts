@@ -26,6 +26,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "disk",
     "rival",
     "release",
+    "writes",
     "waiters",
     "turns",
     "overload",
@@ -55,7 +56,7 @@ const LONG = [
 ];
 const WITH_ETCD = ["rival", "grpc", "failover", "growth", "puts", "minority"];
 /** These run only if they are named. */
-const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];
+const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release", "writes"];
 const NAMES = Object.values(FOLDERS)
   .flat()
   .filter((name) => !ON_REQUEST.includes(name));
@@ -70,7 +71,7 @@ Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
-  build a release to compare with (--from VERSION, default: the last): release
+  build a release to compare with (--from VERSION, default: the last): release, writes
 --from VERSION also adds that release to clients, workers, grpc, growth and puts.
 --redis FILE adds redis-server to clients and workers.
 --postgres DIR adds the Postgres with initdb in DIR to clients.

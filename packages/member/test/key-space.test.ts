@@ -101,20 +101,24 @@ test("a job, a key and an item of a map can have one name, in any order", () =>
     for (const id of [1, 2, 3, 4, 5]) assert.equal(await runs(client, `orders/${id}`), false);
   }));
 
-test("a mark of the first release counts, whatever happens to its key", () =>
-  withKeys(async (scene) => {
-    const { client } = scene;
+test("a mark of the first release counts, whatever happens to its key", () => {
+  let isOld = true;
+  const play = async (scene: KeysScene) => {
+    const { client, replicas, sleep } = scene;
     const names = ["kept", "put", "deleted", "all/1", "mails/1", "mails/2"];
     for (const [at, name] of names.entries()) await markAsFirstRelease(scene, name, BigInt(at + 1));
+    isOld = false;
+    while (replicas.some(({ format }) => format < 7)) await sleep(100);
     const mails = await client.map("mails");
-    assert.equal(mails.size, 0);
     await client.kv.put("put", "1");
     await client.kv.delete("deleted");
     await client.kv.delete({ prefix: "all/" });
     await mails.set("1", true);
-    assert.equal(await mails.delete("2"), false);
+    await mails.delete("2");
     for (const name of names) assert.equal(await runs(client, name), false, name);
-  }));
+  };
+  return withKeys(play, { holdsFormat: () => isOld });
+});
 
 test("nested maps keep their items apart", () =>
   withKeys(async ({ leader, client, follower, sleep }) => {

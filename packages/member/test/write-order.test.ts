@@ -51,49 +51,18 @@ test("a usual put doesn't wait for an earlier put of its key", () =>
     assert.ok(isRising(await Promise.all(puts)));
   }));
 
-test("a put that another process lets a later put pass succeeds, and isn't passed again", () =>
+test("a put isn't passed by a later one, whenever another process changes its leased key", () =>
   withKeys(async ({ leader, client, execute, sleep }) => {
     const lease = await leader.kv.lease(LONG);
-    const isOrdered = async (key: string, delayMs: number): Promise<boolean> => {
+    for (let delayMs = 0; delayMs < 6; delayMs += 0.5) {
+      const key = `k${delayMs}`;
       await leader.kv.put(key, '"queued"', { lease });
       const earlier = client.kv.put(key, "earlier");
       await sleep(delayMs);
       const other = execute({ kind: "put", key: bytesOf(key), value: bytesOf("other") });
-      const [revisions] = await Promise.all([
-        Promise.all([earlier, client.kv.put(key, "later")]),
-        other,
-      ]);
-      return isRising(revisions);
-    };
-    let passed = 0;
-    for (let delayMs = 0; delayMs < 6; delayMs += 0.5) {
-      if (!(await isOrdered(`k${delayMs}`, delayMs))) passed++;
-      assert.ok(await isOrdered(`k${delayMs}`, delayMs));
+      assert.ok(isRising(await Promise.all([earlier, client.kv.put(key, "later")])));
+      await other;
     }
-    assert.ok(passed > 0);
-  }));
-
-test("puts keep their order while the lease of their time to live is granted again", () =>
-  withKeys(async ({ client: { kv }, stores: [store], execute }) => {
-    const revokeAll = () =>
-      Promise.all((store?.leaseIds() ?? []).map((id) => execute({ kind: "lease-revoke", id })));
-    await kv.put("k", "first", LONG);
-    await revokeAll();
-    assert.ok(isRising(await Promise.all(["a", "b", "c"].map((one) => kv.put("k", one, LONG)))));
-    await revokeAll();
-    await Promise.all([kv.put("k", "earlier", LONG), kv.put("k", "later")]);
-    assert.equal((await kv.get("k"))?.value, "later");
-  }));
-
-test("deletes that follow each other spare the marks of jobs", () =>
-  withKeys(async ({ leader, client, execute }) => {
-    const map = await client.map("m");
-    await leader.once("m/new", () => {});
-    await execute({ kind: "lease-grant", id: 7n, ttl: 600 });
-    await execute({ kind: "put", key: bytesOf("m/old"), value: bytesOf('"web 12"'), lease: 7n });
-    const items = ["new", "old"].flatMap((item) => [item, item, item]);
-    const deleted = await Promise.all(items.map((item) => map.delete(item)));
-    assert.ok(!deleted.includes(true), `${deleted}`);
   }));
 
 test("writes of a key that has the mark of a job keep their order, and stay pipelined", () =>

@@ -187,6 +187,18 @@ export const SAMPLES: readonly (readonly [string, Packet])[] = [
     { kind: "forward-request", from: FROM, to: TO, commands: Object.values(SERVICE) },
   ],
   [
+    "forward-request: in order",
+    {
+      kind: "forward-request",
+      from: FROM,
+      to: TO,
+      commands: [0, 300].map((after) => ({
+        ...{ kind: "apply", session: 7, seq: after + 1, floor: 1, command: Uint8Array.of(1) },
+        ...(after > 0 && { after }),
+      })),
+    },
+  ],
+  [
     "forward-response",
     {
       kind: "forward-response",

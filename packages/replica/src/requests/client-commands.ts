@@ -119,7 +119,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const refusal = this.#refusalOf(command, signal);
       if (refusal !== undefined) throw refusal;
       const isOpen = command.kind === "open";
-      const known = !isOpen && this.#known.sessions.answerTo(command);
+      const known = !isOpen && this.#answerTo(command, isOrdered);
       if (known) return resolve(known);
       const map = isOpen ? this.#opening : this.#inSessions;
       const first = isOpen ? command.client : command.session;
@@ -215,8 +215,15 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     if (this.#pending.size === 0) return;
     const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
-    const isForgotten = answer.kind === "expired" && pending.isMissed;
-    pending.end(isForgotten ? { kind: "forgotten" } : answer);
+    if (answer.kind !== "expired") {
+      pending.end(answer);
+      return;
+    }
+    // One that was lost would otherwise start again after later ones (sessions-15).
+    const mustFollow = ({ command, inOrder }: Pending<R>): boolean =>
+      inOrder !== undefined && command.kind !== "open" && command.session === session;
+    for (const one of this.#pending.filter((other) => other === pending || mustFollow(other)))
+      one.end(one.isMissed ? { kind: "forgotten" } : answer);
   }
 
   /** A snapshot has replaced the state and the sessions. It may have the answers. */
@@ -276,6 +283,14 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     pending.retryAt = 0;
     this.hasWork = true;
     this.#core.requestTurn();
+  }
+
+  /** An ordered command learns at once that its session has ended, before any later one can. */
+  #answerTo(place: CommandId, isOrdered: boolean): Answer<R> | undefined {
+    const { sessions } = this.#known;
+    const hasEnded =
+      isOrdered && place.session <= this.#core.raft.applied && !sessions.clientOf(place.session);
+    return hasEnded ? { kind: "expired" } : sessions.answerTo(place);
   }
 
   /** A command that is sent again keeps the place of its earlier copy. */

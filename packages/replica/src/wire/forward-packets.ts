@@ -1,6 +1,7 @@
 /** Packets that bring commands to the leader, and its refusals (thesis §6.2). */
 
 import type { Index, NodeId, Refusal } from "@holdfast/raft";
+import type { ByteReader } from "../bytes/byte-reader.ts";
 import type { PacketCodec } from "./packet-codec.ts";
 import { readServiceCommand, type ServiceCommand, writeServiceCommand } from "./service-command.ts";
 
@@ -45,29 +46,39 @@ const REASONS: readonly (ForwardRefusal | undefined)[] = [
   "early",
 ];
 
+/** From cluster format 7 on, this byte and a count before a command are its `after`. */
+const AFTER = 0x80;
+
 export const FORWARD_REQUEST: PacketCodec<ForwardRequest> = {
   code: 7,
   lane: "append",
   write(writer, { commands }) {
     writer.count(commands.length);
-    for (const command of commands) writeServiceCommand(writer, command);
-    // Only cluster format 7 has these numbers.
-    if (commands.some(afterOf)) for (const command of commands) writer.count(afterOf(command));
+    for (const command of commands) {
+      if (afterOf(command) > 0) {
+        writer.byte(AFTER);
+        writer.count(afterOf(command));
+      }
+      writeServiceCommand(writer, command);
+    }
   },
-  read(reader, from, to) {
-    const plain = reader.list(() => readServiceCommand(reader));
-    const withAfter = (command: ServiceCommand): ServiceCommand => {
-      const after = reader.count();
-      if (after === 0) return command;
-      if (command.kind !== "apply") reader.fail("Only a command can follow another");
-      return command.kind === "apply" ? { ...command, after } : command;
-    };
-    if (reader.isDone) return { kind: "forward-request", from, to, commands: plain };
-    const commands = plain.map(withAfter);
-    if (!commands.some(afterOf)) reader.fail("Packet has bytes after its end");
-    return { kind: "forward-request", from, to, commands };
-  },
+  read: (reader, from, to) => ({
+    kind: "forward-request",
+    from,
+    to,
+    commands: reader.list(() => readForwarded(reader)),
+  }),
 };
+
+function readForwarded(reader: ByteReader): ServiceCommand {
+  const code = reader.byte();
+  if (code !== AFTER) return readServiceCommand(reader, code);
+  const after = reader.count();
+  const command = readServiceCommand(reader);
+  if (command.kind === "apply" && after > 0) return { ...command, after };
+  reader.fail("Only a command can follow another");
+  return command;
+}
 
 /** 0 if the command needs no other before it. */
 export function afterOf(command: ServiceCommand): number {

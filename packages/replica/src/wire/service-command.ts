@@ -83,9 +83,11 @@ export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand)
   if (command.kind === "apply") writer.span(command.command);
 }
 
-/** The command of an `apply` is a view. */
-export function readServiceCommand(reader: ByteReader): ServiceCommand {
-  const code = reader.byte();
+/** The command of an `apply` is a view. Pass `code` if the first byte has been read. */
+export function readServiceCommand(
+  reader: ByteReader,
+  code: number = reader.byte(),
+): ServiceCommand {
   if (code === CODES.tick) return TICK;
   if (code === CODES.skip)
     return { kind: "skip", floor: reader.count(), unconfirmed: reader.count() };

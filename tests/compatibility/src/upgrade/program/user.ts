@@ -93,6 +93,11 @@ async function runJob(round: number): Promise<void> {
   send(hasRun ? { kind: "job-done", job, atMs: nowMs() } : { kind: "job-skipped", job });
 }
 
+/** It must spare the lock and the marks, or be refused. Marks of 0.10 have copies at their names. */
+async function sweep(round: number): Promise<void> {
+  await cluster.kv.delete({ prefix: round % 2 === 0 ? "lock" : "job 1" });
+}
+
 async function setInMap(value: number): Promise<void> {
   const key = `${name} ${process.pid}`;
   await (await cluster.map("progress")).set(key, value);
@@ -168,6 +173,7 @@ const loops = Promise.all([
   ...["a", "b"].map((loop) => repeat(5, (n) => write(`${name} ${process.pid} ${loop}${n}`))),
   repeat(10, hold),
   repeat(50, runJob),
+  repeat(100, sweep),
   repeat(50, setInMap),
   repeat(50, expire),
 ]);
