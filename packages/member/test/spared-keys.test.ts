@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesOf, MARK_LEASE_MIN, type NotDone } from "@holdfast/cluster";
+import { withClients } from "./client-scene.ts";
 import { type KeysScene, keysOf, withKeys } from "./keys-scene.ts";
 
 const LONG = { ttlMs: 600_000 };
@@ -136,4 +137,21 @@ test("each write is one command, which has the value of a nested map once", () =
     for (const write of writes) await write();
     assert.deepEqual(sent, ["txn", "txn", "txn"]);
     assert.deepEqual([outer.get("b/c"), inner.get("c") === large], [0, true]);
+  }));
+
+test("the first write of a member that has just started spares locks, and isn't refused", () =>
+  withClients(1, async (stage) => {
+    let isOld = true;
+    stage.options = { holdsFormat: () => isOld } as never;
+    const [one] = await stage.startAll<object, object, object>();
+    await one.cluster.lock("cart/42", LONG);
+    await one.cluster.kv.put("cart/43", "apples");
+    isOld = false;
+    while (one.replica.format < 7) await stage.clock.sleep(1);
+    await stage.crash(3);
+
+    const { cluster, replica } = await stage.start<object, object, object>(3);
+
+    assert.equal(replica.format, 6);
+    assert.equal(await cluster.kv.delete({ prefix: "cart/" }), 1);
   }));

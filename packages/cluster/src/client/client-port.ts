@@ -118,7 +118,8 @@ class ClientApplication implements ApplicationPort {
     const all = runningVersion > 1 ? [name, args[1], args[2], args[3], runningVersion] : args;
     const send = (limits: CallOptions) => this.#session.run(["run", ...all], limits);
     // An earlier write of keys may be waiting for the start of a watch.
-    return this.#starts.after(options, send) as Promise<Uint8Array>;
+    const sent = this.#starts.isHolding ? this.#starts.after(options, send) : send(options);
+    return sent as Promise<Uint8Array>;
   }
 
   async askVersion(options: CallOptions): Promise<void> {

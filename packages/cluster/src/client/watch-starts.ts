@@ -19,6 +19,8 @@ interface Start {
   readonly known: JoinedSignal;
   /** Until it is known, this is a lower bound. */
   revision: number;
+  /** A command has been told to wait for it. */
+  isAwaited?: boolean;
   /** The port has stopped. */
   failure?: unknown;
 }
@@ -66,6 +68,11 @@ export class WatchStarts {
     return this.#unknown.length === 0;
   }
 
+  /** Whether `after` is holding a command back. */
+  get isHolding(): boolean {
+    return this.#unknown.some(({ isAwaited }) => isAwaited);
+  }
+
   /** Lets commands wait for a read, as after the call of a watch, unless there has been one. */
   readOnce(): void {
     if (!this.#hasRead) this.#join();
@@ -78,6 +85,7 @@ export class WatchStarts {
   after<T>(options: CallOptions, send: (limits: CallOptions) => Promise<T>): Promise<T> {
     const start = this.#unknown.at(-1);
     if (start === undefined) return send(options);
+    start.isAwaited = true;
     const limits = new Deadline(this.#clock, options, this.#store.timeoutMs);
     const sendNow = async (): Promise<T> => await send(limits);
     return new Promise((resolve, reject) => {

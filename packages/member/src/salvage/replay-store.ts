@@ -67,10 +67,18 @@ export async function replayStore(
   };
   for await (const entry of entries) {
     const { index, term, time } = entry;
+    const { format } = sessions;
     const command = sessions.take(entry);
+    const beginsFormat = sessions.format > format;
+    if (beginsFormat) await machine.beginFormat(sessions.format);
     if (command === undefined) {
       applySkip({ skip }, entry);
       if (time >= machine.deadline) await machine.expire(entry);
+    }
+    if (beginsFormat) {
+      // The entry may have changed the store, so the new cluster must apply it at the same place.
+      replayed.entries.push({ ...entry, data: entry.data.slice() });
+      continue;
     }
     const data = command && (await carryOut(store, command, entry, replayed.doubtful));
     replayed.entries.push({

@@ -45,11 +45,6 @@ export class FormatSwitch implements WriteGate {
     this.#pauses = new Pauses(parts.clock);
   }
 
-  /** The format at the last applied entry. */
-  get applied(): number {
-    return this.#parts.applied.format;
-  }
-
   /** Whether the cluster has yet to reach the format that this member would begin. */
   get isPending(): boolean {
     return this.#parts.applied.format < this.#parts.target;

@@ -68,6 +68,8 @@ const IDLE_TURN_MS = 0.05;
 
 /** A queue of entries to apply and snapshots to restore, processed in order. */
 export class ApplyPump<R> {
+  /** The cluster format in the current state of the machine. The sessions may be ahead of that. */
+  format: number;
   readonly #options: PumpOptions<R>;
   readonly #parts: PumpParts<R>;
   readonly #queue: (Batch | SnapshotMeta)[] = [];
@@ -99,6 +101,7 @@ export class ApplyPump<R> {
     this.#options = options;
     this.#parts = parts;
     this.#at = options.start;
+    this.format = parts.sessions.format;
     this.#reported = options.start.index;
     this.#lastCommand = options.machineHas;
   }
@@ -257,14 +260,14 @@ export class ApplyPump<R> {
   #applyOne(batch: Batch, entry: Entry): Promise<void> | undefined {
     assert(entry.index === this.#at.index + 1, "apply pump: gap");
     const { sessions } = this.#parts;
-    const { format } = sessions;
     const command = sessions.take(entry);
     this.#command = command;
     const isNew = entry.index > this.#options.machineHas;
     if (command === undefined || !isNew) {
       const { machine } = this.#options;
       if (isNew) applySkip(machine, entry);
-      const begun = sessions.format > format ? machine.beginFormat?.(sessions.format) : undefined;
+      const begun =
+        sessions.format > this.format ? machine.beginFormat?.(sessions.format) : undefined;
       const isDue = isNew && entry.time >= (machine.deadline ?? Number.POSITIVE_INFINITY);
       return isDue || begun !== undefined
         ? this.#expire(batch, entry, begun)
@@ -357,6 +360,7 @@ export class ApplyPump<R> {
     if (this.#isStopped) return;
     this.#queue.shift();
     this.#at = { index: meta.index, term: meta.term, time: meta.time };
+    this.format = sessions.format;
     this.#lastCommand = meta.index;
     snapshots.restored(meta);
     probe?.restored?.(meta);
@@ -383,6 +387,7 @@ export class ApplyPump<R> {
   #finish(batch: Batch, entry: Entry): void {
     batch.next++;
     this.#at = entry;
+    this.format = this.#parts.sessions.format;
     const bytes = entryBytes(entry);
     this.#pendingBytes -= bytes;
     this.#parts.snapshots.count(bytes);
