@@ -74,7 +74,8 @@ export class Proposer<R> {
     // What goes to another leader is sent at the end of the turn, all in one packet.
     const { role, term } = this.#core.raft;
     const isNext = term === this.#ledTerm && this.#proposals.toSend.first === proposal;
-    if (role.kind === "leader" && isNext && this.#mayAppend(proposal)) this.#append(proposal);
+    const mayAppend = role.kind === "leader" && isNext && this.#mayAppend(proposal);
+    if (mayAppend && !this.#mustWait(proposal, true)) this.#append(proposal);
     else this.#core.requestTurn();
     return proposal.outcome;
   }
@@ -123,11 +124,14 @@ export class Proposer<R> {
     const now = this.#core.now();
     const isHere = leader === this.#core.raft.config.id;
     const toForward: Proposal<R>[] = [];
+    let isOrderHeld = false;
     for (const proposal of this.#proposals.toSend.filter(() => true)) {
       // Keep the order of the calls: after a forwarded command, forward the rest, too.
       if (proposal.retryAt > now || now < this.#pause.until) break;
-      if (proposal.stage === "settled" || this.#isHeldBack(proposal)) continue;
-      if (isHere && toForward.length === 0 && this.#mayAppend(proposal)) this.#append(proposal);
+      const isDirect = isHere && toForward.length === 0 && this.#mayAppend(proposal);
+      isOrderHeld ||= this.#mustWait(proposal, isDirect);
+      if (proposal.stage === "settled" || (isOrderHeld && proposal.inOrder.isLinked)) continue;
+      if (isDirect) this.#append(proposal);
       else toForward.push(proposal);
     }
     if (toForward.length > 0) this.#forward(toForward, leader);
@@ -214,18 +218,22 @@ export class Proposer<R> {
     return isSent;
   }
 
-  /** An earlier command may have been superseded, and would have to be sent first. */
-  #isHeldBack({ inOrder }: Proposal<R>): boolean {
-    return inOrder.isLinked && this.#proposals.isUndecidedBefore(this.#core.raft.term);
+  /**
+   * Whether an earlier command may yet start again without this one (sessions-15): because it is
+   * superseded, or because its session has ended while this one is appended outside of any.
+   */
+  #mustWait({ inOrder }: Proposal<R>, isDirect: boolean): boolean {
+    if (!inOrder.isLinked) return false;
+    if (isDirect && inOrder.previous?.value.stage === "forwarded") return true;
+    return this.#proposals.isUndecidedBefore(this.#core.raft.term);
   }
 
   /**
    * Otherwise a leader puts its own command into a session, where it queues like any other. One that
    * starts again can't be refused any more, as later ones may have been sent.
    */
-  #mayAppend(proposal: Proposal<R>): boolean {
-    if (proposal.stage !== "seeking" || this.#isHeldBack(proposal)) return false;
-    return proposal.term === 0 && this.#entrance.admission.admits(proposal.command);
+  #mayAppend({ stage, term, command }: Proposal<R>): boolean {
+    return stage === "seeking" && term === 0 && this.#entrance.admission.admits(command);
   }
 
   /** The caller will try again, so later ordered commands must not get in first. */

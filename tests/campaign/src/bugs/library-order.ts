@@ -17,6 +17,11 @@ export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
     find: "const isDue = after === 0 ||",
     put: "const isDue = true ||",
   }),
+  bug("new-leader-passes-session", "A leader appends ahead of its expired session", WRITES, {
+    file: "replica/requests/proposer.js",
+    find: 'isDirect && inOrder.previous?.value.stage === "forwarded"',
+    put: "false",
+  }),
   bug("client-commands-unordered", "A member forwards a client's commands in any order", WRITES, {
     file: "replica/requests/client-commands.js",
     find: "inOrder?.previous?.value",

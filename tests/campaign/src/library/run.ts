@@ -43,6 +43,8 @@ const EVENTS_MAX = 2_000_000;
 /** For elections that fail several times, and for idle clients to notice a dead connection. */
 const RECOVERY_MS = 60_000;
 const REST_MS = 10_000;
+/** As in `LinePool`. */
+const POOL_IDLE_MS = 2000;
 /** Pending calls of one process. More would only make the queues of locks longer. */
 const PENDING_MAX = 8;
 
@@ -208,7 +210,6 @@ class Run {
     await this.#until("lock: no key stays without its call", LAG_MS, () => {
       return world.programs.flatMap((one) => holders.queues.keysOf(one.name))[0]?.key;
     });
-    // A write with a TTL may be refused at once, while the grant of its lease is still on its way.
     await this.#until("call: leaves no listener", LAG_MS, () =>
       world.programs.map((one) => calls.listeningOf(one)).find((text) => text !== undefined),
     );
@@ -236,11 +237,20 @@ class Run {
     await this.#close(world.hosts);
   }
 
-  #leaveNothing(members: readonly Program[], isRepairing: boolean): Promise<void> {
-    return this.#until("call: leaves nothing pending", LAG_MS, () =>
-      members
-        .map((one) => one.member && keptBy(one.member, this.#maps.countOf(one), isRepairing))
-        .find(Boolean),
+  async #leaveNothing(members: readonly Program[], isRepairing: boolean): Promise<void> {
+    const check = "call: leaves nothing pending";
+    const pooledAt = (member: Program): number =>
+      this.#scene.world
+        .connectionsOf(member)
+        .filter((one) => one.member === member && one.client.node > 0 && one.isOpenAtMember).length;
+    const keptAt = (one: Program, pooled: number): string | undefined =>
+      one.member && keptBy(one.member, this.#maps.countOf(one), isRepairing, pooled);
+    await this.#until(check, LAG_MS, () =>
+      members.map((one) => keptAt(one, pooledAt(one))).find(Boolean),
+    );
+    // A member keeps the connection on which it has relayed a renewal for the next one.
+    await this.#until(check, LAG_MS + POOL_IDLE_MS, () =>
+      members.map((one) => keptAt(one, 0)).find(Boolean),
     );
   }
 

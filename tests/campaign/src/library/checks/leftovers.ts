@@ -48,12 +48,17 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
  * still be repairing a difference, the ledger entries that they propose don't count, nor does the
  * one read of a backup.
  */
-export function keptBy(member: Member, maps: number, isRepairing: boolean): string | undefined {
+export function keptBy(
+  member: Member,
+  maps: number,
+  isRepairing: boolean,
+  pooled = 0,
+): string | undefined {
   const { waitingProposals: all = 0, waitingReads: reads = 0 } =
     member.parts?.replica.status() ?? {};
   const waitingReads = reads - (isRepairing && member.parts?.port.backups ? 1 : 0);
   const waitingProposals = all - (isRepairing ? member.ledgerProposals : 0);
-  const clients = member.parts?.peerPort.size ?? 0;
+  const clients = (member.parts?.peerPort.size ?? 0) - pooled;
   // Open maps have a watch each, and share one that reports progress.
   const needed = maps === 0 ? 0 : maps + 1;
   const watches = member.watches - needed;
