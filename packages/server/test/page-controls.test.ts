@@ -107,6 +107,12 @@ test("people can't change the keys of the write test on the page", async (t) => 
   assert.equal(await deleteKey(local.url, `${TEST_PREFIX}1`), 400);
   assert.equal(await deleteKey(local.url, "mine"), 200);
   assert.equal(await deleteKey(production.url, `${TEST_PREFIX}1`), 200);
+  const putInTxn = async (key: string): Promise<number> => {
+    const failure = [{ request_txn: { success: [{ request_put: { key: base64(key) } }] } }];
+    const body = JSON.stringify({ failure });
+    return (await fetch(`${local.url}/v3/kv/txn`, { method: "POST", body })).status;
+  };
+  assert.deepEqual([await putInTxn(`${TEST_PREFIX}1`), await putInTxn("mine")], [400, 200]);
 });
 
 test("the write test starts and stops on the page", async (t) => {

@@ -14,7 +14,14 @@ const REFUSAL =
   /"Use the whole address that holdfast page has printed, which is new at each start"/;
 const PUT = JSON.stringify({ key: base64("card"), value: base64("4111") });
 const READS = ["/", "/page.js", "/page.css", "/live", "/live/store", "/live/machine", "/store"];
-const POSTS = ["/v3/kv/range", "/v3/kv/put", "/v3/kv/deleterange", "/keys", "/history"];
+const POSTS = [
+  "/v3/kv/range",
+  "/v3/kv/put",
+  "/v3/kv/deleterange",
+  "/v3/kv/txn",
+  "/keys",
+  "/history",
+];
 
 async function openClosed(t: TestContext): Promise<URL> {
   const { address } = await openFakeServer(t, 1);

@@ -3,7 +3,6 @@
 import type { TableName } from "./data-tables.ts";
 import { byId } from "./dom.ts";
 import { KeyEditor } from "./key-editor.ts";
-import { KeyHistory } from "./key-history.ts";
 import { KeyList } from "./key-list.ts";
 import { listenToKeys } from "./keyboard.ts";
 import { Pace } from "./pace.ts";
@@ -25,19 +24,12 @@ export function showData(
   isActive: () => boolean,
   hasTestKeys: () => boolean,
 ): (tab: TableName | undefined) => void {
-  const history = new KeyHistory((revision) => void editor.restore(revision));
-  const editor = new KeyEditor(() => {
-    void list.refresh();
-    void history.refresh();
-  });
-  const list = new KeyList((key) => {
-    void editor.open(key);
-    void history.open(key);
-  }, hasTestKeys);
+  const editor = new KeyEditor(() => void list.refresh());
+  const list = new KeyList((key) => editor.open(key), hasTestKeys);
   const table = new TableView(
     (key) => {
       openTab("keys");
-      list.select(key);
+      void list.select(key);
     },
     (prefix) => {
       search.value = prefix;
@@ -63,12 +55,11 @@ export function showData(
     },
   });
   void list.refresh();
-  const [listPace, tablePace] = [new Pace(), new Pace()];
+  const [listPace, editorPace, tablePace] = [new Pace(), new Pace(), new Pace()];
   setInterval(() => {
     if (!isActive() || keysPanel.hidden) return;
     if (listPace.isDue) void listPace.time(list.refresh());
-    void editor.refresh();
-    void history.refresh();
+    if (editorPace.isDue) void editorPace.time(editor.refresh());
   }, KEYS_MS);
   setInterval(() => {
     if (isActive() && tablePace.isDue) void tablePace.time(table.refresh());

@@ -12,27 +12,33 @@ const noKey = byId("no-key", HTMLElement);
 const testHint = hintOf(`The write test's keys aren't counted. Type ${TEST_PREFIX} to see them.`);
 
 export class KeyList {
-  readonly #open: (key: string) => void;
+  readonly #open: (key: string) => Promise<boolean>;
   readonly #hasTestKeys: () => boolean;
   #page: KeyPage | undefined;
   /** In base64, like all keys here. */
   #current: string | undefined;
+  /** No key was chosen yet, so the next list opens its first one. */
+  #opensFirst = true;
   /** Number of the latest request. Answers to earlier ones are dropped. */
   #asked = 0;
 
-  /** `open` is called with a key that the user chose. */
-  constructor(open: (key: string) => void, hasTestKeys: () => boolean) {
+  /** `open` is called with a key that the user chose, and resolves with whether it has opened. */
+  constructor(open: (key: string) => Promise<boolean>, hasTestKeys: () => boolean) {
     this.#hasTestKeys = hasTestKeys;
     this.#open = open;
     const body = JSON.stringify({ key: btoa("foo"), value: btoa("bar") });
     const url = new URL("v3/kv/put", location.href);
     setText(byId("example", HTMLElement), `curl ${url} \\\n  -d '${body}'`);
     search.addEventListener("input", () => void this.refresh());
-    search.addEventListener("keydown", ({ key }) => {
-      if (key === "Enter") this.#choose(list.querySelector("button"));
+    search.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.isComposing || search.value === "") return;
+      // If a question opens, this press must not answer it.
+      event.preventDefault();
+      void this.select(toBase64(toBytes(search.value)));
     });
     list.addEventListener("click", ({ target }) => {
-      this.#choose(target instanceof Element ? target.closest("button") : null);
+      const key = target instanceof Element && target.closest("button")?.dataset["key"];
+      if (key) void this.select(key);
     });
   }
 
@@ -44,26 +50,21 @@ export class KeyList {
     if (asked !== this.#asked || "failure" in outcome) return;
     this.#page = outcome.result;
     const [first] = outcome.result.keys;
-    // Nothing was chosen yet.
-    if (this.#current === undefined && first !== undefined) this.select(first);
-    else this.#show();
+    this.#show();
+    if (this.#opensFirst && first !== undefined) await this.select(first);
   }
 
-  /** Marks a key and opens it. */
-  select(key: string): void {
+  /** Opens a key, and marks it. */
+  async select(key: string): Promise<void> {
+    this.#opensFirst = false;
+    if (!(await this.#open(key))) return;
     this.#current = key;
     this.#show();
-    this.#open(key);
   }
 
   /** The next refresh opens the first key. */
   deselect(): void {
-    this.#current = undefined;
-  }
-
-  #choose(button: Element | null): void {
-    const key = button?.getAttribute("data-key");
-    if (key) this.select(key);
+    this.#opensFirst = true;
   }
 
   #show(): void {
@@ -81,18 +82,24 @@ export class KeyList {
     noKey.classList.toggle("absent", items.length > 0 || this.#current !== undefined);
     const rest = count - keys.length;
     if (rest > 0) items.push(hintOf(`${over}${formatCount(rest)} more. Search to see them.`));
+    if (isNew && keys.length === 0) items.push(hintOf("No key begins with this text."));
     if (items.length === 0)
       items.push(hintOf("No keys yet. Type a name above to write the first."));
     if (typed === "" && this.#hasTestKeys()) items.push(testHint);
-    if (items.some((one, k) => one !== list.children[k]) || items.length !== list.children.length) {
-      const focused = document.activeElement;
-      list.replaceChildren(...items);
-      if (focused instanceof HTMLElement && list.contains(focused)) focused.focus();
-    }
+    setItems(items);
     for (const button of list.querySelectorAll("button")) {
       setAttribute(button, "aria-current", String(button.dataset["key"] === this.#current));
     }
   }
+}
+
+/** Changes the list only if it differs, and keeps the focus. */
+function setItems(items: readonly Element[]): void {
+  const { children } = list;
+  if (items.length === children.length && items.every((one, k) => one === children[k])) return;
+  const focused = document.activeElement;
+  list.replaceChildren(...items);
+  if (focused instanceof HTMLElement && list.contains(focused)) focused.focus();
 }
 
 function hintOf(text: string): Element {

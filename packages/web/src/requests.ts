@@ -6,7 +6,26 @@
 import type { Step } from "./verdict.ts";
 import { reworded, sentence } from "./words.ts";
 
+/** The outcome of a call on the store may be known only after a page server's limit of 8 s. */
+export const LONG_WAIT_MS = 30_000;
 const WAIT_MS = 5000;
+const GATEWAY_TIMEOUT = 504;
+const UNKNOWN = "No answer has come, so the change may or may not be made. Check, and try again.";
+
+/** What some errors of etcd's API mean, by their text. */
+const MEANINGS = new Map([
+  ["server stopped", "The member has stopped, or is restarting."],
+  ["no leader", "The members have no leader."],
+  ["too many requests", "The member is overloaded."],
+]);
+
+export interface JsonRequest {
+  /** The body of a POST. Without it, the request is a GET. */
+  readonly fields?: object;
+  /** Whether the request changes something, which may happen although no answer comes. */
+  readonly isWrite?: boolean;
+  readonly waitMs?: number;
+}
 
 /** Carries out a step. Resolves with a sentence for people if that failed or copied something. */
 export async function perform(step: Step): Promise<string | undefined> {
@@ -23,16 +42,30 @@ export async function perform(step: Step): Promise<string | undefined> {
 /** A failure is a sentence for people. */
 export async function fetchJson<T extends object>(
   path: string,
-  init: RequestInit = {},
-  waitMs: number = WAIT_MS,
+  { fields, isWrite = false, waitMs = WAIT_MS }: JsonRequest = {},
 ): Promise<T | string> {
+  const unanswered = isWrite ? UNKNOWN : "No member answers.";
   try {
-    const response = await fetch(path, { signal: AbortSignal.timeout(waitMs), ...init });
+    const sent = fields && { method: "POST", body: JSON.stringify(fields) };
+    const response = await fetch(path, { signal: AbortSignal.timeout(waitMs), ...sent });
+    if (response.status === GATEWAY_TIMEOUT) return unanswered;
     const body: unknown = await response.json();
-    return response.ok ? (body as T) : sentence((body as { message: string }).message);
+    if (response.ok) return body as T;
+    const { message } = body as { readonly message: string };
+    const isPassing = isWrite && MEANINGS.has(withoutPrefix(message));
+    return `${explained(message)}${isPassing ? " Try again in a moment." : ""}`;
   } catch {
-    return init.method === "POST" ? "The request got no answer." : "No member answers.";
+    return unanswered;
   }
+}
+
+/** Makes a sentence for people of a member's error, whose text may be meant for etcd's clients. */
+export function explained(message: string): string {
+  return MEANINGS.get(withoutPrefix(message)) ?? sentence(withoutPrefix(message));
+}
+
+function withoutPrefix(message: string): string {
+  return message.replace(/^etcdserver: /, "");
 }
 
 /** Resolves with a sentence for people if the request has failed. */

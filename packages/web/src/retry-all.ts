@@ -6,12 +6,12 @@
 import type { BacklogSummary, RetryProgress } from "@holdfast/server";
 import { keyLabel, toBytes } from "./bytes.ts";
 import { byId, setDisabled, setText } from "./dom.ts";
-import { askAboutJob, confirms } from "./job-actions.ts";
+import { askAboutJob } from "./job-actions.ts";
+import { confirms } from "./question.ts";
 import { counted, formatCount, formatDate, sentence } from "./words.ts";
 
 const button = byId("retry-all", HTMLButtonElement);
 const status = byId("retry-status", HTMLElement);
-const dialog = byId("retry-dialog", HTMLDialogElement);
 
 const STOPPED = 'Retries that were asked for still run. "Retry all" continues with the rest.';
 
@@ -60,15 +60,15 @@ function confirmsRetries(summary: BacklogSummary, search: string): Promise<boole
   const { count, schedules, oldestDueAt } = summary;
   const which = search === "" ? "" : " that the search has found";
   const where = `${count === 1 ? "It is" : "They are"} in ${counted(schedules, "schedule", "schedules")}`;
-  setText(
-    byId("retry-title", HTMLElement),
-    `Retry ${counted(count, "failed run", "failed runs")}?`,
-  );
-  setText(
-    byId("retry-facts", HTMLElement),
-    `${where}${which}. The oldest was due on ${formatDate(oldestDueAt)}.`,
-  );
-  return confirms(dialog);
+  return confirms({
+    title: `Retry ${counted(count, "failed run", "failed runs")}?`,
+    text:
+      `${where}${which}. The oldest was due on ${formatDate(oldestDueAt)}. ` +
+      "Each runs once more for its own due time, oldest first and at most 20 at a time. That " +
+      'includes runs that you have made up for with "Run now".',
+    no: "Leave them",
+    yes: "Retry all",
+  });
 }
 
 /** Shows the progress of the request, and resolves with sentences about its end. */

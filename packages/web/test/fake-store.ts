@@ -24,6 +24,8 @@ interface KvRequest {
   readonly limit?: string;
   readonly keys_only?: boolean;
   readonly revision?: string;
+  readonly compare?: readonly { readonly key: string; readonly mod_revision: string }[];
+  readonly success?: readonly { request_put?: KvRequest; request_delete_range?: KvRequest }[];
 }
 
 const HISTORY_MAX = 20;
@@ -95,19 +97,12 @@ export class FakeStore {
 
   /** Answers `POST /v3/kv/NAME`. */
   handle(name: string, request: KvRequest): object {
+    if (name === "txn") return this.#transact(request);
     const key = Buffer.from(request.key ?? "", "base64");
-    if (name === "put") {
-      this.put(key, Buffer.from(request.value ?? "", "base64"));
-      return {};
-    }
     const end = Buffer.from(request.range_end ?? "", "base64");
     const found = this.#pairs(Number(request.revision ?? Number.POSITIVE_INFINITY))
       .filter((pair) => isInRange(pair.key, key, end))
       .sort((a, b) => Buffer.compare(a.key, b.key));
-    if (name === "deleterange") {
-      for (const pair of found) this.delete(pair.key);
-      return { deleted: String(found.length) };
-    }
     const kvs = found.slice(0, Number(request.limit ?? 0) || undefined).map((pair) => ({
       key: pair.key.toString("base64"),
       mod_revision: String(pair.revision),
@@ -118,6 +113,16 @@ export class FakeStore {
       ...(kvs.length > 0 && { kvs }),
       ...(found.length > 0 && { count: String(found.length) }),
     };
+  }
+
+  /** Knows only the transaction of the key editor: one write, if the key has a revision. */
+  #transact({ compare: [condition] = [], success: [write] = [] }: KvRequest): object {
+    const key = Buffer.from(condition?.key ?? "", "base64");
+    const revision = this.#pairs().find((pair) => pair.key.equals(key))?.revision ?? 0;
+    const succeeded = String(revision) === condition?.mod_revision;
+    const put = write?.request_put;
+    if (succeeded) this.#change(key, put && Buffer.from(put.value ?? "", "base64"));
+    return { header: { revision: String(this.#revision) }, succeeded };
   }
 
   get #revision(): number {

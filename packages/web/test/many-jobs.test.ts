@@ -49,18 +49,18 @@ test("the page finds any schedule, counts the failing ones, and retries them aft
   await page.fill("#job-search", "NANT 22");
   await sees("job-range", "1–10 of 10");
   await page.click("#retry-all");
-  await sees("retry-title", "Retry 10 failed runs?");
+  await sees("question-title", "Retry 10 failed runs?");
   await page.keyboard.press("Escape");
   await page.click("#retry-all");
   assert.equal(database.bills.length, 0);
-  await page.click('#retry-dialog button[value="yes"]');
+  await page.click("#question-yes");
   await sees("retry-status", "10 of 10 succeeded.");
   await sees("table-note", "No schedule matches.");
 
   await page.setViewportSize(PHONE);
   await page.goto(`http://${address}`);
   await page.click('#retry-all:has-text("(110)")');
-  await page.click('#retry-dialog button[value="yes"]');
+  await page.click("#question-yes");
   await sees("retry-status", "110 of 110 succeeded.");
   await sees("headline", "The only member is running.");
   assert.equal(await page.$eval("html", (html) => html.scrollWidth), PHONE.width);

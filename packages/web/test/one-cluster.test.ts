@@ -185,11 +185,11 @@ test("the page opens on the schedules, and makes every call on one with a hostil
     await eventually("the run", () => signals.length === nth + 1);
     await page.waitForSelector('#lines td:has-text("attempts of its run go on")');
     await page.click('#lines button:text-is("Cancel")');
-    await page.waitForSelector('#cancel-job:has-text("may overlap")');
+    await page.waitForSelector('#question:has-text("may overlap")');
     await page.keyboard.press("Escape");
     assert.equal((await app.schedules.list())[0]?.state, "running");
     await page.click('#lines button:text-is("Cancel")');
-    await page.click('#cancel-job button[value="yes"]');
+    await page.click("#question-yes");
     await page.waitForSelector('#job-outcome:has-text("is canceled")');
     await eventually("the signal", () => signals[nth]?.aborted === true);
     await page.click("#lines .bars:has(.failed)");

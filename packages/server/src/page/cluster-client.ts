@@ -17,7 +17,8 @@ export type KvPath =
   | typeof FAILURES_PATH
   | typeof RETRY_ALL_PATH
   | "/v3/kv/put"
-  | "/v3/kv/deleterange";
+  | "/v3/kv/deleterange"
+  | "/v3/kv/txn";
 
 export interface SendOptions {
   /** Time limit for each server to begin its answer. */

@@ -1,9 +1,9 @@
 /** The routes of the page server: files, live stream, controls, and the key-value API. */
 
-import { DELETE_RANGE_REQUEST } from "@holdfast/kv";
+import type { Operation } from "@holdfast/kv";
 import { EVENT_STREAM } from "../http/event-stream.ts";
 import { JOB_PATHS } from "../http/job-actions.ts";
-import { readJson } from "../http/request-json.ts";
+import { readWrite } from "../http/keys-request.ts";
 import { FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
 import { getRoute, type Route, type Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
@@ -32,6 +32,7 @@ export function pageRoutes(page: LivePage, controls: ClusterControls | undefined
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
     ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],
     ["/v3/kv/deleterange", forward(client, "/v3/kv/deleterange", test !== undefined)],
+    ["/v3/kv/txn", forward(client, "/v3/kv/txn", test !== undefined)],
     ...JOB_PATHS.map((path): [string, Route] => [path, forward(client, path)]),
     ...(controls && test ? controlRoutes(servers.ids(), controls, test) : []),
   ]);
@@ -84,7 +85,7 @@ function forward(client: ClusterClient, path: KvPath, protectsTest = false): Rou
   return {
     method: "POST",
     handle: async (body, call) => {
-      if (protectsTest) rejectTestKey(body);
+      if (protectsTest) rejectTestKey(readWrite(path, body));
       const over = new AbortController();
       call.signal.addEventListener("abort", () => over.abort());
       if (call.signal.aborted) over.abort();
@@ -103,9 +104,13 @@ function forward(client: ClusterClient, path: KvPath, protectsTest = false): Rou
  * Otherwise the test would report a key that a person has deleted as lost, even if that happened
  * while it was stopped.
  */
-function rejectTestKey(body: string): void {
-  const key = Buffer.from(readJson(DELETE_RANGE_REQUEST, body).key).toString();
-  if (!key.startsWith(TEST_PREFIX)) return;
+function rejectTestKey(operation: Operation): void {
+  if (operation.kind === "txn") {
+    const { success = [], failure = [] } = operation;
+    for (const inner of [...success, ...failure]) rejectTestKey(inner);
+  }
+  if (operation.kind !== "put" && operation.kind !== "delete-range") return;
+  if (!Buffer.from(operation.key).toString().startsWith(TEST_PREFIX)) return;
   throw new RpcError(
     "invalid-argument",
     `keys that begin with ${TEST_PREFIX} are for the write test`,

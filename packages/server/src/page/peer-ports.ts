@@ -1,8 +1,7 @@
 /** Answers the requests of the page over peer ports, for members without an HTTP port. */
 
 import type { OperatorRequest, StorePort } from "@holdfast/cluster";
-import type { Command } from "@holdfast/kv";
-import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv";
+import { type CommandResponse, RANGE_REQUEST, repliesOf } from "@holdfast/kv";
 import {
   type Access,
   CallError,
@@ -17,7 +16,7 @@ import {
 } from "@holdfast/node";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { actOnJob, isJobPath } from "../http/job-actions.ts";
-import { readKeysRequest } from "../http/keys-request.ts";
+import { readKeysRequest, readWrite } from "../http/keys-request.ts";
 import { readScheduleQuery } from "../http/page-request.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
@@ -100,12 +99,7 @@ export class PeerPorts {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
       return rangeBody({ ...answer, bytes: answer.kvs.length });
     }
-    const command: Command =
-      path === "/v3/kv/put" ? readJson(PUT_REQUEST, body) : readJson(DELETE_RANGE_REQUEST, body);
-    const response = await store.execute(command, { signal });
-    if (response.kind === "refused") throw storeError(response.error);
-    if (response.kind === "oversized") throw oversized(response);
-    return response.kind === "put" || response.kind === "delete-range" ? replyBody(response) : {};
+    return writeBody(await store.execute(readWrite(path, body), { signal }));
   }
 
   async #retryAll(address: string, body: string, signal: AbortSignal): Promise<Response> {
@@ -130,6 +124,17 @@ export class PeerPorts {
     }
     return storeOf(await this.#client);
   }
+}
+
+/** The answer to a write in etcd's JSON. Throws `RpcError` if the store has refused the write. */
+function writeBody(response: CommandResponse): object {
+  if (response.kind === "refused") throw storeError(response.error);
+  if (response.kind === "oversized") throw oversized(response);
+  if (response.kind === "put" || response.kind === "delete-range") return replyBody(response);
+  if (response.kind !== "txn") return {};
+  const { kind, succeeded, revision } = response;
+  const header = { clusterId: 0, memberId: 0, revision, raftTerm: 0 };
+  return replyBody({ kind, header, succeeded, responses: repliesOf(response, revision) });
 }
 
 function failedRead(cause: unknown): never {
