@@ -160,6 +160,7 @@ export {
   findBacklog,
   matchesSearch,
 } from "./schedules/backlog.ts";
+export { requestDismissal } from "./schedules/dismiss.ts";
 export {
   needsRetry,
   openFailuresIn,

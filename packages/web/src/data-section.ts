@@ -6,6 +6,7 @@ import { KeyEditor } from "./key-editor.ts";
 import { KeyList } from "./key-list.ts";
 import { listenToKeys } from "./keyboard.ts";
 import { Pace } from "./pace.ts";
+import { markStale } from "./staleness.ts";
 import { TableView } from "./table-view.ts";
 import { listenToTabs, markTab } from "./tabs.ts";
 
@@ -17,11 +18,11 @@ const keysPanel = byId("keys-panel", HTMLElement);
 const keyCount = byId("key-count", HTMLElement);
 
 /**
- * Refreshes only while `isActive` returns true, and only the open tab. Returns a function that
- * takes the tab to begin with. That works only once, and only before the user acts here.
+ * Refreshes only the open tab, and only while the page is connected and in sight. Returns a
+ * function that takes the tab to begin with. That works only once, before the user acts here.
  */
 export function showData(
-  isActive: () => boolean,
+  isConnected: () => boolean,
   hasTestKeys: () => boolean,
 ): (tab: TableName | undefined) => void {
   const editor = new KeyEditor(() => void list.refresh());
@@ -55,6 +56,7 @@ export function showData(
     },
   });
   void list.refresh();
+  const isActive = (): boolean => isConnected() && !document.hidden;
   const [listPace, editorPace, tablePace] = [new Pace(), new Pace(), new Pace()];
   setInterval(() => {
     if (!isActive() || keysPanel.hidden) return;
@@ -62,6 +64,7 @@ export function showData(
     if (editorPace.isDue) void editorPace.time(editor.refresh());
   }, KEYS_MS);
   setInterval(() => {
+    if (!isConnected()) markStale();
     if (isActive() && tablePace.isDue) void tablePace.time(table.refresh());
   }, TABLE_MS);
   let hasBegun = false;

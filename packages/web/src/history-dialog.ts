@@ -14,8 +14,6 @@ const table = byId("runs", HTMLTableElement);
 const note = byId("runs-note", HTMLElement);
 const outcome = byId("runs-outcome", HTMLElement);
 
-const GONE = "This schedule is no longer among those that the page shows.";
-
 export class HistoryDialog {
   #name: string | undefined;
 
@@ -38,12 +36,14 @@ export class HistoryDialog {
   }
 
   show(schedules: readonly Schedule[], { all, failure }: JobHistories): void {
-    if (this.name === undefined) return;
-    const schedule = schedules.find(({ name }) => name === this.name);
-    const history = all.get(this.name);
-    const content = schedule && history ? runTable(schedule, history.runs) : NOTHING;
+    const { name } = this;
+    if (name === undefined) return;
+    // The filter may have dropped the schedule from the table, while its history stays open.
+    const schedule = schedules.find((one) => one.name === name) ?? { name, run: null };
+    const history = all.get(name);
+    const content = history ? runTable(schedule, history.runs) : NOTHING;
     setChildren(strip, history?.bars.map(barOf) ?? []);
-    setText(note, schedule === undefined ? GONE : failure || content.note);
+    setText(note, failure || content.note);
     fillTable(table, content);
   }
 }

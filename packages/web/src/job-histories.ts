@@ -41,22 +41,26 @@ export class JobHistories {
   ): Promise<boolean> {
     const now = performance.now();
     if (now < this.#nextAt) return false;
-    const names = new Set(schedules.map(({ name }) => name));
+    const versions = new Map<string, string | undefined>(
+      schedules.map((one) => [one.name, versionOf(one)]),
+    );
+    // If the open schedule has left the table, nothing reports its changes, so it is always read.
+    if (open !== undefined && !versions.has(open)) versions.set(open, undefined);
     for (const map of [this.#known, this.#askedAt])
-      for (const name of map.keys()) if (!names.has(name)) map.delete(name);
+      for (const name of map.keys()) if (!versions.has(name)) map.delete(name);
     const isWatched = (name: string): boolean => name === open || inSight.includes(name);
     // Those in sight go first. Among them the longest wait does, so that neither busy schedules nor
     // a failing request starve others.
-    const rankOf = ({ name }: Schedule): number =>
+    const rankOf = (name: string): number =>
       name === open ? -1 : (this.#askedAt.get(name) ?? 0) + (isWatched(name) ? 0 : now);
-    const stale = schedules
-      .filter((one) => isWatched(one.name) || !this.#known.has(one.name))
-      .filter((one) => this.#known.get(one.name)?.version !== versionOf(one))
-      .sort((one, other) => rankOf(one) - rankOf(other));
+    const stale = [...versions]
+      .filter(([name]) => isWatched(name) || !this.#known.has(name))
+      .filter(([name, version]) => !version || this.#known.get(name)?.version !== version)
+      .sort(([one], [other]) => rankOf(one) - rankOf(other));
     if (stale.length === 0) return false;
     this.#nextAt = Number.POSITIVE_INFINITY;
     try {
-      for (const one of stale.slice(0, REQUESTS_MAX)) if (!(await this.#load(one))) break;
+      for (const one of stale.slice(0, REQUESTS_MAX)) if (!(await this.#load(...one))) break;
     } finally {
       this.#nextAt = this.failure === "" ? 0 : performance.now() + BACKOFF_MS;
     }
@@ -64,14 +68,13 @@ export class JobHistories {
   }
 
   /** The read is linearizable, so the history is at least as new as the status. */
-  async #load(schedule: Schedule): Promise<boolean> {
-    const { name } = schedule;
+  async #load(name: string, version = ""): Promise<boolean> {
     this.#askedAt.set(name, performance.now());
     const answer = await askAboutJob<{ readonly runs: PastRun[] }>("history", { name });
     this.failure = typeof answer === "string" ? answer : "";
     if (typeof answer === "string") return false;
     const { runs } = answer;
-    this.#known.set(name, { runs, bars: barsOf(runs), version: versionOf(schedule) });
+    this.#known.set(name, { runs, bars: barsOf(runs), version });
     return true;
   }
 }

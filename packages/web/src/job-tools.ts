@@ -1,8 +1,8 @@
-/** The bar above the table of schedules: the search, the filter, the pages and "Retry all". */
+/** The bar above the table of schedules: the search, the filter, the pages and the buttons. */
 
 import type { ScheduleList, ScheduleQuery } from "@holdfast/server";
 import { byId, setDisabled, setText } from "./dom.ts";
-import { RetryAll } from "./retry-all.ts";
+import { OpenFailures } from "./open-failures.ts";
 import { formatCount } from "./words.ts";
 
 const bar = byId("job-tools", HTMLElement);
@@ -19,13 +19,18 @@ const PAGE_ROWS = 100;
 const TYPING_MS = 200;
 
 export class JobTools {
-  readonly #retryAll: RetryAll = new RetryAll(() => search.value);
+  readonly #failures: OpenFailures;
   #offset = 0;
 
-  /** `onChange` is called when the user has changed the query. */
+  /** `onChange` is called when the user has changed the query, or dismissed failures. */
   constructor(onChange: () => void) {
+    this.#failures = new OpenFailures(() => search.value.trim(), onChange);
+    const kept = new URLSearchParams(location.hash.slice(1));
+    search.value = kept.get("search") ?? "";
+    filter.checked = kept.has("attention");
     const moveTo = (offset: number): void => {
       this.#offset = Math.max(0, offset);
+      keepInAddress();
       onChange();
     };
     let typing: ReturnType<typeof setTimeout> | undefined;
@@ -39,7 +44,7 @@ export class JobTools {
   }
 
   get query(): ScheduleQuery {
-    return { search: search.value, needsAttention: filter.checked, offset: this.#offset };
+    return { search: search.value.trim(), needsAttention: filter.checked, offset: this.#offset };
   }
 
   setOpen(isOpen: boolean): void {
@@ -58,6 +63,16 @@ export class JobTools {
     setText(range, matches === 0 ? "" : `${from}–${to} of ${formatCount(matches)}`);
     setDisabled(previous, offset === 0);
     setDisabled(next, offset + PAGE_ROWS >= matches);
-    this.#retryAll.show(list?.openFailures ?? 0);
+    this.#failures.show(list?.openFailures ?? 0);
   }
+}
+
+/** Puts the search and the filter into the address, where a reload finds them. */
+function keepInAddress(): void {
+  const kept = new URLSearchParams();
+  if (search.value.trim() !== "") kept.set("search", search.value.trim());
+  if (filter.checked) kept.set("attention", "yes");
+  const url = new URL(location.href);
+  url.hash = String(kept);
+  history.replaceState(null, "", url);
 }

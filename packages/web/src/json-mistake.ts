@@ -19,7 +19,7 @@ export function jsonMistakeIn(text: string): string {
   const lines = text.slice(0, wrong?.index).split("\n");
   const place = `line ${lines.length}, column ${[...(lines.at(-1) ?? "")].length + 1}`;
   if (wrong === undefined) return `The text ends too early, at ${place}.`;
-  return `The mistake is at ${place}: ${wrong[0].slice(0, QUOTE_LENGTH_MAX)} can't be there.`;
+  return `JSON doesn't allow “${wrong[0].slice(0, QUOTE_LENGTH_MAX)}” at ${place}.`;
 }
 
 /** Follows the grammar of JSON for as long as the tokens fit. Undefined if all of them do. */

@@ -13,6 +13,10 @@ export function judgeStopped(cluster: Cluster): Verdict {
   const isFewer = cluster.voters.length - goneVoters.length < cluster.majority;
   if (isFewer && goneVoters.some(({ fault }) => fault?.isStarting !== true))
     return judgeMinority(cluster, goneVoters);
+  if (isFewer && cluster.voters.length === 1) {
+    const headline = `Member ${cluster.voters[0]} is starting.`;
+    return { headline, reason: "Writes begin when it is running." };
+  }
   if (isFewer) {
     const needed = `${numberWord(cluster.majority)} of ${numberWord(cluster.voters.length)}`;
     return {
@@ -42,6 +46,14 @@ function judgeMinority(cluster: Cluster, gone: readonly KnownServer[]): Verdict 
   const broken = gone.filter(({ fault }) => fault?.isStarting !== true);
   const must = capitalized(numberWord(cluster.majority));
   const step = broken.find(({ fault }) => fault?.step)?.fault?.step;
+  if (voters.length === 1) {
+    return {
+      headline: `Writes have stopped: the only ${servers.length > 1 ? "voter" : "member"} is missing.`,
+      reason: `If member ${voters[0]} is restarting, this page goes on by itself. Otherwise, start it.`,
+      isTrouble: true,
+      ...(step && { step }),
+    };
+  }
   return {
     headline: `Writes have stopped: ${numberWord(gone.length)} of ${size} ${verb} missing.`,
     reason: `${must} must agree on each write. Bring back member ${listed(

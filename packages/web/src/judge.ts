@@ -70,7 +70,7 @@ function judgeSilence(cluster: Cluster | undefined, silentMs: number): Verdict {
   const isLocal = cluster?.hasControls ?? true;
   const remedy = isLocal
     ? "If the cluster has ended, start it again:"
-    : "If holdfast page has started again, open the address that it has printed.";
+    : "Wait for a member that restarts. If holdfast page has restarted, open its new address.";
   return {
     headline: "This page reaches no member.",
     reason: `${heard} It tries again every second. ${remedy}`,

@@ -13,6 +13,7 @@ import { confirms } from "./question.ts";
 import { formatCount } from "./words.ts";
 
 const SAVED = "Saved on a majority.";
+const UNSAVED = "Your latest changes aren't saved.";
 const NOT_TEXT = "Not text, not editable here.";
 const RESERVED = "A lock or a job uses this key, so it can't be edited.";
 const NOTHING = new Uint8Array();
@@ -34,6 +35,8 @@ export class KeyDraft {
   #isReserved = false;
   #isWriting = false;
   #note = "";
+  /** Why the last write has failed. */
+  #failure: string | undefined;
   readonly #changed: () => void;
 
   /** `changed` is called whenever there is something new to show. */
@@ -63,7 +66,8 @@ export class KeyDraft {
 
   /** The text beside the buttons. */
   get message(): string {
-    if (this.#note === SAVED && this.hasTyped) return "Your latest changes aren't saved.";
+    if (this.#note === SAVED && this.hasTyped) return UNSAVED;
+    if (this.#note === UNSAVED && !this.hasTyped) return "";
     if (this.#note !== "" || !this.isLoaded || this.isEditable) return this.#note;
     return this.#isReserved ? RESERVED : NOT_TEXT;
   }
@@ -111,6 +115,11 @@ export class KeyDraft {
     if (this.canDelete && (await this.#mayDelete())) await this.#write(stored, undefined);
   }
 
+  /** Takes back the words about a failed write, once the member answers again. */
+  forgetFailure(): void {
+    if (this.#note === this.#failure) this.#tell(UNSAVED);
+  }
+
   async #load(): Promise<void> {
     // Without a leader an older value is better than none.
     let outcome = await readKey(this.key, { isFresh: true });
@@ -147,7 +156,10 @@ export class KeyDraft {
     this.#tell(value === undefined ? "Deleting…" : "Saving…");
     const outcome = await replaceKey(this.key, shown, value);
     this.#isWriting = false;
-    if ("failure" in outcome) return this.#tell(outcome.failure);
+    if ("failure" in outcome) {
+      this.#failure = outcome.failure;
+      return this.#tell(outcome.failure);
+    }
     const { isWritten, now } = outcome.result;
     if (!isWritten) return this.#refuse(now, value === undefined);
     this.stored = now;

@@ -4,6 +4,7 @@ import { hexDump } from "./bytes.ts";
 import { byId, setDisabled, setText } from "./dom.ts";
 import { KeyDraft } from "./key-draft.ts";
 import { KeyHistory } from "./key-history.ts";
+import { onRecovery } from "./staleness.ts";
 import { counted, formatCount } from "./words.ts";
 
 const editor = byId("key", HTMLElement);
@@ -31,6 +32,7 @@ export class KeyEditor {
     });
     saveButton.addEventListener("click", () => void this.save());
     deleteButton.addEventListener("click", () => void this.#after(this.#draft?.delete()));
+    onRecovery(() => this.#draft?.forgetFailure());
     addEventListener("beforeunload", (event) => {
       if (this.#draft?.hasTyped) event.preventDefault();
     });

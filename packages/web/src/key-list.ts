@@ -3,6 +3,7 @@
 import { fromBase64, keyLabel, toBase64, toBytes } from "./bytes.ts";
 import { byId, make, setAttribute, setText } from "./dom.ts";
 import { type KeyPage, listKeys, TEST_PREFIX } from "./kv-client.ts";
+import { markFresh, markStale } from "./staleness.ts";
 import { counted, formatCount } from "./words.ts";
 
 const search = byId("search", HTMLInputElement);
@@ -47,7 +48,9 @@ export class KeyList {
     this.#asked += 1;
     const asked = this.#asked;
     const outcome = await listKeys(toBytes(search.value));
-    if (asked !== this.#asked || "failure" in outcome) return;
+    if (asked !== this.#asked) return;
+    if ("failure" in outcome) return markStale();
+    markFresh();
     this.#page = outcome.result;
     const [first] = outcome.result.keys;
     this.#show();

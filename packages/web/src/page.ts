@@ -4,12 +4,13 @@ import { readStyles } from "./canvas.ts";
 import { chartElements, drawCharts, secondAt } from "./charts.ts";
 import { observe } from "./cluster.ts";
 import { showData } from "./data-section.ts";
-import { byId, setText, setVariable } from "./dom.ts";
+import { byId, setVariable } from "./dom.ts";
 import { showEvents } from "./events-view.ts";
 import { Glides } from "./glide.ts";
 import { judge } from "./judge.ts";
 import { connect } from "./live.ts";
 import { showLosses } from "./losses-view.ts";
+import { tell } from "./notice.ts";
 import { perform } from "./requests.ts";
 import { controlsOf, currentRows, showRows } from "./rows-view.ts";
 import { showSpeed } from "./speed-view.ts";
@@ -31,12 +32,10 @@ const CHARTS_MS = 200;
 const STILL_STEP_MS = 1000;
 /** How soon it notices the pointer then. */
 const STILL_CHECK_MS = 150;
-const NOTICE_MS = 8000;
 
 const state: PageState = initialState();
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 const glides = new Glides(() => reducedMotion.matches);
-const notice = byId("notice", HTMLElement);
 let span: number | undefined;
 let verdict: Verdict = judge(state);
 
@@ -57,9 +56,7 @@ function show(): void {
 
 async function act(step: Step): Promise<void> {
   const text = await perform(step);
-  if (text === undefined) return;
-  setText(notice, text);
-  setTimeout(() => notice.textContent === text && setText(notice, ""), NOTICE_MS);
+  if (text !== undefined) tell(text);
 }
 
 function receive(): void {
@@ -156,7 +153,7 @@ listenToButtons();
 listenToPointer();
 receive();
 const begin = showData(
-  () => !state.isSilent && !document.hidden,
+  () => !state.isSilent,
   () => (state.cluster?.test?.acknowledged ?? 0) > 0,
 );
 followWork(

@@ -5,6 +5,8 @@ import type { Bar, Cell, JobButton, Table } from "./table.ts";
 import { counted, formatDate, formatDuration, formatMs } from "./words.ts";
 
 export type Schedule = SchedulesPage["first"][number];
+/** What says which retries are waiting or running. */
+type Retries = Pick<Schedule, "run" | "retries">;
 
 /** A history has this many rows of any outcome. Older rows are failures, with gaps between them. */
 const NEWEST_ROWS = 30;
@@ -32,11 +34,17 @@ export function barsOf(runs: readonly PastRun[]): readonly Bar[] {
 }
 
 /** A row for each run, and one for its error. */
-export function runTable(schedule: Schedule, runs: readonly PastRun[]): Table {
+export function runTable(
+  schedule: Retries & Pick<Schedule, "name">,
+  runs: readonly PastRun[],
+): Table {
   const rows = runs.flatMap((run): Table["rows"] => {
     const isNewest = runs.find(({ dueAt }) => dueAt === run.dueAt) === run;
     const canRetry = isNewest && run.outcome === "failed" && run.succeededAt === undefined;
     const buttons = canRetry ? [retryButton(schedule, run.dueAt)] : [];
+    // A canceled run is not an open failure, so there is nothing to dismiss.
+    if (isNewest && needsRetry(run) && run.stoppedBy !== "cancel")
+      buttons.push({ action: "dismiss", label: "Dismiss", dueAt: run.dueAt });
     const row = [...factsOf(run), { job: schedule.name, buttons }];
     if (run.error === null) return [row];
     const detail = run.outcome === "ok" ? `An earlier attempt failed: ${run.error}` : run.error;
@@ -65,7 +73,7 @@ export function needsRetry({ outcome, succeededAt, dismissedAt }: PastRun): bool
 }
 
 /** It names its time, so a second click can't repeat an older failure than the user has meant. */
-export function retryButton({ run, retries = [] }: Schedule, dueAt: number | undefined): JobButton {
+export function retryButton({ run, retries = [] }: Retries, dueAt: number | undefined): JobButton {
   if (dueAt === undefined) return { action: "retry", label: "Retry", isDisabled: true };
   const isDisabled = retries.includes(dueAt) || (run?.dueAt === dueAt && run.retryAt === null);
   const title = `Repeat the run for ${formatDate(dueAt)}`;

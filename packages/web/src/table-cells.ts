@@ -12,11 +12,15 @@ export function fillTable(element: HTMLTableElement, { heads, rows }: Table): vo
   const titles = rows.length === 0 ? [] : heads;
   setChildren(
     head.rows[0] ?? head.insertRow(),
-    titles.map(([title, width]) => make("th", { scope: "col", class: width }, title)),
+    titles.map(([title, width]) =>
+      make("th", { scope: "col", class: width, "data-width": width }, title),
+    ),
   );
   const body = element.tBodies[0] ?? element.createTBody();
   for (const [k, cells] of rows.entries()) {
     const made = cells.map(cellOf);
+    // On a narrow screen, the styles lay out each cell by the width of its column.
+    for (const [nth, cell] of made.entries()) cell.dataset["width"] = heads[nth]?.[1];
     if (made.length === 1) made[0]?.setAttribute("colspan", String(heads.length));
     setChildren(body.rows[k] ?? body.insertRow(), made);
   }

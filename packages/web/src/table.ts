@@ -40,10 +40,10 @@ export interface ActionCell {
 }
 
 export interface JobButton {
-  readonly action: "run" | "retry" | "pause" | "resume" | "cancel";
+  readonly action: "run" | "retry" | "dismiss" | "pause" | "resume" | "cancel";
   readonly label: string;
   readonly isDisabled?: boolean;
-  /** The time that a retry repeats. */
+  /** The due time of the run to retry or dismiss. */
   readonly dueAt?: number;
   readonly title?: string;
 }

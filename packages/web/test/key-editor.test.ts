@@ -263,7 +263,7 @@ describe("the key editor", { skip: withoutBrowser }, () => {
 
     await page.fill("#value", "{on:false}");
     await page.click("#save");
-    await answer(page, /line 1, column 2: on can't be there/, "no");
+    await answer(page, /“on” at line 1, column 2\./, "no");
     assert.equal(await stored("flags/checkout"), '{"on":true}');
 
     // A write that has failed leaves the stored JSON, so the next try asks again.

@@ -66,7 +66,7 @@ test("the page finds any schedule, counts the failing ones, and retries them aft
   assert.equal(await page.$eval("html", (html) => html.scrollWidth), PHONE.width);
   assert.deepEqual([database.bills.length, new Set(database.bills).size, errors], [120, 120, []]);
 
-  for (const path of ["/schedules", "/jobs/failures", "/jobs/retry-all"]) {
+  for (const path of ["/schedules", "/jobs/failures", "/jobs/retry-all", "/jobs/dismiss-all"]) {
     for (const body of ["null", "{", '{"search":5}']) {
       const response = await fetch(new URL(`.${path}`, apart), { method: "POST", body });
       assert.equal(response.status, 400, `${path} ${body}: ${await response.text()}`);

@@ -59,7 +59,7 @@ async function assertRefusals(url: string, name: string): Promise<void> {
     const init = { method: "POST", body: JSON.stringify(request), headers };
     return (await fetch(new URL(`jobs/${call}`, url), init)).status;
   };
-  for (const call of ["run", "cancel", "history", "retry", "pause", "resume"]) {
+  for (const call of ["run", "cancel", "history", "retry", "dismiss", "pause", "resume"]) {
     assert.equal(await post(call, { name }, { origin: "http://other.example" }), 403, call);
     assert.equal(await post(call, null), 400, call);
     // A read of the history has a short time limit, which a slow machine may miss.
@@ -190,7 +190,7 @@ test("the page opens on the schedules, and makes every call on one with a hostil
     assert.equal((await app.schedules.list())[0]?.state, "running");
     await page.click('#lines button:text-is("Cancel")');
     await page.click("#question-yes");
-    await page.waitForSelector('#job-outcome:has-text("is canceled")');
+    await page.waitForSelector('#notice:has-text("is canceled")');
     await eventually("the signal", () => signals[nth]?.aborted === true);
     await page.click("#lines .bars:has(.failed)");
     await page.waitForSelector('#runs:has-text("canceled by an operator")');

@@ -1,6 +1,6 @@
 /**
- * What the live page does with a schedule, as requests with the body `{ "name": ... }`. A retry may
- * also have `dueAt`. The requests about the open failures of many schedules are in `retry-all.ts`.
+ * What the live page does with a schedule, as requests with the body `{ "name": ... }`. A retry or
+ * a dismissal may also have `dueAt`. The requests about many schedules are in `retry-all.ts`.
  */
 
 import {
@@ -10,6 +10,7 @@ import {
   Refused,
   readHistory,
   readRecord,
+  requestDismissal,
   requestRetry,
   requestRun,
   type StorePort,
@@ -24,6 +25,7 @@ export const JOB_PATHS = [
   "/jobs/cancel",
   "/jobs/history",
   "/jobs/retry",
+  "/jobs/dismiss",
   "/jobs/pause",
   "/jobs/resume",
 ] as const;
@@ -77,6 +79,8 @@ async function act(
     }
     case "/jobs/retry":
       return { dueAt: await requestRetry(platform, name, dueAtIn(dueAt), limits) };
+    case "/jobs/dismiss":
+      return { dueTimes: await requestDismissal(platform, name, dueAtIn(dueAt), limits) };
     case "/jobs/pause": {
       await setPaused(platform, name, true, limits);
       // The pause has been stored, so a failed read must not turn the answer into a refusal.

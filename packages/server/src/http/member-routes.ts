@@ -11,7 +11,14 @@ import { readKeysRequest } from "./keys-request.ts";
 import { readScheduleQuery } from "./page-request.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse } from "./response-writer.ts";
-import { backlogFor, FAILURES_PATH, RETRY_ALL_PATH, retryLines } from "./retry-all.ts";
+import {
+  backlogFor,
+  DISMISS_ALL_PATH,
+  dismissBacklog,
+  FAILURES_PATH,
+  RETRY_ALL_PATH,
+  retryLines,
+} from "./retry-all.ts";
 import { getRoute, type Route } from "./routes.ts";
 
 const PROMETHEUS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
@@ -75,6 +82,10 @@ function jobRoutes(service: KvService): [string, Route][] {
     post(FAILURES_PATH, async (body, { signal }) => ({
       status: 200,
       body: (await backlogFor(service.store, body, { signal })).summary,
+    })),
+    post(DISMISS_ALL_PATH, async (body, { signal }) => ({
+      status: 200,
+      body: await dismissBacklog(service.store, body, { signal }),
     })),
     post(RETRY_ALL_PATH, async (body, { signal }) => {
       const backlog = await backlogFor(service.store, body, { signal });

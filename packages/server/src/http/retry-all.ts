@@ -1,11 +1,13 @@
 /**
- * The two requests of the live page's "Retry all". The first counts the open failures, so that the
- * page can ask. The second retries them for as long as its caller stays, and reports its progress.
+ * The requests of the live page's "Retry all" and "Dismiss all". The first counts the open
+ * failures, so that the page can ask. The second dismisses them, or retries them for as long as its
+ * caller stays and reports its progress.
  */
 
 import {
   type Backlog,
   type CallOptions,
+  dismissAll,
   type FailureSelection,
   findBacklog,
   Refused,
@@ -18,6 +20,7 @@ import { fieldsOf } from "./page-request.ts";
 
 export const FAILURES_PATH = "/jobs/failures";
 export const RETRY_ALL_PATH = "/jobs/retry-all";
+export const DISMISS_ALL_PATH = "/jobs/dismiss-all";
 
 /** The caller must be allowed to act as root. Rejects with `RpcError`. */
 export async function backlogFor(
@@ -37,6 +40,20 @@ export async function backlogFor(
     throw cause instanceof Refused
       ? new RpcError("not-found", cause.message, { cause })
       : rpcError(cause);
+  }
+}
+
+/** Dismisses the failures that the body selects, and counts them. Rejects with `RpcError`. */
+export async function dismissBacklog(
+  store: StorePort,
+  body: string,
+  limits: CallOptions,
+): Promise<{ readonly count: number }> {
+  const backlog = await backlogFor(store, body, limits);
+  try {
+    return { count: await dismissAll({ store, date: Date.now }, backlog, limits) };
+  } catch (cause) {
+    throw rpcError(cause);
   }
 }
 

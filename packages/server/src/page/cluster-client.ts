@@ -1,7 +1,7 @@
 /** Sends requests of the key-value API to whichever server answers. */
 
 import type { JobPath } from "../http/job-actions.ts";
-import type { FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
+import type { DISMISS_ALL_PATH, FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { codeOf } from "./fetch-status.ts";
 import type { WatchedServer } from "./watched-server.ts";
@@ -15,6 +15,7 @@ export type KvPath =
   | ReadPath
   | JobPath
   | typeof FAILURES_PATH
+  | typeof DISMISS_ALL_PATH
   | typeof RETRY_ALL_PATH
   | "/v3/kv/put"
   | "/v3/kv/deleterange"

@@ -4,7 +4,7 @@ import type { Operation } from "@holdfast/kv";
 import { EVENT_STREAM } from "../http/event-stream.ts";
 import { JOB_PATHS } from "../http/job-actions.ts";
 import { readWrite } from "../http/keys-request.ts";
-import { FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
+import { DISMISS_ALL_PATH, FAILURES_PATH, RETRY_ALL_PATH } from "../http/retry-all.ts";
 import { getRoute, type Route, type Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { type ClusterClient, isRead, type KvPath } from "./cluster-client.ts";
@@ -28,6 +28,7 @@ export function pageRoutes(page: LivePage, controls: ClusterControls | undefined
     ["/keys", forward(client, "/keys")],
     ["/schedules", forward(client, "/schedules")],
     [FAILURES_PATH, forward(client, FAILURES_PATH)],
+    [DISMISS_ALL_PATH, forward(client, DISMISS_ALL_PATH)],
     [RETRY_ALL_PATH, forward(client, RETRY_ALL_PATH)],
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
     ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],

@@ -20,7 +20,14 @@ import { readKeysRequest, readWrite } from "../http/keys-request.ts";
 import { readScheduleQuery } from "../http/page-request.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
-import { backlogFor, FAILURES_PATH, RETRY_ALL_PATH, retryLines } from "../http/retry-all.ts";
+import {
+  backlogFor,
+  DISMISS_ALL_PATH,
+  dismissBacklog,
+  FAILURES_PATH,
+  RETRY_ALL_PATH,
+  retryLines,
+} from "../http/retry-all.ts";
 import { oversized, RpcError, rpcError, storeError } from "../service/rpc-error.ts";
 
 const ANSWER_MS = 2000;
@@ -94,6 +101,7 @@ export class PeerPorts {
       return await this.#call(address, { call, ...readScheduleQuery(body) });
     const store = await this.#store(address);
     if (path === FAILURES_PATH) return (await backlogFor(store, body, { signal })).summary;
+    if (path === DISMISS_ALL_PATH) return await dismissBacklog(store, body, { signal });
     if (isJobPath(path)) return actOnJob(store, path, body, { signal });
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
