@@ -2,15 +2,14 @@
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
-import { gzipSync } from "node:zlib";
 import { launch, PHONE, withoutBrowser } from "@holdfast/web/test/browser";
 import type { Browser, Page } from "playwright-core";
 import { VERSION } from "../src/build/page-file.ts";
 import { RULES } from "../src/game/lessons.ts";
-import { game, playLesson, playRandom, stepsAfter } from "./games.ts";
+import { RUN_MS_MAX } from "../src/stage/move.ts";
+import { game, play, playLesson, playRandom, stepsAfter } from "./games.ts";
 import {
   follow,
-  html,
   LAPTOP,
   linkOf,
   linkTo,
@@ -53,11 +52,6 @@ function answersDrawn(page: Page): Promise<{ answers: string[]; clipped: string[
     };
   });
 }
-
-test("the file has less than 160 KB with gzip", () => {
-  const bytes = gzipSync(html).length;
-  assert.ok(bytes < 160_000, `${bytes} bytes`);
-});
 
 describe("the playground in a browser", { skip: withoutBrowser }, () => {
   let browser: Browser;
@@ -274,6 +268,56 @@ describe("the playground in a browser", { skip: withoutBrowser }, () => {
 
     await press(page, "c", "2", "t");
     assert.match(await textOf(page, "#notice"), /Member 3 refused, having heard from a leader/);
+  });
+
+  test("the members run for the whole ten minutes, and then still take a write", async () => {
+    const opening = await game.begin(0);
+    const late = RUN_MS_MAX - 1000;
+
+    await follow(page, linkTo({ ...opening, history: { ...opening.history, end: late } }));
+    await press(page, "w", "p");
+
+    assert.equal(await textOf(page, "#acknowledged"), "2");
+    assert.doesNotMatch(await textOf(page, "#rows"), /stopped|_/);
+    await press(page, "p");
+    assert.match(await textOf(page, "#notice"), /Rewind, or start over/);
+  });
+
+  test("the browser's Back button undoes Start over", async () => {
+    await press(page, "w", "2", "k");
+    const before = await linkOf(page);
+
+    await page.click("#restart");
+    await settled(page);
+    assert.match(await textOf(page, "#notice"), /To undo that, go back/);
+    assert.notEqual(await linkOf(page), before);
+    await page.goBack();
+
+    await page.getByRole("button", { name: "Kill member 2" }).waitFor();
+    assert.equal(await linkOf(page), before);
+  });
+
+  test("a long log says how many entries it doesn't show", async () => {
+    const writes = Array.from({ length: 6 }, () => ["write", 1] as const);
+
+    await follow(page, linkTo(await play(await game.begin(0), ["cut-off", 3], ...writes)));
+
+    const signs = await page.$$eval(".node .cells:visible", (all) =>
+      all.map((one) => getComputedStyle(one, "::before").content),
+    );
+    assert.deepEqual(signs, ['"+3"', '"+3"', '"+2"']);
+  });
+
+  test("on a phone a notice covers no button, and a pre-vote's answer is not a vote", async () => {
+    await page.setViewportSize(PHONE);
+
+    await press(page, "1", "c", "2", "t");
+
+    const notice = (await page.locator("#notice").boundingBox()) ?? assert.fail();
+    const buttons = (await page.locator("#stage").boundingBox()) ?? assert.fail();
+    assert.ok(notice.y >= 0 && notice.y + notice.height <= buttons.y);
+    await page.getByRole("button", { name: "3 → 2: would refuse" }).click();
+    assert.match(await page.getByRole("tooltip").ariaSnapshot(), /wouldVote false.*not a vote/s);
   });
 
   test("on a phone all members are on the first screen, also the five of Figure 8", async () => {

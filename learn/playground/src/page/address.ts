@@ -37,6 +37,12 @@ export class Address {
     if (url !== location.href) history.replaceState(null, "", url);
   }
 
+  /** Keeps the run in the browser's history before another one begins, so Back returns to it. */
+  keep(): void {
+    this.update();
+    history.pushState(null, "", location.href);
+  }
+
   async copy(): Promise<void> {
     this.update();
     try {

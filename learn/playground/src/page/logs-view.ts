@@ -56,6 +56,8 @@ export function showLogs({ run: { history }, at }: Scene, logs: readonly LogElem
       columns.map((index) => cellAt(state, index)),
     );
     setAttribute(cells, "aria-label", logInWords(state));
+    const more = state.log.length - columns.filter((index) => index <= state.log.length).length;
+    setAttribute(cells, "data-more", more > 0 ? `+${more}` : "");
     const remark = lost === undefined ? progressOf(state, states) : remarkOn(state, states, lost);
     setText(note, remark);
     note.classList.toggle("alarm", lost !== undefined && !has(state, lost.letter));

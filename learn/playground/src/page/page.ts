@@ -46,7 +46,10 @@ const BUTTONS: Readonly<Record<string, () => void>> = {
   play: () => (session.scene?.isPlaying ? session.pause() : carryOut({ kind: "play" })),
   back: () => session.step(-1),
   forth: () => session.step(1),
-  restart: () => carryOut({ kind: "begin", lesson: session.scene?.run.lesson ?? 0 }),
+  restart() {
+    carryOut({ kind: "begin", lesson: session.scene?.run.lesson ?? 0 });
+    tell("This is a new run. To undo that, go back in your browser.");
+  },
   copy: () => carryOut({ kind: "copy-link" }),
   help: () => shortcuts.showModal(),
 };
@@ -72,6 +75,7 @@ function carryOut(command: Command): void {
   else if (command.kind === "branch") session.branch();
   else if (command.kind === "play") session.play();
   else if (command.kind === "begin") {
+    address.keep();
     session.begin(command.lesson);
     byId("next", HTMLButtonElement).focus({ preventScroll: true });
     scrollTo(0, 0);

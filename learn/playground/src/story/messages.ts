@@ -14,6 +14,8 @@ export interface Card {
 
 const PRE_VOTE =
   "A PreVote asks whether an election could be won, and changes no term (thesis §9.6).";
+const PRE_VOTE_REPLY =
+  "This is not a vote. The member only says how it would vote, and stores nothing (thesis §9.6).";
 const READ_INDEX = "A follower asks the leader how much of the log a read must see (thesis §6.4).";
 
 export function cardOf({ message, entries }: Flight): Card {
@@ -38,10 +40,10 @@ export function cardOf({ message, entries }: Flight): Card {
       const fields = { term: electionTerm, candidateId: from, lastLogIndex, lastLogTerm };
       return message.preVote ? card("PreVote", fields, PRE_VOTE) : card("RequestVote", fields);
     }
-    case "vote-response": {
-      const name = `${message.preVote ? "PreVote" : "RequestVote"} reply`;
-      return card(name, { term, voteGranted: message.granted });
-    }
+    case "vote-response":
+      return message.preVote
+        ? card("PreVote reply", { term, wouldVote: message.granted }, PRE_VOTE_REPLY)
+        : card("RequestVote reply", { term, voteGranted: message.granted });
     case "read-request":
       return card("ReadIndex", { term }, READ_INDEX);
     case "read-response":
@@ -61,6 +63,8 @@ export function cardOf({ message, entries }: Flight): Card {
 export function gistOf(flight: Flight): string {
   const { message, letters } = flight;
   if (message.kind === "append-response") return message.accepted ? "success" : "rejected";
+  if (message.kind === "vote-response" && message.preVote)
+    return message.granted ? "would vote" : "would refuse";
   if (message.kind === "vote-response") return message.granted ? "voteGranted" : "refused";
   return `${cardOf(flight).name} ${[...letters].join(", ")}`.trim();
 }
