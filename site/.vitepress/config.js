@@ -3,11 +3,14 @@
 import process from "node:process";
 import { defineConfig } from "vitepress";
 import { anchorOf } from "../../tools/dist/src/tidy/link-rules.js";
+import { sizeOf, withSizes } from "./picture-sizes.js";
+import searchWords from "./search-words.json" with { type: "json" };
 
 const { srcDir, outDir, base, version, repository, sidebar } = JSON.parse(
   process.env.SITE_SETTINGS,
 );
 const listed = new Set(sidebar.flatMap(({ items }) => items.map(({ link }) => link)));
+const pictures = `${srcDir}/public`;
 const highlighted = new Map();
 
 export default defineConfig({
@@ -33,12 +36,18 @@ export default defineConfig({
       for (const rule of ["text", "code_inline"]) {
         rewrite(markdown, rule, (html) => html.replaceAll("{{", "&#123;&#123;"));
       }
+      for (const rule of ["image", "html_block", "html_inline"]) {
+        rewrite(markdown, rule, (html) => withSizes(html, pictures));
+      }
+      rewrite(markdown, "fence", withCommands);
       // The router would look for these among its own pages, unless the link has a target.
       const standalone = new RegExp(`href="${base}(playground\\.html|source/)`);
       rewrite(markdown, "link_open", (html) => html.replace(standalone, 'target="_self" $&'));
     },
   },
   transformPageData({ relativePath, frontmatter }) {
+    const image = frontmatter.hero?.image;
+    if (image !== undefined) Object.assign(image, sizeOf(pictures + image.src));
     if (listed.has(`/${relativePath}`)) return;
     // Outside the reading order, VitePress would offer the first page as the next one.
     Object.assign(frontmatter, { prev: false, next: false });
@@ -66,6 +75,11 @@ export default defineConfig({
     search: {
       provider: "local",
       options: {
+        // The index also gets the words that people use for a page, which its text may lack.
+        _render(source, env, markdown) {
+          const words = searchWords[env.relativePath] ?? "";
+          return markdown.render(source, env).replace("</h1>", `$&<p>${words} </p>`);
+        },
         miniSearch: {
           searchOptions: {
             combineWith: "AND",
@@ -89,7 +103,21 @@ function cacheHighlighting({ options }) {
   };
 }
 
-function rewrite({ renderer }, rule, change) {
+/**
+ * The copy button takes the text of the block's first `pre`. So a console block gets a hidden one
+ * with only its commands, without prompts and output.
+ */
+function withCommands(html, { info, content }, { escapeHtml }) {
+  const commands = info.trim() === "console" ? content.match(/(?<=^\$ )(?:.*\\\n)*.*/gm) : null;
+  if (commands === null) return html;
+  return html.replace(
+    "<pre",
+    () => `<pre hidden v-pre>${escapeHtml(commands.join("\n"))}</pre><pre`,
+  );
+}
+
+function rewrite({ renderer, utils }, rule, change) {
   const render = renderer.rules[rule];
-  renderer.rules[rule] = (...args) => change(render(...args));
+  renderer.rules[rule] = (tokens, at, ...rest) =>
+    change(render(tokens, at, ...rest), tokens[at], utils);
 }

@@ -1,13 +1,14 @@
 /** `npm run test:site`: builds the site below a base path, and reads it in Chromium. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { launch, PHONE, POLL, withoutBrowser } from "@holdfast/web/test/browser";
+import { disturb } from "@holdfast/web/test/network";
 import type { Browser, Page } from "playwright-core";
 import { readProject } from "../../tools/dist/src/project.js";
 import { buildSite } from "../../tools/dist/src/site/build.js";
@@ -17,6 +18,13 @@ import { serveSite } from "../../tools/dist/src/site/serve.js";
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const BASE = "/some/path/";
 const LAPTOP = { width: 1366, height: 768 };
+
+/** Runs in the page, and returns the names in its tables that take several lines. */
+function brokenNames(): string[] {
+  const all = [...document.querySelectorAll("td code")];
+  const broken = all.filter((one) => one.getClientRects().length > 1);
+  return broken.map((one) => one.textContent ?? "").filter((text) => /^\w+$/.test(text));
+}
 
 describe("the site in a browser", { skip: withoutBrowser }, () => {
   let out: string;
@@ -94,6 +102,65 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
     await page.locator(".VPDoc #fencing-tokens").waitFor();
   });
 
+  test("the search finds a page by words that its text lacks", async () => {
+    const file = path.join(ROOT, "site/.vitepress/search-words.json");
+    const routes = Object.keys(JSON.parse(readFileSync(file, "utf8")));
+    const guide = readdirSync(path.join(ROOT, "docs/guide")).map((name) => `guide/${name}`);
+    const lacking = guide.filter((route) => !routes.includes(route));
+    const gone = routes.filter(
+      (route) => !existsSync(path.join(out, route.replace(/md$/, "html"))),
+    );
+    assert.deepEqual({ lacking, gone }, { lacking: [], gone: [] });
+
+    await visit("");
+    await page.getByRole("button", { name: "Search" }).click();
+    for (const [words, name] of [
+      ["mutex", "locks"],
+      ["crontab", "schedules"],
+      ["distributed lock", "locks"],
+      ["k8s", "containers"],
+      ["locking", "locks"],
+    ] as const) {
+      await page.locator("#localsearch-input").fill(words);
+      await page.locator(`li:first-child > .result[href^="${BASE}guide/${name}.html"]`).waitFor();
+    }
+  });
+
+  test("a section keeps its place when the pictures arrive, so links land on it", async (t) => {
+    for (const address of ["", "guide/how-it-works.html"]) {
+      const pictures = await disturb(t, page, /\.(png|svg)$/, "slow");
+      await page.goto(home + address, { waitUntil: "domcontentloaded" });
+      await page.waitForFunction("document.querySelector('#app').__vue_app__", undefined, POLL);
+      const placeOfLastSection = (): Promise<number> =>
+        page.evaluate(async () => {
+          await Promise.allSettled([...document.fonts].map((font) => font.load()));
+          const heading = [...document.querySelectorAll(".vp-doc h2")].at(-1);
+          return Math.round((heading?.getBoundingClientRect().y ?? Number.NaN) + scrollY);
+        });
+      const before = await placeOfLastSection();
+
+      pictures.end();
+      await page.waitForLoadState("load");
+
+      assert.ok(Math.abs((await placeOfLastSection()) - before) <= 2, address);
+    }
+  });
+
+  test("the copy button of a console block takes only its commands", async () => {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await visit("guide/start.html");
+    const block = page.locator("div.language-console").first();
+    const lines = await block.locator(".line").allTextContents();
+    const commands = lines.filter((line) => line.startsWith("$ ")).map((line) => line.slice(2));
+    assert.ok(commands.length > 0 && commands.length < lines.length);
+
+    await block.hover();
+    await block.locator("button.copy").click();
+
+    await block.locator(".copied").waitFor({ state: "attached" });
+    assert.equal(await page.evaluate(() => navigator.clipboard.readText()), commands.join("\n"));
+  });
+
   test("the switch turns the site dark, with its pictures, and the choice is kept", async () => {
     const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
     await visit("");
@@ -107,7 +174,7 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
     assert.equal(await background(), "rgb(18, 19, 20)");
   });
 
-  test("on a phone the menu opens the sidebar, and no page scrolls sideways", async () => {
+  test("on a phone the menu opens the sidebar, no page scrolls sideways, and no table breaks a name", async () => {
     await page.setViewportSize(PHONE);
     await visit("guide/start.html");
     await page.getByRole("button", { name: "Menu" }).click();
@@ -121,12 +188,14 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
     // Without scripts the pages have the same layout, and load much faster.
     const still = await browser.newPage({ viewport: PHONE, javaScriptEnabled: false });
     const tooWide: string[] = [];
+    const broken: string[] = [];
     for (const address of [home, `${home}source/packages/raft/src/log.ts.html`, ...addresses]) {
       assert.equal((await still.goto(address))?.status(), 200, address);
       const width = await still.evaluate(() => document.documentElement.scrollWidth);
       if (width > PHONE.width) tooWide.push(`${address}: ${width}`);
+      broken.push(...(await still.evaluate(brokenNames)));
     }
-    assert.deepEqual(tooWide, []);
+    assert.deepEqual({ tooWide, broken }, { tooWide: [], broken: [] });
   });
 
   test("the paper map leads to the source of a rule", async () => {
