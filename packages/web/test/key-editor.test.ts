@@ -149,6 +149,7 @@ describe("the key editor", { skip: withoutBrowser }, () => {
   test("a lease is shown and kept, also if the first try fails", async (t) => {
     const page = await openEditor(t);
     await app.kv.put("session", "ann", { ttlMs: 3_600_000 });
+    await page.fill("#search", "sess");
     await page.click('#keys button:has-text("session")');
     await shows(page, "session", "ann");
     const writes = await disturb(t, page, WRITES, "stopped");
@@ -258,6 +259,7 @@ describe("the key editor", { skip: withoutBrowser }, () => {
     const page = await openEditor(t);
     const flags = await app.map("flags");
     await flags.set("checkout", { on: true });
+    await page.fill("#search", "flags/");
     await page.click('#keys button:has-text("flags/checkout")');
     await shows(page, "flags/checkout", '{"on":true}');
 

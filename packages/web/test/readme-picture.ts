@@ -12,7 +12,7 @@ import { openScene } from "./scenes.ts";
 /** This leaves out the dialog's rounded border. */
 const INSET = 8;
 /** The picture ends below the first failure. */
-const HEIGHT = 399;
+const HEIGHT = 430;
 
 const [dir = "."] = process.argv.slice(2);
 const [browser, server] = [await launch(), await openScene("runs")];
