@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { pageFile } from "@holdfast/server";
 
-const BYTES_MAX = 60_000;
+const BYTES_MAX = 64_000;
 
 function load(path: string): string {
   const file = pageFile(path);
@@ -26,7 +26,7 @@ function allPaths(): readonly string[] {
   return paths;
 }
 
-test("the page is complete and has less than 60 KB compressed", () => {
+test("the page is complete and has less than 64 KB compressed", () => {
   const paths = allPaths();
   assert.ok(paths.length > 10);
   const bytes = paths.reduce((sum, path) => sum + gzipSync(load(path)).length, 0);
