@@ -3,10 +3,10 @@
  * and jobs. Guards make the store refuse the write if such a key may be in its way (keys-2).
  */
 
-import { isSingleKey } from "../key-range.ts";
-import type { Command, Compare, Operation } from "../request.ts";
-import { isOfJob, JOB_PREFIX, MARK_LEASE_MIN } from "../spared-keys.ts";
-import type { StoreErrorCode } from "../store-error.ts";
+import { isSingleKey } from "./key-range.ts";
+import type { Command, Compare, Operation } from "./request.ts";
+import { isOfJob, JOB_PREFIX, MARK_LEASE_MIN } from "./spared-keys.ts";
+import type { StoreErrorCode } from "./store-error.ts";
 
 /** The cluster format from which on the store spares those keys itself. */
 export const SPARING_FORMAT = 7;

@@ -25,10 +25,10 @@ export {
   type WantedValue,
 } from "./cache/value-cache.ts";
 export { checkRequest } from "./check-request.ts";
+export { guarded, SPARING_FORMAT, STOPPED_BY_GUARD } from "./guarded-write.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { normalizeTxn } from "./normalize-txn.ts";
-export { guarded, SPARING_FORMAT, STOPPED_BY_GUARD } from "./old-data/guarded-write.ts";
 export { CONVERTED, compactedAt } from "./old-data/history.ts";
 export { hasOldMarkShape, OLD_MARK_TTL_S } from "./old-data/old-marks.ts";
 export { ROWS as PACK_ROWS } from "./packs/pack-block.ts";

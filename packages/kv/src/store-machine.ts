@@ -13,7 +13,7 @@ import {
   type Waiter,
 } from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
-import { SPARING_FORMAT } from "./old-data/guarded-write.ts";
+import { SPARING_FORMAT } from "./guarded-write.ts";
 import type { PackFile, PackFiles, Packing, PackSource, ReadPack } from "./packs/pack-files.ts";
 import { verifyRows } from "./packs/pack-rows.ts";
 import { decodeCaller, decodeCommand } from "./protobuf/command.ts";

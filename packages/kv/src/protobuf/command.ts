@@ -4,8 +4,8 @@
  */
 
 import type { Caller } from "../auth/auth-request.ts";
+import { mayBeMark } from "../guarded-write.ts";
 import { mapPuts } from "../map-puts.ts";
-import { mayBeMark } from "../old-data/guarded-write.ts";
 import type { Command, LeaseGrantRequest } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
 import { constant, optional, repeated, single } from "./field.ts";

@@ -110,9 +110,9 @@ export class MemberCalls {
   }
 
   /**
-   * Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. With `ordered`, it
-   * never takes effect after a later command of that lane. It frees `slot` while the barrier holds
-   * it up, because the writes of keys go on then.
+   * Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. With `ordered`,
+   * it never takes effect after a later command of that lane. It frees `slot` while the barrier
+   * holds it up, because the writes of keys go on then.
    */
   async propose(
     bytes: Uint8Array,

@@ -229,8 +229,8 @@ export class Proposer<R> {
   }
 
   /**
-   * Otherwise a leader puts its own command into a session, where it queues like any other. One that
-   * starts again can't be refused any more, as later ones may have been sent.
+   * Otherwise a leader puts its own command into a session, where it queues like any other. One
+   * that starts again can't be refused any more, as later ones may have been sent.
    */
   #mayAppend({ stage, term, command }: Proposal<R>): boolean {
     return stage === "seeking" && term === 0 && this.#entrance.admission.admits(command);

@@ -71,7 +71,7 @@ function shortenSessionsOfClients({ member }: Program): void {
     propose(command.kind === "open" ? { ...command, ttlMs: SESSION_MS } : command, options);
 }
 
-/** Loses some of the commands that members forward, and of the leader's refusals, without a sign. */
+/** Silently loses some of the commands that members forward, and of the leader's refusals. */
 async function losePackets({ dice, members, world, clock, judge }: ScriptedCluster): Promise<void> {
   const links = members.flatMap((one) => members.map(({ node }) => ({ from: one.node, to: node })));
   const messages = ["forward-request", "forward-response"] as const;

@@ -93,7 +93,7 @@ async function runJob(round: number): Promise<void> {
   send(hasRun ? { kind: "job-done", job, atMs: nowMs() } : { kind: "job-skipped", job });
 }
 
-/** It must spare the lock and the marks, or be refused. Marks of 0.10 have copies at their names. */
+/** It must spare the lock and the copies of marks, or be refused. */
 async function sweep(round: number): Promise<void> {
   await cluster.kv.delete({ prefix: round % 2 === 0 ? "lock" : "job 1" });
 }
