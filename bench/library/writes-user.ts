@@ -14,7 +14,7 @@ export interface Setup {
 }
 
 export interface WriteLoad {
-  readonly write: "txn" | "prefix-delete" | "put";
+  readonly write: "txn" | "delete-one-prefix" | "delete-many-prefixes" | "put";
   readonly clients: number;
   readonly durationMs: number;
 }
@@ -39,7 +39,8 @@ function writesOn({ kv }: Cluster): Record<WriteLoad["write"], () => Promise<unk
         if: [{ key: "shared", value: "on" }],
         do: [{ put: `items/${nth++ % 1000}`, value: VALUE }],
       }),
-    "prefix-delete": () => kv.delete({ prefix: `carts/${nth++ % 1000}/` }),
+    "delete-one-prefix": () => kv.delete({ prefix: "carts/" }),
+    "delete-many-prefixes": () => kv.delete({ prefix: `carts/${nth++ % 1000}/` }),
     put: () => kv.put(`items/${nth++ % 1000}`, VALUE),
   };
 }

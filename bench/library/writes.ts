@@ -31,7 +31,8 @@ const WAYS: Readonly<Record<Setup["way"], readonly Setup["way"][]>> = {
 /** The highest ratio of CPU time to release 0.10. */
 const TARGETS: readonly (readonly [WriteLoad["write"], number])[] = [
   ["txn", 0.25],
-  ["prefix-delete", 0.5],
+  ["delete-one-prefix", 0.5],
+  ["delete-many-prefixes", 0.5],
   ["put", 1],
 ];
 

@@ -18,7 +18,7 @@ const RESPONSE = { root: "response", refusal: "", remedy: "" };
 
 /** A response begins like this, up to the count that is its revision. */
 const HEAD_BYTES = encodeValue({ revision: 0 }, RESPONSE).length - 1;
-/** Limits the number of forms to a few hundred. */
+/** Limits the number of forms to a few thousand. */
 const SHAPE_LENGTH_MAX = 8;
 
 /** By `shapeOf`: the bytes before and after the revision. */
@@ -45,10 +45,14 @@ function encodeResponse(response: CommandResponse): Uint8Array | undefined {
   return output.view();
 }
 
-/** A short text for a response that has no keys and no numbers besides its revision. */
+/** A short text for a response that has no keys, and no number above 1 besides its revision. */
 function shapeOf(response: CommandResponse | OperationResponse): string | undefined {
   if (response.kind === "put") return response.prevKv === undefined ? "p" : undefined;
   if (response.kind === "lease-revoke") return "r";
+  if (response.kind === "delete-range")
+    return response.deleted <= 1 && response.prevKvs.length === 0
+      ? `${response.deleted}`
+      : undefined;
   if (response.kind !== "txn") return undefined;
   let shape = response.succeeded ? "s" : "f";
   for (const one of response.responses) {
