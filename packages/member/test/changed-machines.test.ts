@@ -123,6 +123,21 @@ for (const isConfirmed of [true, false]) {
     }));
 }
 
+test("application-22 a new member of a cluster that has begun with version 2 needs no copy", () =>
+  withMembers(async (stage) => {
+    stage.founding = undefined;
+    stage.options = { addresses: { 1: "1", 2: "2", 3: "3" }, replaceAfterMs: 2000 };
+    const [one] = await stage.startAll(v2);
+    await one.cluster.with({ timeoutMs: 30_000 }).do.add(7);
+    await stage.kill(3);
+    stage.disks.delete(3);
+
+    const { cluster, events } = await stage.start(3, v2);
+
+    assert.equal(await cluster.with({ timeoutMs: 30_000 }).ask.money(), 7);
+    assert.deepEqual(events, []);
+  }));
+
 test("application-22 a placeholder doesn't replay the commands of an atomic version", () =>
   alone(async (stage) => {
     await (await stage.start(1, v1)).cluster.do.add(7);
