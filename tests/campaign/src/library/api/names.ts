@@ -50,13 +50,18 @@ async function queues(caller: Caller): Promise<void> {
   }
 }
 
-/** Version 0.1 has marked a job as done by a key with the job's name, which a put may overwrite. */
+/** Version 0.2 has marked a job as done by such a key with the job's name. */
 async function oldMark(caller: Caller): Promise<void> {
   const { cluster, handle } = caller;
   const lease = await handle.kv.lease(LASTING);
-  await handle.kv.put("report", '"host 42"', { lease, ...PATIENT });
-  await caller.amidCrashes(() => handle.kv.put("report", "text", PATIENT));
-  cluster.equal("an old mark outlasts its key", await handle.once("report", () => {}), false);
+  await caller.amidCrashes(() => handle.kv.put("report", '"host 42"', { lease, ...PATIENT }));
+  cluster.equal("no key is taken for a mark", await handle.once("report", () => {}), true);
+  await caller.amidCrashes(() => handle.kv.delete({ prefix: "report" }, PATIENT));
+  cluster.equal(
+    "a mark outlasts the key of its name",
+    await handle.once("report", () => {}),
+    false,
+  );
 }
 
 async function failingLeader(caller: Caller): Promise<void> {

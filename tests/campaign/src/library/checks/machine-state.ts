@@ -109,8 +109,14 @@ export class MachineState {
     if (isDue !== this.#waits?.isDue) this.#waits = { isDue, since: now };
     const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;
     const check = "members: a report of a difference ends";
-    if (this.strayedAt <= now)
-      this.#judge.expect(check, isDue || !isOver, undefined, () => `${said}`);
+    const isRestoredHalt =
+      said.length === members.length &&
+      said.every((text) => text.includes("taken during a difference"));
+    if (this.strayedAt <= now) {
+      const isKept =
+        isDue || !isOver || this.#judge.excuses("backup-of-halted-member", isRestoredHalt);
+      this.#judge.expect(check, isKept, undefined, () => `${said}`);
+    }
     const isAsked = said.some((text) => text.includes("member adopt"));
     if (isOver && isAsked && late === undefined) this.#adopt(members);
     return said[0] ?? unlike;
