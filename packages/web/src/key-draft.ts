@@ -136,8 +136,7 @@ export class KeyDraft {
     if (now === undefined) {
       if (before === undefined) return;
       this.stored = undefined;
-      const cause = before.lease === undefined ? "Deleted by another client." : "The key is gone.";
-      this.#tell(`${cause} ${this.#undoOf(before)}`);
+      this.#tell(`${this.#whyGone(before)} ${this.#undoOf(before)}`);
     } else if (now.revision > (before?.revision ?? 0)) {
       // After a write without an answer, the new value may be the one in the field.
       const isSame = this.text !== undefined && this.text === editableText(now.value);
@@ -161,7 +160,10 @@ export class KeyDraft {
       return this.#tell(outcome.failure);
     }
     const { isWritten, now } = outcome.result;
-    if (!isWritten) return this.#refuse(now, value === undefined);
+    this.#failure = undefined;
+    // An earlier save without an answer may have stored the same bytes.
+    const isStored = value !== undefined && now !== undefined && `${now.value}` === `${value}`;
+    if (!isWritten && !isStored) return this.#refuse(shown, now, value === undefined);
     this.stored = now;
     if (value === undefined) return this.#tell(`Deleted. ${this.#undoOf(shown)}`);
     this.base = value;
@@ -170,13 +172,13 @@ export class KeyDraft {
   }
 
   /** Shows the revision that has prevented a write, so that a second try replaces that one. */
-  #refuse(now: StoredValue | undefined, isDeletion: boolean): void {
+  #refuse(shown: StoredValue | undefined, now: StoredValue | undefined, isDeletion: boolean): void {
     if (now !== undefined && !this.hasTyped && !this.#isRestored) this.#take(now);
     else if (now !== undefined && this.text !== undefined) this.base = now.value;
     this.stored = now;
     this.#isReserved ||= now?.isReserved === true;
     const cause = now === undefined ? "the key is gone" : "the key has changed meanwhile";
-    const remedy = now === undefined ? "Save writes it again." : "Check its history and try again.";
+    const remedy = now === undefined ? this.#undoOf(shown) : "Check its history and try again.";
     const outcome = `Not ${isDeletion ? "deleted" : "saved"}, because ${cause}.`;
     this.#tell(this.#isReserved ? outcome : `${outcome} ${remedy}`);
   }
@@ -203,6 +205,12 @@ export class KeyDraft {
       no: "Leave it",
       yes: "Take it away",
     });
+  }
+
+  /** A lease may have ended, and a deletion without an answer may have been carried out. */
+  #whyGone({ lease }: StoredValue): string {
+    const isByOther = lease === undefined && this.#failure === undefined;
+    return isByOther ? "Deleted by another client." : "The key is gone.";
   }
 
   #undoOf(gone: StoredValue | undefined): string {

@@ -201,6 +201,24 @@ describe("the key editor", { skip: withoutBrowser }, () => {
     );
   });
 
+  test("after a lost answer, the editor blames no other client and takes no save for failed", async (t) => {
+    const page = await openEditor(t);
+    const reads = await disturb(t, page, READS, "slow");
+    const saves = await disturb(t, page, WRITES, "lost");
+    await page.fill("#value", "Hello");
+    await page.click("#save");
+    await saves.met;
+    saves.end();
+    await page.click("#save:enabled");
+    reads.end();
+    await says(page, "Saved on a majority");
+
+    await disturb(t, page, WRITES, "lost");
+    await page.click("#delete");
+    await says(page, "The key is gone");
+    assert.equal(await stored("banner"), undefined);
+  });
+
   test("no typed text is lost without a question", async (t) => {
     const page = await openEditor(t);
     const writes = await disturb(t, page, WRITES, "down");
