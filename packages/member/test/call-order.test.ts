@@ -22,12 +22,25 @@ async function begin(stage: ClientScene) {
   const [from = 0, to = 0] = [follower, leader].map(({ replica }) => replica.status().id);
   const address = ADDRESSES[from - 1] ?? "";
   stage.route = (dialed) => (dialed === address ? address : undefined);
-  const client = stage.handle(app, [address]);
+  const connect = stage.connect.bind(stage);
+  const clientPort = connect([address]);
+  stage.connect = () => clientPort;
+  const client = stage.handle(app);
+  stage.connect = connect;
   await Promise.all([follower.cluster, client].map(({ kv }) => kv.put("ready", "", PATIENT)));
   const loseForwards = () =>
     stage.network.drop([{ from, to }], { messages: ["forward-request"], lost: 1000 });
   const sleep = (ms: number) => new Promise<void>((resolve) => stage.clock.setTimer(ms, resolve));
-  return { leader, leaderId: to, follower, client, loseForwards, sleep, ...watch(witness) };
+  return {
+    leader,
+    leaderId: to,
+    follower,
+    client,
+    clientPort,
+    loseForwards,
+    sleep,
+    ...watch(witness),
+  };
 }
 
 /** Notes the calls in the order in which this member applies them. */
@@ -189,5 +202,56 @@ test("a client's lost call starts again before later ones when its session has e
     loss.lift();
     await Promise.all([...calls, ...callAll(client, called, 3)]);
     await sleep(1000);
+    assert.deepEqual(applied, called);
+  }));
+
+test("a client's calls keep their order, and its locks go on, if a validator holds up its session", () =>
+  withClients(1, async (stage) => {
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    const validate = (value: unknown) => released.then(() => ({ value }));
+    const inputs = { count: { "~standard": { version: 1, vendor: "test", validate } } };
+    const slow = machine({ ...app, inputs } as never) as typeof app;
+    await stage.startAll(slow);
+    const client = stage.handle(slow);
+    await client.kv.put("key", "", PATIENT);
+    const first = client.with(PATIENT).do.count("");
+    const put = (_: unknown, nth: number) => client.kv.put("key", `${nth}`, PATIENT);
+    for (let round = 0; round < 11; round++) await Promise.all(Array.from({ length: 5000 }, put));
+
+    let done = 0;
+    const last = Array.from({ length: 1000 }, put).map((one) => one.finally(() => done++));
+    await stage.clock.sleep(1000);
+    await client.lock("name", () => assert.ok(done < 1000));
+    release();
+
+    const [revisions] = await Promise.all([Promise.all(last), first]);
+    assert.deepEqual(
+      revisions,
+      revisions.toSorted((a, b) => a - b),
+    );
+  }));
+
+test("a client's calls keep their order if they follow a write that has waited for a watch", () =>
+  withClients(1, async (stage) => {
+    const { client, clientPort, sleep, applied } = await begin(stage);
+    // The next calls come in the turn in which the watch learns its start.
+    const { range } = clientPort.store;
+    const called: string[] = [];
+    const calls: Promise<unknown>[] = [];
+    clientPort.store.range = async (...args) => {
+      const answer = await range.apply(clientPort.store, args);
+      void (async () => {
+        for (let jobs = 0; jobs < 12; jobs++, await undefined)
+          calls.push(...callAll(client, called, 2));
+      })();
+      return answer;
+    };
+    client.kv.watch("other");
+    calls.push(...callAll(client, called, 3));
+    await sleep(1000);
+    await Promise.all(calls);
     assert.deepEqual(applied, called);
   }));

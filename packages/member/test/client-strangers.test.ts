@@ -74,6 +74,9 @@ test("a stranger gets a sentence, and harms nobody", () =>
       [7, "events", Uint8Array.of(1, 2, 3)],
       [8, "range"],
       [9, "more", "x"],
+      // A transaction with a shared value, which members of 0.10 would apply without it.
+      [10, "execute", CLIENT, 1, 1, 1, Uint8Array.of(127, 0x42, 1, 0x76)],
+      [11, "write", CLIENT, 1, 1, 1, Uint8Array.of(4, 8, 1)],
     ];
     const { answers } = await say(stage, HELLO, ...nonsense);
     for (const [, word, reason] of answers.slice(1) as Packet[]) {

@@ -4,12 +4,12 @@
  */
 
 import { sometimes } from "@holdfast/raft";
-import { messageOf } from "@holdfast/replica";
+import { messageOf, SESSION_WINDOW } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { WindowSlot } from "../waiting/call-window.ts";
 import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal, settles } from "../waiting/signals.ts";
-import type { Calls } from "./calls.ts";
+import { CALLS_MAX, type Calls } from "./calls.ts";
 import type { Pacing } from "./pacing.ts";
 import { EXPIRED, LOST, REFUSED, WRITE_PROTOCOL } from "./packets.ts";
 import { type Call, CallEnded, type Request, ResultAwaited } from "./waiting-call.ts";
@@ -26,6 +26,8 @@ const TTL_MS = 3_600_000;
 const FOREVER = noTimeout(undefined);
 /** How long a new session waits for the answers in the last one. A validator may take any time. */
 const DRAIN = { timeoutMs: 1000 } as const;
+/** Commands and writes leave the rest of the session's window to locks and renewals (sessions-4). */
+const ORDERED_SPAN_MAX = SESSION_WINDOW - CALLS_MAX;
 
 interface Session {
   readonly id: number;
@@ -33,6 +35,10 @@ interface Session {
   next: number;
   /** The numbers without an answer. */
   readonly open: Set<number>;
+  /** How many of them are writes of keys. */
+  writes: number;
+  /** Set while commands and writes wait for the floor to rise. It is called when that may be so. */
+  onFree?: (() => void) | undefined;
   /** None below it is open. */
   floor: number;
   /** Set while the next session waits for this one. Fires when no number is open. */
@@ -43,6 +49,7 @@ interface Session {
 interface Place {
   readonly session: Session;
   readonly seq: number;
+  readonly isWrite: boolean;
 }
 
 export class ClientSession {
@@ -92,8 +99,9 @@ export class ClientSession {
           free(place);
           place = undefined;
         }
-        place ??= this.#take();
-        return place && this.#packetOf(callOf(), place);
+        const call = callOf();
+        place ??= this.#take(call[0]);
+        return place && this.#packetOf(call, place);
       };
       const restart = (): void => {
         const left = place;
@@ -168,21 +176,40 @@ export class ClientSession {
     throw new Unknown(message, { cause: ended, outcome: () => result });
   }
 
-  /** Undefined while there is no session. */
-  #take(): Place | undefined {
+  /** Undefined while there is no session, or no number for this kind of call. */
+  #take(word: string): Place | undefined {
     const session = this.#session;
     if (session === undefined) {
       if (!this.#isOpening) void this.#open();
       return undefined;
     }
+    if (word !== "execute" && this.#isFull(session)) return undefined;
     const seq = session.next++;
+    const isWrite = word === "write";
     session.open.add(seq);
-    return { session, seq };
+    session.writes += Number(isWrite);
+    return { session, seq, isWrite };
+  }
+
+  /** A member would send such calls back one by one, and they would lose their order. */
+  #isFull(session: Session): boolean {
+    if (session.onFree !== undefined) return true;
+    if (session.next - session.floor < ORDERED_SPAN_MAX) return false;
+    if (session.next - floorOf(session) < ORDERED_SPAN_MAX) return false;
+    let isDue = false;
+    session.onFree = () => {
+      if (isDue) return;
+      isDue = true;
+      this.#calls.clock.soon(() => {
+        session.onFree = undefined;
+        this.#calls.sendNew();
+      });
+    };
+    return true;
   }
 
   #packetOf([word, ...args]: Call, { session, seq }: Place): Call {
-    while (session.floor < seq && !session.open.has(session.floor)) session.floor++;
-    return [word, this.#client, session.id, seq, session.floor, ...args];
+    return [word, this.#client, session.id, seq, floorOf(session, seq), ...args];
   }
 
   /** Never rejects: it ends when the client is closed. */
@@ -192,7 +219,7 @@ export class ClientSession {
     try {
       const id = await this.#calls.call(() => ["open", this.#client, nth, TTL_MS], FOREVER, true);
       if (this.#expired !== undefined) await this.#drain(this.#expired);
-      this.#session = { id: Number(id), next: 1, open: new Set(), floor: 1 };
+      this.#session = { id: Number(id), next: 1, open: new Set(), writes: 0, floor: 1 };
     } catch {
       // The commands that wait for it end by themselves.
     }
@@ -221,7 +248,9 @@ export class ClientSession {
   async #drain(session: Session): Promise<void> {
     this.#calls.recallPutOff();
     session.drained = new JoinedSignal();
-    if (session.open.size > 0) await firesWithin(this.#calls.clock, session.drained, DRAIN);
+    // A write of keys may wait for the disk, and later calls must not pass it.
+    for (let mustWait = session.open.size > 0; mustWait; mustWait = session.writes > 0)
+      await firesWithin(this.#calls.clock, session.drained, DRAIN);
     this.#calls.recallPutOff();
     this.#expired = undefined;
   }
@@ -262,9 +291,16 @@ function needsNewNumber({ reason }: CallEnded, isFirst: boolean): boolean {
   return reason === SETTLED && isFirst;
 }
 
+/** Raises the floor to the lowest open number, but not above `seq`. */
+function floorOf(session: Session, seq = session.next): number {
+  while (session.floor < seq && !session.open.has(session.floor)) session.floor++;
+  return session.floor;
+}
+
 /** The command needs no answer any more. */
-function free({ session, seq }: Place): void {
-  session.open.delete(seq);
+function free({ session, seq, isWrite }: Place): void {
+  if (session.open.delete(seq) && isWrite) session.writes--;
+  session.onFree?.();
   if (session.open.size === 0) session.drained?.fire();
 }
 

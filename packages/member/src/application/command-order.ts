@@ -66,7 +66,7 @@ export class CommandOrder {
     ticket.turn = new JoinedSignal();
     this.#wakeFirst();
     if (ticket.turn.aborted || (await firesWithin(this.#clock, ticket.turn, options))) return;
-    throw gaveUp(options, "An earlier command still waits for the members: try again");
+    throw gaveUp(options, "An earlier call still waits for the members or the disk: try again");
   }
 
   /** Lets later calls pass the command for as long as a member lacks it. */

@@ -150,7 +150,8 @@ export class ClientAnswers {
   ): Promise<unknown> {
     const known = decodeKnownCommand(encoded);
     const plain = valid(known ?? decodeCommand(encoded));
-    if (isOfProgram(plain)) malformed();
+    // Only `write` may have the fields of format 7, as it leaves them out before that.
+    if (isOfProgram(plain) || Object(plain).sharedValue !== undefined) malformed();
     const command =
       plain.kind === "txn" && extras.length > 0 ? { ...extrasIn(extras), ...plain } : plain;
     return this.#write(place, command, command === known ? encoded : undefined, signal);

@@ -20,6 +20,8 @@ export class ReadAhead {
   readonly #clock: Clock;
   /** Resolves when the last write that waits has had its turn. Undefined if none waits. */
   #last: Promise<void> | undefined;
+  /** Resolves when the reads have ended whose writes have given up. Undefined if there are none. */
+  #abandoned: Promise<void> | undefined;
 
   constructor(machine: StoreMachine, clock: Clock) {
     this.#machine = machine;
@@ -34,10 +36,14 @@ export class ReadAhead {
     const waiter = { aborted: false };
     const read = (): Promise<void> | undefined => {
       const hasEnded = context.timeoutMs === 0 || context.signal?.aborted === true;
+      const { caller } = context.identity;
       try {
         // A write that hasn't been checked must not go on to the log.
-        if (hasEnded && this.#last !== undefined) throw gaveUp(context, LATE);
-        return this.#machine.readAhead(command, context.identity.caller, waiter);
+        if (waiter.aborted || (hasEnded && this.#last !== undefined)) throw gaveUp(context, LATE);
+        if (this.#abandoned === undefined) return this.#machine.readAhead(command, caller, waiter);
+        // A slow disk must not get many reads at once. This only finds out whether it is needed.
+        const needed = this.#machine.readAhead(command, caller, { aborted: true });
+        return needed && Promise.allSettled([needed, this.#abandoned]).then(read);
       } catch (error) {
         return Promise.reject(error);
       }
@@ -48,8 +54,7 @@ export class ReadAhead {
     const passed = new Promise<void>((resolve) => {
       pass = resolve;
     });
-    // One read of a file outlives a call that gives up, and a slow disk must not get many at once.
-    const last = Promise.allSettled([ready, passed]).then(() => {
+    const last = Promise.allSettled([this.#last, passed]).then(() => {
       if (this.#last === last) this.#last = undefined;
     });
     this.#last = last;
@@ -57,6 +62,7 @@ export class ReadAhead {
       () => pass,
       (error: unknown) => {
         waiter.aborted = true;
+        this.#abandon(ready);
         pass();
         if (error instanceof ExcessiveRead) {
           throw new NotDone("too-large", error.message, { cause: error });
@@ -64,6 +70,14 @@ export class ReadAhead {
         return rejectUnreadable(error);
       },
     );
+  }
+
+  /** The read of a file outlives a call that gives up. */
+  #abandon(read: Promise<void>): void {
+    const abandoned = Promise.allSettled([this.#abandoned, read]).then(() => {
+      if (this.#abandoned === abandoned) this.#abandoned = undefined;
+    });
+    this.#abandoned = abandoned;
   }
 
   async #wait(ready: Promise<void>, context: CallContext): Promise<void> {

@@ -37,15 +37,27 @@ export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
     find: "this.#starts.after(options, send)",
     put: "send(options)",
   }),
-  bug("write-passes-waiting-write", "A write overtakes one that has waited for a watch", WRITES, {
-    file: STARTS,
-    find: "resolve(sendNow())",
-    put: "resolve(firesWithin(this.#clock, start.known, limits).then(sendNow))",
-  }),
+  {
+    ...bug(
+      "write-passes-waiting-write",
+      "A write overtakes one that has waited for a watch",
+      WRITES,
+      {
+        file: STARTS,
+        find: "resolve(sendNow())",
+        put: "resolve(firesWithin(this.#clock, start.known, limits).then(sendNow))",
+      },
+    ),
+    seedsMax: 2000,
+    coveredBy: {
+      file: "packages/member/test/call-order.test.ts",
+      name: "a client's calls keep their order if they follow a write that has waited for a watch",
+    },
+  },
   bug(
     "restarted-command-goes-last",
     "A command whose session has ended is sent again after newer ones",
-    "do: unawaited commands",
+    WRITES,
     {
       file: "cluster/client/calls.js",
       find: "waiting.onRestart?.();",
