@@ -144,12 +144,14 @@ export { copyInTurns } from "./machine/upgrade.ts";
 export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
-export type { Platform, StandIn } from "./platform.ts";
+export type { LeaseThread, Platform, StandIn } from "./platform.ts";
 export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
+export { BlockRenewer, type Sighting } from "./recipes/block-renewer.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { HeldLease, type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
 export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
+export { BLOCKED_MS, CHECK_MS } from "./recipes/lease-terms.ts";
 export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
 export { WorkLog } from "./recipes/work-log.ts";
 export {

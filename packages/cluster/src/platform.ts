@@ -43,6 +43,8 @@ export interface Platform {
    * before a holder relies on it. Never throws.
    */
   readonly onLeasesKept?: () => void;
+  /** Renews held leases while the event loop is blocked (locks-19). Default: nothing does. */
+  readonly leaseThread?: LeaseThread;
   /** Set for a worker of `share`. */
   readonly coworker?: Coworker;
   /**
@@ -70,6 +72,18 @@ export interface Platform {
   readonly atExit?: (run: () => void) => Timer;
   /** Called during `close` if tasks are still working. Undefined if no other member is left. */
   readonly openStandIn?: () => Promise<StandIn | undefined>;
+}
+
+/** The thread that runs a `BlockRenewer` for one handle. No method throws. */
+export interface LeaseThread {
+  /**
+   * Starts the thread if necessary, and keeps its list of members current. Returns false if there
+   * is no thread, or no member outside of this process. It is called often.
+   */
+  prepare(): boolean;
+  /** Adds a buffer of the handle's `LeaseTable`. It is called only after `prepare` was true. */
+  share(buffer: SharedArrayBuffer): void;
+  close(): void;
 }
 
 /** A connection that outlasts the handle. Neither it nor its timers keep the process alive. */

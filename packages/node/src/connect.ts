@@ -25,6 +25,7 @@ import {
 } from "./basics/logger.ts";
 import { pathIn } from "./basics/written.ts";
 import { ClientLog } from "./clients/client-log.ts";
+import { HandleThread, type WayToCluster } from "./clients/lease-thread.ts";
 import { openStandIn } from "./clients/stand-in.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
 import { ClientDialer } from "./network/client-lane.ts";
@@ -42,6 +43,7 @@ import type { Optional } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { DirectoryClient } from "./sharing/directory-client.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
+import { openDirectoryStandIn } from "./sharing/route.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
 import { performance } from "./system/performance.ts";
@@ -143,7 +145,14 @@ async function openClient<S extends object, C extends object, Q extends object>(
   const shareTasks = scheduleNotes(members.toSorted().join());
   const clientLog = new ClientLog(log);
   const parts: ClientParts<S, C, Q> = await openClientParts(
-    { machine, access, log, clientLog, openStandIn: () => openStandIn(parts.port.members, access) },
+    {
+      machine,
+      access,
+      log,
+      clientLog,
+      openStandIn: () => openStandIn(parts.port.members, access),
+      findWay: () => ({ members: parts.port.members, access }),
+    },
     {
       members,
       ...(name && { lookUp: () => lookUpReplicas(name) }),
@@ -170,7 +179,8 @@ async function openInDirectory<S extends object, C extends object, Q extends obj
     {
       ...settings,
       clientLog,
-      openStandIn: () => client.openStandIn(settings.access),
+      openStandIn: () => openDirectoryStandIn(client.way(settings.access)),
+      findWay: () => client.way(settings.access),
       dialerOn: (transport) => dialer.on(withAlias(transport, () => client.certifiedHost)),
     },
     {
@@ -232,6 +242,7 @@ export async function openClientParts<S extends object, C extends object, Q exte
     observe,
     ...routineLog(log, {}),
     openStandIn: settings.openStandIn,
+    leaseThread: new HandleThread(settings.findWay, observe),
   };
   const port: ClientPort = new ClientPort({
     ...link,
@@ -308,6 +319,8 @@ interface ClientSettings<S, C, Q> extends Pick<ConnectOptions<S, C, Q>, "machine
   readonly log: AnyLogger;
   readonly clientLog: ClientLog;
   readonly openStandIn: () => Promise<StandIn | undefined>;
+  /** For the lease thread. */
+  readonly findWay: () => WayToCluster | undefined;
   /** Default: every address is dialed at its port. */
   readonly dialerOn?: (transport: Transport) => Dialer;
 }

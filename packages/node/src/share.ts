@@ -24,6 +24,7 @@ import { checkOptionsOf } from "./settings/check-options.ts";
 import { checkFirstStart } from "./settings/deployed-folder.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { DirectoryDialer } from "./sharing/directory-dialer.ts";
+import { openDirectoryStandIn } from "./sharing/route.ts";
 import { keepsNotes, Worker, type WorkerSettings } from "./sharing/worker.ts";
 import { contexts } from "./system/contexts.ts";
 import { scheduleNotes } from "./system/declared-schedules.ts";
@@ -102,7 +103,11 @@ async function openWorker<S extends object, C extends object, Q extends object>(
       access,
       log,
       clientLog,
-      openStandIn: () => worker.route.openStandIn(access),
+      openStandIn: () => openDirectoryStandIn(worker.route.way(access)),
+      findWay: () => {
+        if (worker.runsOnlyMember) return undefined;
+        return { ...worker.route.way(access), notePath: note?.path };
+      },
       dialerOn: (transport) => dialer.on(transport),
     },
     {
@@ -114,7 +119,10 @@ async function openWorker<S extends object, C extends object, Q extends object>(
   );
   const worker: Worker = new Worker(settings, parts.port, dialer, clientLog);
   const platform = { ...parts.platform, shareTasks };
-  const client = new WorkerClient({ ...parts, platform }, worker, settings);
+  const note: WorkerNote | undefined = keepsNotes(settings)
+    ? new WorkerNote(settings.dir, platform)
+    : undefined;
+  const client = new WorkerClient({ ...parts, platform }, worker, note);
   await worker.started().catch(async (error: unknown) => {
     await client.close().catch(() => {});
     throw error;
@@ -166,17 +174,16 @@ function clientAccessOf(settings: WorkerSettings): Access {
 class WorkerClient<S, C extends object, Q extends object> extends ConnectedClient<S, C, Q> {
   readonly #worker: Worker;
 
-  constructor(parts: ClientParts<S, C, Q>, worker: Worker, settings: WorkerSettings) {
-    const note = new WorkerNote(settings.dir, parts.platform);
+  constructor(parts: ClientParts<S, C, Q>, worker: Worker, note: WorkerNote | undefined) {
     const platform = {
       ...parts.platform,
       coworker: worker.coworker,
-      ...(keepsNotes(settings) && { onLeasesKept: note.touch }),
+      ...(note && { onLeasesKept: note.touch }),
     };
     const onLeaseLost = (id: bigint, name: string): void =>
       worker.failures.leaseLost(id, name, platform.holder);
     const close = (waitMs: number): Promise<void> => {
-      note.close();
+      note?.close();
       const deadline = new Deadline(platform.clock, { timeoutMs: waitMs });
       return parts.close(waitMs).finally(() => worker.close(deadline.timeoutMs));
     };

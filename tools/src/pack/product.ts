@@ -13,6 +13,7 @@ import { bundledYaml } from "./dependencies.ts";
 import { MANUAL, MANUAL_FILES, packedPages } from "./manual.ts";
 import { embeddedPage } from "./page.ts";
 import { type Entry, entriesOf, manifestOf, PRODUCT, PRODUCT_HOME } from "./published.ts";
+import { embeddedRenewer } from "./renewer.ts";
 
 /** Has the modules, and the declarations of the entries. */
 const CODE = "dist/src";
@@ -95,7 +96,7 @@ async function joinModules(root: string, entries: readonly Entry[], target: stri
     format: "esm",
     platform: "node",
     target: "node20.19",
-    plugins: [bundledYaml(path.join(target, CODE)), embeddedPage(root)],
+    plugins: [bundledYaml(path.join(target, CODE)), embeddedPage(root), embeddedRenewer(root)],
     sourcemap: true,
     logLevel: "warning",
   });

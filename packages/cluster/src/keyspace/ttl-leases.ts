@@ -5,7 +5,7 @@
 
 import { MARK_LEASE_MIN, TTL_MAX_S } from "@holdfast/kv";
 import type { Platform } from "../platform.ts";
-import { JUMP_MS, SPEED_RATIO } from "../recipes/lease.ts";
+import { JUMP_MS, SPEED_RATIO } from "../recipes/lease-terms.ts";
 
 /** A lease that may not be in the store yet. */
 export interface TtlLease {

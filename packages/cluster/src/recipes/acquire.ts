@@ -17,7 +17,8 @@ import type { Platform } from "../platform.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
-import { CHECK_MS, type HeldLease } from "./lease.ts";
+import type { HeldLease } from "./lease.ts";
+import { CHECK_MS } from "./lease-terms.ts";
 import { LocalQueue } from "./local-queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
 

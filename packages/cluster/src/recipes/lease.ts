@@ -1,6 +1,6 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-17` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-19` in docs/internals/protocol.md.
  */
 
 import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
@@ -15,8 +15,19 @@ import { detached, type Platform } from "../platform.ts";
 import { showAs } from "../show-as.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
-import type { LossCause } from "./lost-lease.ts";
-import type { Throttle } from "./throttle.ts";
+import type { Protection } from "./lease-table.ts";
+import {
+  BLOCKED_MS,
+  CHECK_MS,
+  FAILOVER_MS,
+  JUMP_MS,
+  type LeaseTerms,
+  type Look,
+  OVERDUE_RATIO,
+  PERIOD_MS_MIN,
+  RENEWALS_PER_HOLD,
+  SPEED_RATIO,
+} from "./lease-terms.ts";
 
 /**
  * The hold on a name. `await using` releases it at the end of the block.
@@ -85,50 +96,10 @@ export class LeaseEnded extends Error {
   }
 }
 
-/** What the owner of a lease decides. */
-interface LeaseTerms {
-  readonly ttlMs: number | undefined;
-  readonly signal: Signal | undefined;
-  /** How long it is still renewed after its signal has fired, for work that winds down. In ms. */
-  readonly keepMs: number;
-  /** It is for `lead`. */
-  readonly isTerm: boolean;
-  /** Fires when the port can't be used any more. */
-  readonly stopped: Signal;
-  /** Calls `tick` and renews the lease, from `add` until `delete`. */
-  readonly keeper: {
-    nextId(isTerm: boolean): bigint;
-    add(lease: HeldLease): void;
-    delete(lease: HeldLease): void;
-    answered(): void;
-  };
-  readonly revokes: Throttle;
-  /** Called at most once, if the lease ends while its holder relies on it. */
-  readonly onLost: (lease: HeldLease, cause: LossCause) => void;
-}
-
 export const TTL_MS = 10_000;
 
 /** Long enough for an election. A caller of `release` doesn't wait longer for the cluster. */
 export const RELEASE_MS = 5000;
-
-/**
- * Log time may jump this far, and run this much faster than the local clock. A holder leaves these
- * parts of the time to live unused (locks-2).
- */
-export const JUMP_MS = 1000;
-export const SPEED_RATIO = 1.25;
-const RENEWALS_PER_HOLD = 3;
-/**
- * A lease is renewed while it has this much left, which covers two rounds of an election with the
- * default timing. Shorter leases get as close to that as the shortest period allows (locks-13).
- */
-const FAILOVER_MS = 4500;
-const PERIOD_MS_MIN = 300;
-/** A renewal is overdue after this part of the time for which the holder relies on its lease. */
-const OVERDUE_RATIO = 1 / 8;
-/** How soon the holder notices that the machine has slept. */
-export const CHECK_MS = 200;
 
 /**
  * Whether a lease was renewed. A number means that the renewal isn't committed yet, and that the
@@ -136,19 +107,14 @@ export const CHECK_MS = 200;
  */
 export type Renewed = boolean | number;
 
-/** The age of a lease, and what the clocks showed at that moment. */
-interface Look {
-  readonly ageMs: number;
-  readonly steadyMs: number;
-  readonly dateMs: number;
-}
-
 export class HeldLease implements Lease {
   readonly id: bigint;
   readonly name: string;
   /** The key in the store, the same as that of etcd's locks and elections. */
   readonly key: Uint8Array;
   readonly ttlS: number;
+  /** The time between two renewals. */
+  readonly periodMs: number;
   /** The revision that has created the key of this lease; 0 before. */
   token = 0;
   /** When its turn has come, by the steady clock; undefined before. */
@@ -170,9 +136,8 @@ export class HeldLease implements Lease {
   /** Resolves when the store has confirmed the end, or can't be asked any more. */
   readonly ended: Promise<void>;
   readonly #platform: Platform;
-  readonly #terms: LeaseTerms;
+  readonly #terms: LeaseTerms<HeldLease>;
   readonly #holdMs: number;
-  readonly #periodMs: number;
   /** Many holders never read their signal, so it and its error are made on demand. */
   #controller: ReturnType<Platform["createController"]> | undefined;
   readonly #fired = new JoinedSignal();
@@ -201,9 +166,11 @@ export class HeldLease implements Lease {
   /** The age at which the last long pause of this process has ended. */
   #resumedMs = Number.NEGATIVE_INFINITY;
   #onLastWrite: (() => void) | undefined;
+  /** Set while the lease thread would renew the lease during a block (locks-19). */
+  #protection: Protection | undefined;
 
   /** The caller must now send the command that grants the lease. */
-  constructor(platform: Platform, name: string, terms: LeaseTerms) {
+  constructor(platform: Platform, name: string, terms: LeaseTerms<HeldLease>) {
     const { ttlMs = TTL_MS, signal, keepMs } = terms;
     this.id = terms.keeper.nextId(terms.isTerm);
     this.name = name;
@@ -216,7 +183,7 @@ export class HeldLease implements Lease {
     this.#terms = terms;
     this.#holdMs = (ttlMs - JUMP_MS) / SPEED_RATIO;
     const spareMs = Math.max(PERIOD_MS_MIN, this.#holdMs - FAILOVER_MS);
-    this.#periodMs = Math.min(this.#holdMs / RENEWALS_PER_HOLD, spareMs);
+    this.periodMs = Math.min(this.#holdMs / RENEWALS_PER_HOLD, spareMs);
     this.#look = { ageMs: 0, steadyMs: platform.clock.now(), dateMs: platform.date() };
     signal?.addEventListener("abort", this.#aborted);
     terms.keeper.add(this);
@@ -239,6 +206,10 @@ export class HeldLease implements Lease {
 
   get isHolding(): boolean {
     return this.heldAt !== undefined;
+  }
+
+  get isProtected(): boolean {
+    return this.#protection !== undefined;
   }
 
   /** Whether `signal` has been read and has fired, so that work may have stopped because of it. */
@@ -272,7 +243,7 @@ export class HeldLease implements Lease {
   get periodsWaited(): number {
     const { ageMs } = this.#look;
     const mayRenew = this.token > 0 && this.#renewals < RENEWALS_PER_HOLD && this.#isKept(ageMs);
-    const periodMs = this.#isShortened ? Math.min(this.#periodMs, this.hedgeMs) : this.#periodMs;
+    const periodMs = this.#isShortened ? Math.min(this.periodMs, this.hedgeMs) : this.periodMs;
     return mayRenew ? (ageMs - this.#triedMs) / periodMs : 0;
   }
 
@@ -284,6 +255,7 @@ export class HeldLease implements Lease {
   /** Called regularly with the times of both clocks (locks-3). */
   tick(steadyMs: number, dateMs: number): void {
     const ageMs = this.#ageAt(steadyMs, dateMs);
+    this.#takeRenewalOfThread(ageMs);
     this.#notePause(ageMs);
     this.#look = { ageMs, steadyMs, dateMs };
     if (this.#confirmedMs + this.#holdMs - ageMs <= CHECK_MS) this.#checkInTime();
@@ -345,6 +317,16 @@ export class HeldLease implements Lease {
     this.#check();
   }
 
+  /** From now on the lease outlasts blocks of the event loop, if the process has a thread. */
+  protect(): void {
+    this.#protection = this.#terms.keeper.protect(this);
+  }
+
+  /** The protection ends at this time of the steady clock. */
+  limitProtection(untilMs: number): void {
+    this.#protection?.limit(untilMs);
+  }
+
   owns(kv: KeyValue | undefined): boolean {
     return kv?.createRevision === this.token && kv.lease === this.id;
   }
@@ -354,6 +336,7 @@ export class HeldLease implements Lease {
     if (this.owns(kv)) return;
     this.#noteLoss();
     this.#over.fire();
+    this.#endProtection();
     // The store ends no lease by itself before its time has run out here (locks-2).
     if (this.#check() <= 0) this.#lapse();
     this.fire("was ended in the store");
@@ -365,6 +348,7 @@ export class HeldLease implements Lease {
     this.#why = why;
     this.#detail = detail;
     this.#firedMs = this.#ageMs();
+    if (this.keepMs === 0) this.#endProtection();
     this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
     // Any caller can end a lease, and the listeners must not see that caller's context.
@@ -379,6 +363,7 @@ export class HeldLease implements Lease {
     // A task that has blocked the event loop ends before any timer has seen its lease run out.
     if (this.#restMs() <= 0) this.#noteLoss();
     this.#terms.keeper.delete(this);
+    this.#endProtection();
     this.#over.fire();
     this.#releasing.open();
     this.fire("was released");
@@ -439,7 +424,24 @@ export class HeldLease implements Lease {
   }
 
   #restMs(): number {
-    return this.#confirmedMs + this.#holdMs - this.#ageMs();
+    const ageMs = this.#ageMs();
+    this.#takeRenewalOfThread(ageMs);
+    return this.#confirmedMs + this.#holdMs - ageMs;
+  }
+
+  /** The age at a time before the last look is unknown, as the machine may have slept since. */
+  #takeRenewalOfThread(ageMs: number): void {
+    const look = this.#look;
+    if (this.#protection === undefined || ageMs - look.ageMs < BLOCKED_MS) return;
+    const laterMs = this.#protection.renewedAt - look.steadyMs;
+    if (laterMs >= 0) this.#confirmedMs = Math.max(this.#confirmedMs, look.ageMs + laterMs);
+  }
+
+  #endProtection(): void {
+    if (this.#protection === undefined) return;
+    this.#takeRenewalOfThread(this.#ageMs());
+    this.#protection.end();
+    this.#protection = undefined;
   }
 
   #notePause(ageMs: number): void {

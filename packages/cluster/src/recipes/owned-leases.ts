@@ -4,6 +4,7 @@ import type { Compare, RangeRequest } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
+import { isPlainLease, isTermLease } from "../keyspace/keys.ts";
 import { readQueue } from "../keyspace/queue.ts";
 import { shown } from "../known-options.ts";
 import type { Platform, StandIn } from "../platform.ts";
@@ -85,8 +86,8 @@ export class OwnedLeases {
     this.#starts = new CallWindow(platform.clock, STARTS);
     this.#waiters = new Waiters(platform);
     this.#longWaits = new LongWaits(platform, this.#leases);
-    this.#keeper = new LeaseKeeper(platform);
     this.#shutdown = new LeaseShutdown(platform, log, this.#leases);
+    this.#keeper = new LeaseKeeper(platform, this.#shutdown.stopped);
   }
 
   /** Fires when nothing is granted any more. */
@@ -292,6 +293,8 @@ export class OwnedLeases {
   #grant(lease: HeldLease): HeldLease {
     this.#checkHeld(lease);
     lease.heldAt = this.#platform.clock.now();
+    // A leader and the keys of `kv.lease` are meant to fail over when their process is blocked.
+    if (!isTermLease(lease.id) && !isPlainLease(lease.name)) lease.protect();
     // Not for work that ends in the same turn.
     this.#platform.clock.soon(() => void this.#watchKey(lease));
     return lease;

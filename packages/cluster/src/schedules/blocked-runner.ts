@@ -1,5 +1,6 @@
 /**
- * Keeps a run from starting again while its task blocks a worker beyond the TTL (schedules-8). If a
+ * Keeps a run from starting again while its task blocks a worker that has no lease thread, as in
+ * release 0.10 (schedules-8). It stays until 0.12, as both releases meet during a reload. If a
  * task blocks the host, which is the worker that runs the member, the member stops too, and so no
  * lease expires. Leaving the run to another worker must not make it run twice.
  *
@@ -72,7 +73,7 @@ export class BlockedRunners {
   protect(runner: string, attempt: RemoteAttempt): void {
     const { clock, date } = this.#platform;
     const { run, copy, overrun, ended } = attempt;
-    if (ended.aborted) return;
+    if (ended.aborted || run.selfRenewed === run.attempts) return;
     const restMs = (run.timeoutMs ?? attempt.timeoutMs) - Math.max(0, date() - run.beganAt);
     const endsAt = clock.now() + restMs + GRACE_MS;
     const one = { attempt, lease: BigInt(`0x${run.lease}`), endsAt, isReported: false };

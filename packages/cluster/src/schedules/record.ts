@@ -74,6 +74,11 @@ export interface Run {
   readonly lease: string;
   /** The time limit of the newest attempt, if it has one. Absent before version 0.10. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * The number of the last attempt whose worker has a lease thread, so that the host needn't renew
+   * for it. A worker of 0.10 leaves the number as it is when it begins the next attempt.
+   */
+  readonly selfRenewed?: number | undefined;
   /** Set between a failure and the next attempt. */
   readonly retryAt?: number | undefined;
   /** The start of the first attempt, once there is another. */

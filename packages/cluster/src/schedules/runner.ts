@@ -36,7 +36,7 @@ import type { Update } from "./record-swap.ts";
 import { Rotation } from "./rotation.ts";
 import type { ScheduleLog } from "./schedule-log.ts";
 import type { Policy, ScheduledRun } from "./schedule-options.ts";
-import { supervise } from "./supervise.ts";
+import { GRACE_MS, supervise } from "./supervise.ts";
 
 /** What the schedules of a process share. */
 export interface RunnerHost {
@@ -168,12 +168,15 @@ export class Runner {
     const limitMs = this.#parts.policy.timeoutMs;
     const timeoutMs = limitMs < NEVER ? Math.ceil(limitMs) : undefined;
     const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt, timeoutMs };
+    const renewsItself = lease.isProtected && platform.coworker !== undefined;
     let report = (): void => {};
     const begin: Change = (record) => {
       const next = this.#begin(record, holder);
       if (next === undefined) return undefined;
       report = () => this.#reportStart(record, next);
-      return { record: { ...next.record, runner }, rows: next.rows };
+      const own = next.record.run;
+      const run = own && renewsItself ? { ...own, selfRenewed: own.attempts } : own;
+      return { record: { ...next.record, run, runner }, rows: next.rows };
     };
     await this.#copy.update(begin, signal, guard);
     const run = this.#copy.record?.run;
@@ -230,6 +233,7 @@ export class Runner {
     const noteClose = (): void => void this.#noteClose(lease, run);
     this.#parts.unwanted.addEventListener("abort", noteClose);
     this.#isInTask = true;
+    lease.limitProtection(platform.clock.now() + timeoutMs + GRACE_MS);
     const ending = await supervise(() => leases.start(task, given), {
       clock: platform.clock,
       stopped: leases.stopped,

@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Machine, Observe } from "@holdfast/cluster";
+import type { HandlePlatform, Machine, Observe, Observe } from "@holdfast/cluster";
 import {
   type BackupOptions,
   type Budget,
@@ -22,6 +22,7 @@ import { IDENTITY_NAME, messageOf, type ReplayHook, VERIFY_NAME } from "@holdfas
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { routineLog, standardErrorLog, writeLog } from "../basics/logger.ts";
+import { HandleThread, type WayToCluster } from "../clients/lease-thread.ts";
 import { openStandIn } from "../clients/stand-in.ts";
 import { availableBytesIn, volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
@@ -168,11 +169,11 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const { log = standardErrorLog(), peers } = options;
   const waysIn = { fronts: new Fronts(), announcer, network: parts.network };
   const { disk } = parts;
-  const keepNames = (): ReturnType<typeof openStandIn> => standInFor(node, disk, access);
-  const routine = routineLog(log, { node: options.id });
+  const own = { observe, ...routineLog(log, { node: options.id }) };
+  const keepers = nameKeepersOf(node, disk, access, observe);
   running = new RunningMember(
     { node, port: member, inspector, ...waysIn, peers, log, access },
-    { platform: { ...platform, observe, ...routine, openStandIn: keepNames }, machine: declared },
+    { platform: { ...platform, ...own, ...keepers }, machine: declared },
   );
   if (earlyFailure !== undefined) {
     await running.close().catch(() => {});
@@ -203,14 +204,25 @@ async function listenIn(
   });
 }
 
-async function standInFor(
+/** The clients of the other members that keep this one's names after `close`, and in a block. */
+function nameKeepersOf(
   node: HoldfastNode<unknown>,
   disk: Parameters<typeof forgetOwners>[0],
   access: Access,
-): ReturnType<typeof openStandIn> {
-  const others = otherAddressesOf(node);
-  if (others.length > 0) forgetOwners(disk);
-  return await openStandIn(others, access);
+  observe: Observe,
+): Required<Pick<HandlePlatform, "openStandIn" | "leaseThread">> {
+  const findWay = (): WayToCluster | undefined => {
+    const members = otherAddressesOf(node);
+    return members.length === 0 ? undefined : { members, access };
+  };
+  return {
+    async openStandIn() {
+      const others = otherAddressesOf(node);
+      if (others.length > 0) forgetOwners(disk);
+      return await openStandIn(others, access);
+    },
+    leaseThread: new HandleThread(findWay, observe),
+  };
 }
 
 function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {

@@ -9,8 +9,8 @@
  *
  * The work of a dead holder may still be in flight elsewhere, so a lease is freed only after its
  * whole TTL. If either file is missing or unreadable, the lease ends by log time. The worker that
- * runs the member uses that rule when it renews the leases of a blocked worker (schedules-8): it
- * removes the outdated note, and the blocked worker writes a new one once it goes on.
+ * runs the member uses that rule when it renews the leases of a blocked worker of 0.10
+ * (schedules-8): it removes the outdated note, and that worker writes a new one once it goes on.
  */
 
 import {
@@ -21,6 +21,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  unlinkSync,
   writeFileSync,
   writeSync,
 } from "node:fs";
@@ -40,6 +41,7 @@ import {
 import { FILE_MODE } from "../disk/permissions.ts";
 import { bootId, placeOf } from "../disk/place.ts";
 import { newSignature } from "../disk/signature.ts";
+import { codeOf } from "../system/error-code.ts";
 
 /** Added to the name of a worker's socket, it gives the name of its note. */
 const NOTE = ".txt";
@@ -104,6 +106,11 @@ export class WorkerNote {
     this.#name = WORKER_PREFIX + (owner.firstLeaseId ?? 0n).toString(16).padStart(16, "0");
   }
 
+  /** The path of the note, for `touchNote`. */
+  get path(): string {
+    return join(this.#dir, this.#name + NOTE);
+  }
+
   /**
    * See `Platform.onLeasesKept`. The write is synchronous, as a busy thread pool would leave the
    * note outdated. It follows an answer of the member, so it doesn't wait for a frozen file system.
@@ -122,7 +129,7 @@ export class WorkerNote {
       if (this.#writtenAt?.every(isRecent) === true) return;
       this.#writtenAt = uptimes;
       const { fd, rest } = this.#restored(this.#file);
-      writeSync(fd, `${uptimes.map((ms) => String(ms).padStart(15, "0")).join(" ")} ${rest}\n`, 0);
+      writeSync(fd, `${uptimesText(uptimes)} ${rest}\n`, 0);
     } catch {
       // An outdated note would free the names early.
       this.close();
@@ -155,7 +162,7 @@ export class WorkerNote {
   }
 
   #create(rest: string): NoteFile {
-    const path = join(this.#dir, this.#name + NOTE);
+    const { path } = this;
     createForOwner(path);
     this.#file = { fd: openSync(path, "w", FILE_MODE), rest };
     return this.#file;
@@ -185,7 +192,19 @@ export class WorkerNote {
   }
 }
 
-/** For the worker that runs the member, and renews the leases of blocked workers. */
+/**
+ * Keeps a note current from the lease thread. It replaces only the uptimes, and creates no note.
+ * Throws if an outdated note may be left.
+ */
+export function touchNote(path: string, kernel: Kernel = KERNEL): void {
+  try {
+    writeFileSync(path, uptimesText(kernel.uptimes()), { flag: "r+" });
+  } catch (error) {
+    if (codeOf(error) !== "ENOENT") unlinkSync(path);
+  }
+}
+
+/** For the worker that runs the member, and renews the leases of blocked workers of 0.10. */
 export class CoworkerFiles implements WorkerFiles {
   readonly #dir: string;
   /** The notes that this process has removed. Only its note identifies a worker of 0.9. */
@@ -316,6 +335,10 @@ function ownerIn(note: readonly string[], kernel: Kernel): Required<LeaseOwner> 
   const now = kernel.uptimes();
   const goneMs = Math.min(now[0] - Number(steadyMs), now[1] - Number(systemMs)) - MARGIN_MS;
   return { holder, firstLeaseId: BigInt(`0x${id}`), goneMs };
+}
+
+function uptimesText(uptimes: Uptimes): string {
+  return uptimes.map((ms) => String(ms).padStart(15, "0")).join(" ");
 }
 
 /** The groups of `LINE`; empty if the note is missing or damaged. */

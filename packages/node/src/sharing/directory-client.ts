@@ -5,7 +5,7 @@
  */
 
 import { readdirSync } from "node:fs";
-import type { ClientPort, LinkEvent, StandIn } from "@holdfast/cluster";
+import type { ClientPort, LinkEvent } from "@holdfast/cluster";
 import type { Timer } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
 import { shown } from "../basics/written.ts";
@@ -18,7 +18,7 @@ import { backgroundClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
 import type { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
-import { Route } from "./route.ts";
+import { type DirectoryWay, Route } from "./route.ts";
 
 /** Each change of host interrupts the connection, so only a longer outage is worth a warning. */
 const WARN_AFTER_MS = 5000;
@@ -95,10 +95,10 @@ export class DirectoryClient {
     else this.#log.link(event);
   }
 
-  /** See `Route.openStandIn`. */
-  openStandIn(access: Access): Promise<StandIn> {
+  /** See `Route.way`. */
+  way(access: Access): DirectoryWay {
     const tls = access.tls && { ...access.tls, sharedName: this.certifiedHost };
-    return this.#route.openStandIn(tls ? { tls } : access);
+    return this.#route.way(tls ? { tls } : access);
   }
 
   /** Call it after the port has closed. */

@@ -2,6 +2,7 @@
 
 import type { ClientPort, StandIn } from "@holdfast/cluster";
 import { shown } from "../basics/written.ts";
+import type { WayToCluster } from "../clients/lease-thread.ts";
 import { openBackgroundPort } from "../clients/stand-in.ts";
 import { NodeConfigError } from "../errors.ts";
 import type { MemberNotice } from "../host/notices.ts";
@@ -9,6 +10,8 @@ import type { Access } from "../settings/access.ts";
 import type { OtherMembers } from "./agreement.ts";
 import { DirectoryDialer } from "./directory-dialer.ts";
 import { HostWatch } from "./host-watch.ts";
+
+export type DirectoryWay = WayToCluster & Required<Pick<WayToCluster, "directory">>;
 
 const REPLACED =
   "now belongs to another cluster, because it was restored, moved or emptied: restart this process";
@@ -58,19 +61,11 @@ export class Route {
     this.#redirect();
   }
 
-  /** The client for tasks that outlast `close`. It has to find the next host, too. */
-  async openStandIn(access: Access): Promise<StandIn> {
-    const dialer = new DirectoryDialer(this.#dialer.dir, this.#dialer.secrets);
-    const { port, close, ...standIn } = await openBackgroundPort([], access, (transport) =>
-      dialer.on(transport, true),
-    );
-    port.redirect(this.#port.members, this.clusterId);
-    const route = new Route(port, dialer, this.clusterId);
-    const watch = new HostWatch(dialer.dir, {
-      hello: () => ({}),
-      onNotice: (notice) => route.leadTo(notice?.member),
-    });
-    return { ...standIn, close: () => close().finally(() => watch.close()) };
+  /** How another client finds the same cluster. */
+  way(access: Access): DirectoryWay {
+    const { dir: path, secrets } = this.#dialer;
+    const directory = { path, secrets, clusterId: this.clusterId };
+    return { members: this.#port.members, access, directory };
   }
 
   #redirect(): void {
@@ -78,4 +73,20 @@ export class Route {
     const { addresses = [], lookUp } = this.#others ?? {};
     this.#port.redirect([...own, ...addresses], this.clusterId, lookUp);
   }
+}
+
+/** The client for tasks that outlast `close`, or block. It has to find the next host, too. */
+export async function openDirectoryStandIn(way: DirectoryWay): Promise<StandIn> {
+  const { path, secrets, clusterId } = way.directory;
+  const dialer = new DirectoryDialer(path, secrets);
+  const { port, close, ...standIn } = await openBackgroundPort([], way.access, (transport) =>
+    dialer.on(transport, true),
+  );
+  port.redirect(way.members, clusterId);
+  const route = new Route(port, dialer, clusterId);
+  const watch = new HostWatch(path, {
+    hello: () => ({}),
+    onNotice: (notice) => route.leadTo(notice?.member),
+  });
+  return { ...standIn, close: () => close().finally(() => watch.close()) };
 }

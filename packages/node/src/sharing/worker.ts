@@ -120,6 +120,11 @@ export class Worker {
     return this.#watch.isSilent ? undefined : this.#notice;
   }
 
+  /** Whether the cluster stops with this process. */
+  get runsOnlyMember(): boolean {
+    return RunningMember.partsOf(this.#takeover.member)?.node.members.list().length === 1;
+  }
+
   /** Undefined while no member answers. */
   get metrics(): string | undefined {
     return this.#takeover.member?.metrics() ?? (this.notice?.member && this.#metrics);

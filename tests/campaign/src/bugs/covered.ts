@@ -276,7 +276,13 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "lease-ignores-drift",
     title: "A holder forgets that clocks run at different speeds",
     cites: ["locks-2"],
-    changes: [{ file: LEASE, find: "SPEED_RATIO = 1.25", put: "SPEED_RATIO = 0.9" }],
+    changes: [
+      {
+        file: "cluster/recipes/lease-terms.js",
+        find: "SPEED_RATIO = 1.25",
+        put: "SPEED_RATIO = 0.9",
+      },
+    ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
     coveredBy: {
       file: "packages/cluster/test/locks.test.ts",

@@ -120,7 +120,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-9"],
     changes: [
       {
-        file: "cluster/recipes/lease-keeper.js",
+        file: "cluster/recipes/renewals.js",
         find: "runs.push({ id, count: 1 });",
         put: "runs.push({ id, count: Number(leases.length === 1) });",
       },

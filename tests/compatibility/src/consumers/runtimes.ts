@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { open } from "@holdfast/node";
 import { GrpcClient, RANGE } from "@holdfast/server";
 import { CertificateAuthority, freeAddresses, missing } from "@holdfast/testkit";
 import { WORKING_TREE } from "../checkout.ts";
@@ -58,6 +59,32 @@ export async function runRuntimes(scene: Scene): Promise<void> {
   await scene.check("members on all three share a secret, and refuse strangers", () =>
     runSecretCluster(scene, runtimes, ENV),
   );
+  await scene.check("a blocked process keeps its lock on all three, and then ends", () =>
+    runBlocked(scene, { ...runtimes, Bun: [BUN] }),
+  );
+}
+
+async function runBlocked(
+  { processes, dir: cwd }: Scene,
+  runtimes: Readonly<Record<string, readonly string[]>>,
+): Promise<void> {
+  cpSync(new URL("runtime-block-program.js", import.meta.url), join(cwd, "block.js"));
+  const [dir, env] = [join(cwd, "blocked"), { ...ENV, DENO_DIR: join(cwd, "deno") }];
+  const member = await open({ dir });
+  const programs = Object.entries(runtimes).map(async ([name, runtime]) => {
+    const command = [...runtime, "block.js", dir, name];
+    const program = processes.start(`${name}-blocked`, command, { cwd, env });
+    await program.prints(/^blocks$/m);
+    await assert.rejects(member.lock(name, { waitMs: 8000 }), { reason: "busy" }, name);
+    return program;
+  });
+  try {
+    const blocked = await Promise.all(programs);
+    writeFileSync(join(cwd, "go"), "");
+    for (const program of blocked) assert.equal((await program.ended()).stdout, "blocks\nkept\n");
+  } finally {
+    await member.close();
+  }
 }
 
 async function install(scene: Scene): Promise<void> {

@@ -1,0 +1,110 @@
+/** Real processes that block while they hold a name, and the thread that renews for them. */
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import {
+  CertificateAuthority,
+  eventually,
+  freeMembers,
+  Program,
+  TEST_SECRET,
+  tmpDir,
+} from "@holdfast/testkit";
+import { build } from "esbuild";
+import { type Cluster, open, share } from "holdfast";
+import { NO_LOG, PATIENT } from "./share-scene.ts";
+import { userProject } from "./user-project.ts";
+
+/** It blocks in the first lease of its process, until the file `go` exists. Then it just ends. */
+const APP = `
+import { existsSync, writeSync } from "node:fs";
+import { connect, open, share } from "holdfast";
+
+async function main() {
+  const cluster = await { connect, open, share }[process.argv[2]](JSON.parse(process.argv[3]));
+  await cluster.kv.get("ready", { timeoutMs: 60_000 });
+  const task = ({ signal }) => {
+    writeSync(1, "blocks\\n");
+    while (!existsSync("go")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+    writeSync(1, signal.aborted ? "lost\\n" : "kept\\n");
+  };
+  await cluster.once("migrate", task, { ttlMs: 5000 });
+  await cluster.close();
+}
+void main();
+`;
+
+/** Lets the application block beyond its TTL. `meanwhile` runs during that block. */
+async function expectKept(
+  t: TestContext,
+  other: Pick<Cluster, "lock" | "once">,
+  [cwd, way, options]: readonly [cwd: string, way: string, options: object],
+  meanwhile: () => Promise<unknown> = async () => {},
+): Promise<void> {
+  const app = new Program([process.execPath, "app.mjs", way, JSON.stringify(options)], { t, cwd });
+  await app.prints(/^blocks$/m);
+  await meanwhile();
+  await assert.rejects(other.lock("migrate", { waitMs: 8000 }), { reason: "busy" });
+  writeFileSync(join(cwd, "go"), "");
+  const { code, stdout } = await app.ended();
+  assert.deepEqual([code, stdout], [0, "blocks\nkept\n"], app.output);
+  assert.equal(await other.once("migrate", () => assert.fail("it runs again")), false);
+}
+
+function project(t: TestContext): string {
+  return userProject(t, { "app.mjs": APP });
+}
+
+async function closedAfter<T extends Pick<Cluster, "close">>(
+  t: TestContext,
+  opened: Promise<T>,
+): Promise<T> {
+  const cluster = await opened;
+  t.after(() => cluster.close());
+  return cluster;
+}
+
+describe("locks-19 a blocked process keeps its name", { concurrency: true }, () => {
+  test("as a worker, which keeps its note current and follows a new host", async (t) => {
+    const dir = tmpDir(t);
+    const first = await closedAfter(t, share({ dir, log: NO_LOG }));
+    const second = await closedAfter(t, share({ dir, log: NO_LOG }));
+    await expectKept(t, second, [project(t), "share", { dir }], async () => {
+      const name = readdirSync(dir).find((one) => one.endsWith(".txt") && /worker/.test(one));
+      const note = (): string => readFileSync(join(dir, name ?? assert.fail("no note")), "utf8");
+      const before = note();
+      await eventually("the note is written again", () => note() !== before);
+      assert.equal(note().slice(31), before.slice(31));
+      await first.close();
+      await second.kv.get("ready", PATIENT);
+    });
+  });
+
+  test("as one of three members", async (t) => {
+    const [members, secret] = [await freeMembers(3), TEST_SECRET];
+    const [other] = await Promise.all(
+      [1, 2].map((id) =>
+        closedAfter(t, open({ id, members, secret, dir: tmpDir(t), log: NO_LOG })),
+      ),
+    );
+    const own = { id: 3, members, secret, dir: tmpDir(t) };
+    await expectKept(t, other ?? assert.fail(), [project(t), "open", own]);
+  });
+
+  test("as a client of a directory", async (t) => {
+    const dir = tmpDir(t);
+    const member = await closedAfter(t, open({ dir, log: NO_LOG }));
+    await expectKept(t, member, [project(t), "connect", { dir }]);
+  });
+
+  test("as a client with TLS, in a minified bundle without other files", async (t) => {
+    const tls = new CertificateAuthority(tmpDir(t)).sign("member");
+    const member = await closedAfter(t, open({ dir: tmpDir(t), tls, log: NO_LOG }));
+    const [empty, entryPoints] = [tmpDir(t), [join(project(t), "app.mjs")]];
+    const options = { entryPoints, outfile: join(empty, "app.mjs"), format: "esm" } as const;
+    await build({ ...options, bundle: true, minify: true, keepNames: true, platform: "node" });
+    await expectKept(t, member, [empty, "connect", { members: [member.status().address], tls }]);
+  });
+});
