@@ -113,8 +113,11 @@ groups:
           description: Find its stack in the log of a member, and correct it in a new version (changing-code.md).
 
       # A pause doesn't end this alert, because the work of the failed run is still not done.
+      # A member that isn't ready may have missed a dismissal or a success.
       - alert: HoldfastScheduleFailed
-        expr: max by (cluster, namespace, job, schedule) (holdfast_schedule_failed) == 1
+        expr: >-
+          max by (cluster, namespace, job, schedule)
+          (holdfast_schedule_failed unless ignoring (schedule) holdfast_healthy == 0) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -122,7 +125,7 @@ groups:
           description: >-
             Run `holdfast jobs history NAME` for the error and its process. Correct it, and repeat the run
             for its own due time with `holdfast jobs retry NAME`. A later run that succeeds ends this
-            alert, but doesn't make up for the failed one.
+            alert, but doesn't make up for the failed one. `holdfast jobs dismiss NAME` ends it too.
 
       # One alert stands for all schedules. A member that isn't ready may have an old count.
       - alert: HoldfastOpenFailures
@@ -137,8 +140,11 @@ groups:
             Close those that you don't want to repeat with `holdfast jobs dismiss NAME`.
 
       # The threshold is three hours. Set it above your longest run, and well below a day.
+      # A member that isn't ready may have missed the start or the end of a run.
       - alert: HoldfastScheduleRunsLong
-        expr: min by (cluster, namespace, job, schedule) (holdfast_schedule_running_seconds) > 3 * 3600
+        expr: >-
+          min by (cluster, namespace, job, schedule)
+          (holdfast_schedule_running_seconds and ignoring (schedule) holdfast_healthy == 1) > 3 * 3600
         for: 1m
         labels: { severity: warning }
         annotations:

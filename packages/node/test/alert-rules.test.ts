@@ -45,6 +45,23 @@ const ROWS: Row[] = [
   [{ schedules_open_failures: "450x30 0x10" }],
   [{ 'schedule_running_seconds schedule="bill"': "9000+60x40" }, "ScheduleRunsLong"],
   [{ 'schedule_running_seconds schedule="bill"': "0+60x40" }],
+  [{ 'schedule_failed schedule="bill"': "1x40" }, "ScheduleFailed"],
+  // The member "cut" is cut off, and has missed the start of a run, its end, or a dismissal.
+  [
+    {
+      'schedule_running_seconds schedule="bill"': "9000+60x40",
+      'schedule_running_seconds schedule="bill" member="cut"': "0x40",
+      'healthy member="cut"': "1x38 0 0",
+    },
+    "ScheduleRunsLong",
+  ],
+  [
+    {
+      'schedule_running_seconds schedule="bill" member="cut"': "9000+60x40",
+      'schedule_failed schedule="bill" member="cut"': "1x40",
+      'healthy member="cut"': "1x38 0 0",
+    },
+  ],
   [{ leases_lost_total: "0x35 1x5" }, "LeaseLost"],
   [{ leases_lost_total: "0x5 1x35" }],
   [{ 'calls_failed_total reason="no-space"': "0+1x40" }, "CallsFail"],
