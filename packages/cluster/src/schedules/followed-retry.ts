@@ -34,9 +34,9 @@ export async function retryOnce(
   limits: CallOptions,
 ): Promise<RetryOutcome> {
   const goodRetries = await queueIfOpen(platform, failure, limits);
-  // A retry that this call has queued is withdrawn if nobody begins it. Otherwise all such retries
-  // would begin at once when a process returns.
-  while (!(await awaitRetry(platform, failure, limits)) && goodRetries !== undefined)
+  // A retry is withdrawn if no process begins it, also one that a stopped call has queued.
+  // Otherwise such retries would add up, and all begin at once when a process returns.
+  while (!(await awaitRetry(platform, failure, limits)))
     if (await withdraw(platform, failure, limits)) break;
   const { record, runs } = await readHistory(platform.store, failure.name, limits);
   const run = runs.find(({ dueAt, outcome }) => dueAt === failure.dueAt && outcome !== "skipped");

@@ -45,6 +45,7 @@ export async function* retryAll(
       await pause(platform.clock, REPORT_MS, over);
     }
     await lanes;
+    queue.skipRest();
     yield queue.progress(true);
   } finally {
     over.fire();
@@ -57,6 +58,7 @@ class RetryQueue {
   readonly #count: number;
   /** Retries that were in flight at the start. They come first, as they count against the limit. */
   readonly #earlier: (DueTime | OpenFailure)[];
+  readonly #asked: ReadonlySet<DueTime>;
   /** The other failures, oldest first. */
   readonly #waiting: OpenFailure[];
   /** The name of the schedule of each retry in flight. */
@@ -66,13 +68,15 @@ class RetryQueue {
 
   constructor(platform: Parts, { failures, retries }: Backlog, limits: CallOptions) {
     const keyOf = ({ name, dueAt }: DueTime): string => `${dueAt} ${name}`;
-    const byKey = new Map(failures.map((failure) => [keyOf(failure), failure]));
-    const asked = new Set(retries.map(keyOf));
+    const times = new Set(retries.map(({ dueAt }) => dueAt));
+    const candidates = failures.filter(({ dueAt }) => times.has(dueAt));
+    const byKey = new Map(candidates.map((failure) => [keyOf(failure), failure]));
     this.#platform = platform;
     this.#limits = limits;
     this.#count = failures.length;
     this.#earlier = retries.map((retry) => byKey.get(keyOf(retry)) ?? retry);
-    this.#waiting = failures.filter((failure) => !asked.has(keyOf(failure)));
+    this.#asked = new Set(this.#earlier);
+    this.#waiting = failures.filter((failure) => !this.#asked.has(failure));
   }
 
   progress(isDone: boolean): RetryProgress {
@@ -83,14 +87,27 @@ class RetryQueue {
 
   /**
    * Follows one retry after the other. Each call is one of the concurrent lanes, and ends when all
-   * remaining failures belong to schedules that other lanes are retrying.
+   * remaining failures belong to schedules that other lanes are retrying. It also ends at a retry
+   * outside of the selection that doesn't begin, as that one keeps counting against the limit.
    */
   async work(): Promise<void> {
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
       this.#busy.push(next.name);
-      if ("endedAt" in next) await this.#retry(next);
-      else await awaitRetry(this.#platform, next, this.#limits);
+      const isWaiting =
+        "endedAt" in next
+          ? await this.#retry(next).then(() => false)
+          : !(await awaitRetry(this.#platform, next, this.#limits));
       this.#busy.splice(this.#busy.indexOf(next.name), 1);
+      if (isWaiting) return;
+    }
+  }
+
+  /** Counts the failures for which no lane was left. */
+  skipRest(): void {
+    for (const one of [...this.#earlier.splice(0), ...this.#waiting.splice(0)]) {
+      if (!("endedAt" in one)) continue;
+      this.#skipped.add(one.name);
+      this.#outcomes.skipped++;
     }
   }
 
@@ -102,9 +119,10 @@ class RetryQueue {
   }
 
   async #retry(failure: OpenFailure): Promise<void> {
-    const outcome = this.#skipped.has(failure.name)
-      ? "skipped"
-      : await retryOnce(this.#platform, failure, this.#limits);
+    const outcome =
+      this.#skipped.has(failure.name) && !this.#asked.has(failure)
+        ? "skipped"
+        : await retryOnce(this.#platform, failure, this.#limits);
     if (outcome === "skipped") this.#skipped.add(failure.name);
     this.#outcomes[outcome]++;
   }
