@@ -112,6 +112,7 @@ function stateOf(schedule: Schedule, now: number): TextCell {
     case "ok": {
       const all = counted(runs, "run", "runs");
       const detail = failedRuns > 0 ? `${all}, ${formatCount(failedRuns)} failed` : all;
+      if (schedule.last?.dismissedAt !== undefined) return { text: "dismissed", detail };
       return { text, detail, isTrouble: text === "failed" };
     }
   }

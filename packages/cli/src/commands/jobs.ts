@@ -22,7 +22,8 @@ const PAUSED = "A paused schedule runs only on request, until holdfast jobs resu
 const FAILED =
   "holdfast jobs history NAME shows which runs have failed, and holdfast jobs retry NAME\n" +
   "repeats the last of them for its own due time.";
-const RUN_GOES_ON = "A run has begun, and its attempts go on: holdfast jobs cancel NAME ends it.";
+const RUN_GOES_ON =
+  "A run has begun. Its task may finish, but a further attempt waits: holdfast jobs cancel NAME ends it.";
 export const STOPS = {
   "time-limit": "cut short by its time limit",
   cancel: "canceled",
@@ -71,7 +72,7 @@ export const jobsCancel: Command = {
 
 export const jobsPause: Command = {
   call: "holdfast jobs pause",
-  summary: "Keep a schedule from running until it is resumed; its current run goes on",
+  summary: "Keep a schedule from running until it is resumed; a task that is working goes on",
   operands: ["NAME"],
   flags: CLIENT_FLAGS,
   examples: ["holdfast jobs pause report"],
@@ -113,7 +114,7 @@ export const jobsRemove: Command = {
   examples: ["holdfast jobs remove old-report"],
   async run(settings, [name = ""]) {
     await change(settings, name, "remove");
-    const text = `Removed ${shown(name)}. A process that still has it starts it as a new schedule.`;
+    const text = `Removed ${shown(name)}. A process that still has it starts it again at its next due time.`;
     printLine(settings.has("json") ? jsonOf({ removed: name }) : text);
     return 0;
   },
@@ -184,7 +185,9 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
     isUnattended && UNATTENDED,
     isStuck && STUCK,
     // Scripts search this output for the word "failed".
-    process.stdout.isTTY && all.some(({ state }) => state === "failed") && FAILED,
+    process.stdout.isTTY &&
+      all.some((one) => one.state === "failed" && !isDismissed(one)) &&
+      FAILED,
     // Scripts take each line for a schedule, and expect no others while all schedules are well.
     process.stdout.isTTY && open > 0 && backlog,
     all.some(({ pausedAt }) => pausedAt !== undefined) && PAUSED,
@@ -193,14 +196,19 @@ function textOf(all: readonly ScheduleStatus[], now: number): string {
   return [table(header, shownRows), ...notes.filter(Boolean)].join("\n\n");
 }
 
+function isDismissed({ last }: ScheduleStatus): boolean {
+  return last?.dismissedAt !== undefined;
+}
+
 function rowOf(schedule: ScheduleStatus, now: number): readonly string[] {
   const { name, nextAt, run, last, error, pausedAt } = schedule;
   const pause = pausedAt === undefined ? "" : `, paused for ${duration(now - pausedAt)}`;
   const ending = last?.stoppedBy ? STOPS[last.stoppedBy] : last?.hasFailed && "failed";
+  const remark = isDismissed(schedule) ? "dismissed" : ending;
   return [
     cell(name),
     stateOf(schedule, now) + pause,
-    last ? `${relative(last.endedAt, now)}${ending ? `, ${ending}` : ""}` : "-",
+    last ? `${relative(last.endedAt, now)}${remark ? `, ${remark}` : ""}` : "-",
     String((run ?? last)?.attempts ?? "-"),
     nextAt === null || pause ? "-" : `${utc(nextAt)} (${relative(nextAt, now)})`,
     error ? `${relative(error.at, now)}: ${cell(error.message)}` : "-",

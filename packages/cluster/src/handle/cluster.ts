@@ -178,12 +178,12 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
   /**
    * Runs `task` whenever this process leads `name`; a term lasts until its task ends. Resolves when
    * the signal fires, and on `close`. After a lost term or an outage it queues again, whatever the
-   * task has thrown. With `retryMs` it logs any other error of the task, and queues again after a
-   * pause. Without that option it rejects with the error.
+   * task has thrown. It logs any other error of the task, and queues again after a pause, which
+   * `retryMs` sets.
    *
    * @example
    * ```ts
-   * await cluster.lead("invoice-poller", ({ signal }) => poll({ signal }), { retryMs: 1000 });
+   * await cluster.lead("invoice-poller", ({ signal }) => poll({ signal }));
    * ```
    */
   lead(name: string, task: (term: Lease) => unknown, options?: LeadOptions): Promise<void>;
@@ -205,9 +205,10 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
   lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
   /**
    * Runs `task` unless any process has done so within `rememberMs`. Resolves with true if it ran
-   * here, with false if it was done elsewhere. A task that returns is done, also after its signal
-   * has fired. If it throws or its process dies, the next caller runs it. Rejects with `LeaseEnded`
-   * if another process may have started it by then.
+   * here, with false if it was done elsewhere. If it throws or its process dies, the next caller
+   * runs it. The same holds if it has read its signal and returns after that has fired, unless its
+   * own process has blocked. The call then rejects with `LeaseEnded`, as it does if another process
+   * may have started the task before it returned.
    *
    * @example
    * ```ts

@@ -143,9 +143,9 @@ export class Schedules {
   }
 
   /**
-   * Keeps due times from running until `resume`, also after a restart. The current run goes on, and
-   * `run` and `retry` still work. Resolves with false if it was paused already. Rejects with
-   * `Refused` if there is no such schedule.
+   * Keeps due times and further attempts from beginning until `resume`, also after a restart. A
+   * task that is working goes on, and `run` and `retry` still work. Resolves with false if it was
+   * paused already. Rejects with `Refused` if there is no such schedule.
    *
    * @example
    * ```ts
@@ -184,7 +184,7 @@ export class Schedules {
    */
   run(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#callOn("schedules.run", args, (name, limits) =>
-      requestRun(this.#platform.store, name, limits),
+      requestRun(this.#platform, name, limits),
     );
   }
 
@@ -206,9 +206,10 @@ export class Schedules {
   }
 
   /**
-   * Deletes a schedule with its history. A process that still has it starts it as a new one, so
-   * first abort the `signal` in its options. A task that is running stays in `list` until it ends
-   * or is canceled. Resolves with false if there is no such schedule.
+   * Deletes a schedule with its history. A process that still has it starts it as a new one at its
+   * next due time, so first abort the `signal` in its options. A task that is running stays in
+   * `list` until it ends or is canceled. Resolves with false if there is no such schedule. Rejects
+   * with `Refused` if it is paused.
    *
    * @example
    * ```ts

@@ -10,7 +10,8 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { settles } from "../waiting/signals.ts";
 import { type Arrival, busy } from "./acquire.ts";
-import { type HeldLease, type Lease, LeaseEnded } from "./lease.ts";
+import type { HeldLease, Lease } from "./lease.ts";
+import { LeaseEnded } from "./lease-ended.ts";
 import { isDone, leaseOfMark, markDone, withoutMark } from "./marks.ts";
 import type { Claim, OwnedLeases } from "./owned-leases.ts";
 
@@ -57,6 +58,10 @@ export class Jobs {
       if (isDue) {
         this.#noteRun(lease);
         await this.#leases.run(task, lease);
+        if (lease.interruptsTask) {
+          await lease.release();
+          throw interruptionOf(lease);
+        }
         await this.#markDone(lease, rememberMs);
       }
       await lease.release();
@@ -169,4 +174,13 @@ export class Jobs {
     }
     return true;
   }
+}
+
+function interruptionOf({ name, signal }: HeldLease): LeaseEnded {
+  const problem = `The task ${shown(name)} has returned after its signal had fired`;
+  const { message, detail } = Object(signal.reason);
+  return new LeaseEnded(`${problem}, so the next call runs it again. ${message}`, {
+    cause: signal.reason,
+    detail,
+  });
 }

@@ -15,26 +15,24 @@ const TERM_MS_MIN = 1000;
 const SHORT_TERMS = 3;
 const RETURNS =
   "a term ends when its task returns, so keep the task working until its signal fires";
+const RETRY_MS = 1000;
 const REPEAT_MS = 60_000;
 /** The pauses after failures grow up to this. A term that lasts as long starts them over. */
 const PAUSE_MS_MAX = 60_000;
 
-/**
- * Ends with `terms`. Without `retryMs`, it rejects with an error of the task that its term doesn't
- * explain.
- */
+/** Ends with `terms`. An error of the task ends only its term. */
 export async function runTerms(
   platform: Platform,
   workLog: WorkLog,
   terms: AsyncIterable<HeldLease>,
   task: (term: Lease) => unknown,
   unwanted: Signal,
-  retryMs?: number,
+  retryMs: number = RETRY_MS,
 ): Promise<void> {
   const { clock } = platform;
   const log = new TermLog(platform, workLog, unwanted);
   // A pause of 0 would never grow.
-  const firstMs = Math.max(retryMs ?? 0, 1);
+  const firstMs = Math.max(retryMs, 1);
   const backoff = new Backoff(clock, firstMs, Math.max(PAUSE_MS_MAX, 2 * firstMs));
 
   /** Resolves with the time at which this process may queue again. */
@@ -46,12 +44,11 @@ export async function runTerms(
       if (clock.now() < beganAt + TERM_MS_MIN) log.returnedAtOnce(term);
     } catch (error) {
       if (clock.now() >= beganAt + PAUSE_MS_MAX) backoff.reset();
-      if (retryMs !== undefined && !term.signal.aborted) {
+      if (!term.signal.aborted) {
         const pauseMs = backoff.next();
         log.failed(term, pauseMs, error);
         return clock.now() + pauseMs;
       }
-      if (!isOutage(error) && (await isHeld(platform, term))) throw error;
       log.interrupted(term, error);
     }
     return beganAt + TERM_MS_MIN;
@@ -63,18 +60,6 @@ export async function runTerms(
     await term.release();
     if (clock.now() < nextAt) await pause(clock, nextAt - clock.now(), unwanted);
   }
-}
-
-/** Asks the store, because a fenced write can be refused before the signal fires. */
-async function isHeld({ store }: Platform, term: HeldLease): Promise<boolean> {
-  const { key, signal } = term;
-  if (signal.aborted) return false;
-  try {
-    term.found((await store.range({ key }, { signal })).kvs[0]);
-  } catch {
-    return false;
-  }
-  return !signal.aborted;
 }
 
 /** Logs each error of the task, and other ends of terms at most once a minute. */

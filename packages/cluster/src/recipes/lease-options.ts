@@ -28,9 +28,9 @@ export interface OnceOptions extends LockOptions {
 /** Options of `lead` with a task. */
 export interface LeadOptions extends LeaseOptions {
   /**
-   * Makes an error of the task end only its term: it is logged, and the process queues again after
-   * one to two times this many ms, from 0 to an hour. The pause doubles with each failure in a row,
-   * up to a minute. Default: the call rejects with the error.
+   * An error of the task ends only its term: it is logged, and the process queues again after one
+   * to two times this many ms, from 0 to an hour. The pause doubles with each failure in a row, up
+   * to a minute. Default 1000.
    */
   readonly retryMs?: number | undefined;
 }

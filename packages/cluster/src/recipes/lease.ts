@@ -1,13 +1,12 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-19` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-20` in docs/internals/protocol.md.
  */
 
 import type { CommandResponse, Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { LeaseSignal } from "../abort-signal.ts";
-import { type DetailOptions, keepDetail } from "../error-detail.ts";
 import { NotDone, Unknown } from "../errors.ts";
 import { bytesOf, queueKey } from "../keyspace/keys.ts";
 import { shown } from "../known-options.ts";
@@ -15,6 +14,7 @@ import { detached, type Platform } from "../platform.ts";
 import { showAs } from "../show-as.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
+import { LeaseEnded } from "./lease-ended.ts";
 import type { Protection } from "./lease-table.ts";
 import {
   BLOCKED_MS,
@@ -75,26 +75,7 @@ export interface LeaseOptions {
   readonly signal?: LeaseSignal | undefined;
 }
 
-/**
- * A lease has ended, so another process may now hold the lock. Stop the work that needed it.
- *
- * @example
- * ```ts
- * if (error instanceof LeaseEnded) console.warn(`Stopped in time: ${error.message}`);
- * ```
- */
-export class LeaseEnded extends Error {
-  readonly code = "LEASE_ENDED";
-  readonly statusCode = 503;
-  /** See `NotDone.detail`. */
-  declare readonly detail?: string;
-
-  constructor(message: string, options?: DetailOptions) {
-    super(message, options);
-    this.name = "LeaseEnded";
-    keepDetail(this, options);
-  }
-}
+const RELEASED = "was released";
 
 export const TTL_MS = 10_000;
 
@@ -165,6 +146,9 @@ export class HeldLease implements Lease {
   #release: Promise<void> | undefined;
   /** The age at which the last long pause of this process has ended. */
   #resumedMs = Number.NEGATIVE_INFINITY;
+  /** How long the event loop was blocked between the last renewal and the last look. */
+  #blockedMs = 0;
+  #hasLapsedInBlock = false;
   #onLastWrite: (() => void) | undefined;
   /** Set while the lease thread would renew the lease during a block (locks-19). */
   #protection: Protection | undefined;
@@ -217,6 +201,14 @@ export class HeldLease implements Lease {
     return this.#controller?.signal.aborted === true;
   }
 
+  /**
+   * Whether a task that returns now may have left work undone because of its signal (locks-20). A
+   * signal that the task has caused doesn't count, or a task that blocks would never be done.
+   */
+  get interruptsTask(): boolean {
+    return this.isSignaled && this.#why !== RELEASED && !this.#hasLapsedInBlock;
+  }
+
   /** Like `signal`, without a reason. */
   get fired(): Signal {
     this.#check();
@@ -257,6 +249,7 @@ export class HeldLease implements Lease {
     const ageMs = this.#ageAt(steadyMs, dateMs);
     this.#takeRenewalOfThread(ageMs);
     this.#notePause(ageMs);
+    this.#blockedMs = this.#blockedMsAt(ageMs);
     this.#look = { ageMs, steadyMs, dateMs };
     if (this.#confirmedMs + this.#holdMs - ageMs <= CHECK_MS) this.#checkInTime();
     // A task releases it at its end, which `close` waits for.
@@ -366,7 +359,7 @@ export class HeldLease implements Lease {
     this.#endProtection();
     this.#over.fire();
     this.#releasing.open();
-    this.fire("was released");
+    this.fire(RELEASED);
   }
 
   /** The lease isn't revoked before this write or command, which needs it, has ended. */
@@ -448,6 +441,11 @@ export class HeldLease implements Lease {
     if (ageMs - this.#look.ageMs > this.#holdMs / RENEWALS_PER_HOLD) this.#resumedMs = ageMs;
   }
 
+  #blockedMsAt(ageMs: number): number {
+    const gapMs = ageMs - this.#look.ageMs;
+    return Math.min(this.#blockedMs + (gapMs < BLOCKED_MS ? 0 : gapMs), ageMs - this.#confirmedMs);
+  }
+
   #noteLoss(): void {
     const ageMs = this.#ageMs();
     if (this.isLost || !this.isHolding || this.lastWrite || !this.#isKept(ageMs)) return;
@@ -461,6 +459,7 @@ export class HeldLease implements Lease {
     this.#noteLoss();
     if (this.#why !== undefined) return;
     this.hasLapsed = true;
+    this.#hasLapsedInBlock = this.#blockedMsAt(this.#ageMs()) > this.#holdMs / 2;
     this.fire("may have ended: the cluster hasn't confirmed it in time");
   }
 
@@ -481,7 +480,7 @@ async function mayHaveRun(error: unknown): Promise<boolean> {
   return !(outcome instanceof NotDone);
 }
 
-shareClasses({ LeaseEnded, HeldLease });
+shareClasses({ HeldLease });
 // The run of a schedule is a lease with two more fields.
 showAs(HeldLease, "Lease", (lease: HeldLease & { dueAt?: object; attempt?: number }) => {
   const { name, token, dueAt, attempt } = lease;

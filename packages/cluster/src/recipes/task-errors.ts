@@ -5,7 +5,7 @@ import { NotDone, Refused, Unknown } from "../errors.ts";
 import { isRecord } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
 import { excerpts, fits, type TextLimit } from "./excerpt.ts";
-import { LeaseEnded } from "./lease.ts";
+import { LeaseEnded } from "./lease-ended.ts";
 
 /** Causes can form a cycle. */
 const CAUSES_MAX = 16;

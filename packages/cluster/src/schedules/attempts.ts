@@ -3,7 +3,7 @@
 import { pauseInRange } from "@holdfast/replica";
 import type { TextLimit } from "../recipes/excerpt.ts";
 import { lastRunIn, type PastRun, pastRunOf, runWrite, stretchWrite } from "./history.ts";
-import type { Run, RunStop, ScheduleRecord } from "./record.ts";
+import { isAttemptWanted, type Run, type RunStop, type ScheduleRecord } from "./record.ts";
 import { jsonLimit, type Update } from "./record-swap.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
 
@@ -25,7 +25,7 @@ const AHEAD_MAX = 2;
 
 /** Any run that begins, except for a retry, fulfills the request of an operator. */
 export function begun(record: ScheduleRecord, dueAt: number, holder: Holder): ScheduleRecord {
-  return { ...record, run: firstAttempt(dueAt, holder), isRequested: undefined };
+  return { ...record, run: firstAttempt(record, dueAt, holder), isRequested: undefined };
 }
 
 /** The run for a time of the rule stores the times that were left out before it. */
@@ -39,7 +39,7 @@ export function begunOnTime(record: ScheduleRecord, dueAt: number, holder: Holde
 export function retryBegun(record: ScheduleRecord, holder: Holder): ScheduleRecord | undefined {
   const [dueAt, ...rest] = record.retries ?? [];
   if (dueAt === undefined) return undefined;
-  const run = { ...firstAttempt(dueAt, holder), isRetry: true } as const;
+  const run = { ...firstAttempt(record, dueAt, holder), isRetry: true } as const;
   return { ...record, run, retries: rest.length > 0 ? rest : undefined };
 }
 
@@ -47,7 +47,29 @@ export function retryBegun(record: ScheduleRecord, holder: Holder): ScheduleReco
 export function resumed(record: ScheduleRecord, run: Run, holder: Holder): ScheduleRecord {
   const { attempts, firstBeganAt = run.beganAt } = run;
   const next = { ...run, ...holder, attempts: attempts + 1, firstBeganAt, retryAt: undefined };
-  return { ...record, run: next, isRequested: undefined };
+  return { ...record, run: { ...next, wantedAttempt: undefined } };
+}
+
+/** Asks for the next attempt of a run that waits for one. Undefined if that was done before. */
+export function hastened(
+  record: ScheduleRecord,
+  run: Run,
+  now: number,
+): ScheduleRecord | undefined {
+  if (isAttemptWanted(run)) return undefined;
+  // A process of 0.10 looks only at `retryAt`.
+  const retryAt = run.retryAt === undefined ? undefined : Math.min(run.retryAt, now);
+  return { ...record, run: { ...run, retryAt, wantedAttempt: run.attempts + 1 } };
+}
+
+/**
+ * Lets the current run go on during a pause, as the run that an operator asks for has to follow it.
+ * Returns the same record if nothing holds a run back.
+ */
+export function unheld(record: ScheduleRecord): ScheduleRecord {
+  const { run, pausedAt } = record;
+  if (run === undefined || pausedAt === undefined || run.wantedIn === pausedAt) return record;
+  return { ...record, run: { ...run, wantedIn: pausedAt } };
 }
 
 /** Notes that the process of the attempt is closing. Undefined if there is nothing to note. */
@@ -137,6 +159,7 @@ function timesAhead({ after }: ScheduleRecord, failed: readonly number[]): numbe
   return ahead.length > 0 ? ahead.sort((one, other) => one - other).slice(-AHEAD_MAX) : undefined;
 }
 
-function firstAttempt(dueAt: number, holder: Holder): Run {
-  return { id: holder.token, dueAt, attempts: 1, failures: 0, ...holder };
+/** During a pause, a run begins only on request. */
+function firstAttempt({ pausedAt }: ScheduleRecord, dueAt: number, holder: Holder): Run {
+  return { id: holder.token, dueAt, attempts: 1, failures: 0, wantedIn: pausedAt, ...holder };
 }

@@ -60,6 +60,11 @@ export class Planner {
     this.#plannedAfter = undefined;
   }
 
+  /** The first time of a new record. May be Infinity. */
+  get firstAt(): number {
+    return this.#timetable.next(this.#from) ?? NEVER;
+  }
+
   /** The first time that hasn't begun and isn't skipped. May be Infinity. */
   upcoming(record: ScheduleRecord, now: number): number {
     // A wrong clock has moved the record ahead, perhaps further than the rule can answer.

@@ -81,6 +81,13 @@ export interface Run {
   readonly selfRenewed?: number | undefined;
   /** Set between a failure and the next attempt. */
   readonly retryAt?: number | undefined;
+  /** The number of an attempt that an operator has asked for, which begins also during a pause. */
+  readonly wantedAttempt?: number | undefined;
+  /**
+   * The `pausedAt` of a pause that doesn't hold this run back, because an operator has asked during
+   * that pause for this run, or for one that has to follow it.
+   */
+  readonly wantedIn?: number | undefined;
   /** The start of the first attempt, once there is another. */
   readonly firstBeganAt?: number | undefined;
   /**
@@ -164,6 +171,18 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** When the next attempt of a run may begin. Infinity if a pause holds it back (schedules-14). */
+export function nextAttemptAt({ pausedAt }: ScheduleRecord, run: Run, now: number): number {
+  if (isAttemptWanted(run)) return now;
+  const isHeld = pausedAt !== undefined && run.wantedIn !== pausedAt;
+  return isHeld ? Number.POSITIVE_INFINITY : (run.retryAt ?? now);
+}
+
+/** Whether an operator has asked for the next attempt of the run. */
+export function isAttemptWanted({ wantedAttempt, attempts }: Run): boolean {
+  return wantedAttempt === attempts + 1;
 }
 
 export function hasRetries({ retries = [] }: ScheduleRecord): boolean {

@@ -9,9 +9,10 @@ import { Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
+import { hastened, unheld } from "./attempts.ts";
 import { dateOf, utc } from "./dates.ts";
 import { needsRetry, type PastRun, readHistory } from "./history.ts";
-import type { ScheduleRecord } from "./record.ts";
+import { nextAttemptAt, type ScheduleRecord } from "./record.ts";
 import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
@@ -61,10 +62,14 @@ export function withRetry(
   now: number,
 ): ScheduleRecord | undefined {
   const { run, retries = [] } = record;
-  if (run?.dueAt !== dueAt)
-    return retries.includes(dueAt) ? undefined : { ...record, retries: [...retries, dueAt] };
+  if (run?.dueAt !== dueAt) {
+    const next = unheld(record);
+    if (retries.includes(dueAt)) return next === record ? undefined : next;
+    return { ...next, retries: [...retries, dueAt] };
+  }
   // The run still has attempts, so it only needs to make the next one now.
-  return (run.retryAt ?? now) > now ? { ...record, run: { ...run, retryAt: now } } : undefined;
+  const isWaiting = run.retryAt !== undefined || nextAttemptAt(record, run, now) > now;
+  return isWaiting ? hastened(record, run, now) : undefined;
 }
 
 /** If the last run has succeeded and the current one is failing, the operator means that one. */

@@ -12,7 +12,7 @@ import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { ended } from "./attempts.ts";
+import { ended, hastened, unheld } from "./attempts.ts";
 import { swapKeepingOpenFailures } from "./failed-retry.ts";
 import type { Change } from "./followed-record.ts";
 import { deletesOfFailures } from "./history.ts";
@@ -32,14 +32,27 @@ const CANCELED = "The run was canceled by an operator";
 
 /** See `Schedules.run`. */
 export async function requestRun(
-  store: StorePort,
+  { store, date }: Pick<Platform, "store" | "date">,
   name: string,
   limits: CallOptions,
 ): Promise<boolean> {
   const stored = await readRecord(store, name, limits);
-  const request: Change = (record) =>
-    record.isRequested === true ? undefined : { record: { ...record, isRequested: true } };
+  const request: Change = (before) => {
+    const record = requested(before, date());
+    return record && { record };
+  };
   return (await updateRecord(store, name, stored, request, limits)) !== undefined;
+}
+
+/** Undefined if the record has that request already. */
+function requested(before: ScheduleRecord, now: number): ScheduleRecord | undefined {
+  const { run } = before;
+  // The retry of an earlier time doesn't do the work of now.
+  if (run?.retryAt !== undefined && run.isRetry !== true) return hastened(before, run, now);
+  const record = unheld(before);
+  return record === before && record.isRequested === true
+    ? undefined
+    : { ...record, isRequested: true };
 }
 
 /** See `Schedules.pause` and `Schedules.resume`. */
@@ -98,6 +111,7 @@ export async function removeRecord(
   for (;;) {
     const { record, version, id } = await readRecord(store, name, limits);
     if (version === 0) return false;
+    if (record?.pausedAt !== undefined) throw pausedSchedule(name);
     const compare: Compare[] = [{ key, target: "mod", result: "equal", operand: version }];
     const success: Operation[] = [{ kind: "delete-range", key }];
     success.push({ kind: "delete-range", ...historyKeys(id) });
@@ -110,6 +124,12 @@ export async function removeRecord(
     const response = await store.execute({ kind: "txn", compare, success }, limits);
     if (answerOf("txn", response).succeeded) return true;
   }
+}
+
+function pausedSchedule(name: string): Refused {
+  const problem = `The schedule ${shown(name)} is paused, and would run again after its removal`;
+  const remedy = "once none has it, resume the schedule and then remove it";
+  return new Refused(`${problem} if a process still has it: ${remedy}`);
 }
 
 /** See `Schedules.repair`. Resolves with whether the record was stuck. */

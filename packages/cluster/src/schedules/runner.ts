@@ -31,7 +31,13 @@ import type { Change, FollowedRecord } from "./followed-record.ts";
 import type { HistoryBudget } from "./history-budget.ts";
 import { Overrun } from "./overrun.ts";
 import type { Planner } from "./planner.ts";
-import type { Run, RunStop, ScheduleRecord, Stretch } from "./record.ts";
+import {
+  nextAttemptAt,
+  type Run,
+  type RunStop,
+  type ScheduleRecord,
+  type Stretch,
+} from "./record.ts";
 import type { Update } from "./record-swap.ts";
 import { Rotation } from "./rotation.ts";
 import type { ScheduleLog } from "./schedule-log.ts";
@@ -188,13 +194,13 @@ export class Runner {
   /** What the holder of the name writes first. No other process can be running the task. */
   #begin(record: ScheduleRecord, holder: Holder): Beginning | undefined {
     const { name, planner } = this.#parts;
-    const { run, isRequested } = record;
+    const { run } = record;
     const now = this.#host.platform.date();
     planner.see(record, now);
     if (run === undefined) return this.#beginRun(record, holder, now);
     if (run.token === holder.token) return undefined;
     if (this.hasReturned(record)) return ended(record, { ...run, holder: holder.holder }, { now });
-    if (isRequested !== true && (run.retryAt ?? now) > now) return undefined;
+    if (nextAttemptAt(record, run, now) > now) return undefined;
     if (interruptionsOf(run) < INTERRUPTIONS_MAX) return { record: resumed(record, run, holder) };
     this.#host.log.failed(name, run, undefined, HOPELESS);
     return ended(record, run, { now, message: HOPELESS });
@@ -253,7 +259,10 @@ export class Runner {
     if (ending === "returned") this.overrun.returned(run);
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
-    if (ending === "returned") return this.#succeed(lease, run, timeout);
+    if (ending === "returned") {
+      if (timeout !== undefined || !lease.interruptsTask) return this.#succeed(lease, run, timeout);
+      return this.#fail(lease, run, lease.signal.reason);
+    }
     if (ending === "abandoned") return timeout && this.#fail(lease, run, timeout, "time-limit");
     const { error } = ending;
     const cause = isAbort(error, lease.signal) ? (timeout ?? error) : error;

@@ -137,7 +137,14 @@ export class ScheduleLog {
 
   removedButKept(name: string): void {
     const remedy = "to end it, first abort the signal in its options";
-    this.#warn(name, `has removed ${title(name)} but still has it, so it starts again: ${remedy}`);
+    const sequel = "so it starts again at its next due time";
+    this.#warn(name, `has removed ${title(name)} but still has it, ${sequel}: ${remedy}`);
+  }
+
+  madeAgain(name: string): void {
+    const problem = `still has ${title(name)}, which was removed, and starts it again as it is due`;
+    const remedy = "to end it, stop all processes that have it, and then remove it";
+    this.#batches.advise("made again", name, `${problem}: ${remedy}`);
   }
 
   /** A process whose clock is far ahead runs times of the future, and these never run again. */

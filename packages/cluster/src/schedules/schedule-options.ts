@@ -2,7 +2,8 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { checkNames, shown } from "../known-options.ts";
-import { type Lease, type LeaseOptions, TTL_MS } from "../recipes/lease.ts";
+import type { Lease, LeaseOptions } from "../recipes/lease.ts";
+import { TTL_MS } from "../recipes/lease.ts";
 import { checkOptions, checkRange } from "../recipes/lease-options.ts";
 import type { CalendarDate } from "./dates.ts";
 

@@ -22,7 +22,7 @@ import type { Turns } from "../waiting/turns.ts";
 import type { BlockedRunners } from "./blocked-runner.ts";
 import { Delegation, takersOf } from "./delegation.ts";
 import { FollowedRecord } from "./followed-record.ts";
-import { hasRetries, holderKey, type Run, type ScheduleRecord } from "./record.ts";
+import { hasRetries, holderKey, nextAttemptAt, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
 import type { RunnerProgress } from "./runner-progress.ts";
 import type { StartQueue } from "./start-queue.ts";
@@ -59,8 +59,6 @@ const STANDBY_MS = 250;
 const STANDBYS_MAX = 20;
 /** Most attempts end within this time, and then no other process reads or watches their key. */
 const BRIEF_MS = 250;
-/** A removed record stays away this long, as the other processes may be about to drop it, too. */
-const REMOVED_MS = 1000;
 /** How often a member whose disk has stalled looks whether it can take a run again. */
 const STALLED_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -152,7 +150,6 @@ export class Schedule {
       this.#runner.rotation.see(record, this.#host.id);
       this.stored.open();
     } else if (this.#hasHadRecord) {
-      this.#pausedUntil = this.#host.platform.clock.now() + REMOVED_MS;
       this.#runner.leaveQueue();
     }
     if (record?.run?.token !== this.#holder?.token || record?.run?.retryAt !== undefined) {
@@ -252,7 +249,10 @@ export class Schedule {
   #stepFor(record: ScheduleRecord | undefined, now: number): Step {
     const { name, planner } = this.#parts;
     planner.see(record, now);
-    if (record === undefined) return { kind: "plan", waitMs: 0, isBackup: this.#hasHadRecord };
+    if (record === undefined && !this.#hasHadRecord) return { kind: "plan", waitMs: 0 };
+    // A deployment may be about to end this process, which must not leave a new record behind.
+    if (record === undefined)
+      return { kind: "plan", waitMs: planner.firstAt - now, isBackup: true };
     this.#host.log.checkClock(name, aheadMs(record, now));
     const isBackup = record.runner !== this.#host.id;
     const start = this.#startStep(record, now, isBackup);
@@ -261,14 +261,14 @@ export class Schedule {
   }
 
   #startStep(record: ScheduleRecord, now: number, isBackup: boolean): Step {
-    const { run, isRequested } = record;
+    const { run } = record;
     if (this.#runner.hasReturned(record)) return { kind: "run", waitMs: 0 };
     if (run !== undefined && run.retryAt === undefined) {
       if (this.#holder === undefined) return { kind: "check-holder", waitMs: this.#briefMs(run) };
       if (this.#holder.watch !== undefined) return { kind: "check-holder", waitMs: NEVER };
     }
-    const at = run === undefined ? this.#nextRunAt(record, now) : (run.retryAt ?? now);
-    const waitMs = isRequested === true ? 0 : at - now;
+    const at = run === undefined ? this.#nextRunAt(record, now) : nextAttemptAt(record, run, now);
+    const waitMs = at - now;
     // A member that falls behind amid a run would keep the others from the name for a whole TTL.
     if (waitMs <= 0 && this.#host.platform.store.isDiskStalled)
       return { kind: "run", waitMs: STALLED_MS };
@@ -286,7 +286,7 @@ export class Schedule {
   }
 
   #nextRunAt(record: ScheduleRecord, now: number): number {
-    if (hasRetries(record)) return now;
+    if (hasRetries(record) || record.isRequested === true) return now;
     return record.pausedAt === undefined ? this.#parts.planner.upcoming(record, now) : NEVER;
   }
 
@@ -328,7 +328,9 @@ export class Schedule {
     const { name, planner, unwanted } = this.#parts;
     const planned = planner.planned(record, this.#host.date());
     const next = record === undefined ? { ...planned, runner: this.#host.id } : planned;
+    const wasRemoved = record === undefined && this.#hasHadRecord;
     if (!(await this.copy.swap({ record: next }, unwanted))) return;
+    if (wasRemoved) this.#host.log.madeAgain(name);
     planner.stored(next);
     this.#host.log.checkSkipped(name, record?.skipped, next.skipped);
   }

@@ -1,6 +1,6 @@
 /** How a schedule is doing: for `schedules.list`, the live page and the metrics. */
 
-import { hasRetries, RUN_STOPS, type ScheduleRecord } from "./record.ts";
+import { hasRetries, isAttemptWanted, RUN_STOPS, type ScheduleRecord } from "./record.ts";
 
 /** An item of `schedules.list()`. Times are in ms since 1970. */
 export interface ScheduleStatus {
@@ -48,6 +48,8 @@ export interface ScheduleStatus {
      * fired for another reason, such as `close`. A canceled run has always failed.
      */
     readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+    /** Set if it has failed, and an operator has dismissed that: when that was. */
+    readonly dismissedAt?: number;
   } | null;
   /** Of the last attempt that has failed. It stays after later successes. */
   readonly error: { readonly at: number; readonly message: string } | null;
@@ -108,6 +110,7 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
           attempts: asNumber(last.attempts),
           hasFailed: last.hasFailed === true,
           ...(stoppedBy && { stoppedBy }),
+          ...(typeof last.dismissedAt === "number" && { dismissedAt: last.dismissedAt }),
         }
       : null,
     error: error ? { at: asNumber(error.at), message: asText(error.message) } : null,
@@ -143,7 +146,7 @@ function stateOf(named: NamedRecord, now: number, isLate: boolean): ScheduleStat
   if (run !== undefined && run.retryAt === undefined) return isRunning ? "running" : "interrupted";
   if (aheadMs(record, now) > 0) return "stuck";
   if (isLate) return "overdue";
-  if (isRequested === true) return "requested";
+  if (isRequested === true || (run !== undefined && isAttemptWanted(run))) return "requested";
   if (run !== undefined) return "retrying";
   if (hasRetries(record)) return "requested";
   if (last === undefined) return "new";

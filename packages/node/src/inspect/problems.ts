@@ -3,7 +3,7 @@
 import type { ScheduleStatus } from "@holdfast/cluster";
 import { type SeenName, shown, waitedMs } from "@holdfast/cluster";
 import { duration } from "../observing/sentences.ts";
-import type { ShownSchedule } from "../observing/shown-schedule.ts";
+import { hasFailedLast, type ShownSchedule } from "../observing/shown-schedule.ts";
 import { shortText } from "./outline.ts";
 
 /** "The job mail is failing" is made of `kind`, `name` and `state`. */
@@ -71,10 +71,11 @@ function diagnose(schedule: ShownSchedule, now: number): readonly [JobState, str
 }
 
 /** A run that an operator has canceled counts as failed, but is no news to anyone. */
-export function isFailing({ run, last, error }: ScheduleStatus): boolean {
+export function isFailing(schedule: ScheduleStatus): boolean {
+  const { run, last, error } = schedule;
   const isRetried = run !== null && (run.retryAt !== null || run.attempts > 1);
   if (isRetried && error !== null && error.at > (last?.endedAt ?? 0)) return true;
-  return last?.hasFailed === true && last.stoppedBy !== "cancel";
+  return hasFailedLast(schedule) && last?.stoppedBy !== "cancel";
 }
 
 export function blockedProblem(seen: SeenName, now: number): WorkProblem {

@@ -1,7 +1,7 @@
 /** The schedules that a member shows in its metrics and to `holdfast status`, and their totals. */
 
 import { RECORD_KEYS, type Turns } from "@holdfast/cluster";
-import { runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
+import { hasFailedLast, runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
 import { performance } from "../system/performance.ts";
 import { isFailing } from "./problems.ts";
 import {
@@ -112,11 +112,11 @@ function bestOf(best: readonly Found[], more: readonly Found[], now: number): Fo
 }
 
 function rankOf(status: ShownSchedule, now: number): number {
-  const { aheadMs, overdueMs, last, pausedAt } = status;
+  const { aheadMs, overdueMs, pausedAt } = status;
   const ms = runningMs(status, now);
   // This is below 1, and grows with the time, so the longest run comes first among its equals.
   const age = ms < LONG_RUN_MS ? 0 : ms / (ms + LONG_RUN_MS);
   if (aheadMs > 0) return 4;
-  if (overdueMs > 0 || last?.hasFailed === true || isFailing(status)) return 3 + age;
+  if (overdueMs > 0 || hasFailedLast(status) || isFailing(status)) return 3 + age;
   return age > 0 ? 2 + age : Number(pausedAt !== undefined);
 }

@@ -4,7 +4,7 @@ import { Hash } from "@holdfast/cluster";
 import { shortText } from "../inspect/outline.ts";
 import type { SchedulesPage } from "../inspect/schedule-page.ts";
 import { familyText, type Sample } from "../observing/exposition.ts";
-import { runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
+import { hasFailedLast, runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
 
 type Metric = readonly [
   help: string,
@@ -12,7 +12,10 @@ type Metric = readonly [
 ];
 
 const METRICS: Readonly<Record<string, Metric>> = {
-  failed: ["1 if its last run has failed", ({ last }) => Number(last?.hasFailed === true)],
+  failed: [
+    "1 if its last run has failed and wasn't dismissed",
+    (one) => Number(hasFailedLast(one)),
+  ],
   overdue_seconds: [
     "Time since a run or an attempt should have begun; 0 for the first 5 s",
     ({ overdueMs }) => seconds(overdueMs),

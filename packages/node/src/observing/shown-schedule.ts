@@ -16,3 +16,8 @@ export interface ShownSchedule extends ScheduleStatus {
 export function runningMs({ state, run }: ScheduleStatus, now: number): number {
   return state === "running" && run !== null ? Math.max(0, now - run.beganAt) : 0;
 }
+
+/** Whether its last run has failed, and no operator has dismissed that failure. */
+export function hasFailedLast({ last }: ScheduleStatus): boolean {
+  return last?.hasFailed === true && last.dismissedAt === undefined;
+}

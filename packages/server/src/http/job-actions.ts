@@ -67,7 +67,7 @@ async function act(
   const platform = { store, date: Date.now };
   switch (path) {
     case "/jobs/run":
-      if (await requestRun(store, name, limits)) return {};
+      if (await requestRun(platform, name, limits)) return {};
       throw new RpcError("not-found", `there is no schedule ${shown(name)}`);
     case "/jobs/cancel":
       if (await cancelRun(platform, name, limits)) return {};

@@ -146,8 +146,8 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A request for a run is dropped while a run is in progress",
     [
       "schedules/run-control",
-      "record.isRequested === true ?",
-      "record.isRequested === true || record.run ?",
+      "const record = unheld(before);",
+      "if (run) return undefined; const record = before;",
     ],
     "schedules.run:",
   ),
@@ -273,7 +273,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   historyBug(
     "retry-queues-twice",
     "Each request for the retry of a time queues a run",
-    ["schedules/retries", "return retries.includes(dueAt) ? undefined :", "return false ? 0 :"],
+    ["schedules/retries", "if (retries.includes(dueAt))", "if (false)"],
     "retry: ",
   ),
   historyBug(
@@ -329,7 +329,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "lead-ends-with-term",
     "The error with which a task obeys its signal ends lead",
-    ["recipes/lead-task", "!isOutage(error) && (await isHeld(platform, term))", "true"],
+    ["recipes/lead-task", "log.interrupted(term, error);", "throw error;"],
     "call: fails only as promised",
   ),
 ];
