@@ -172,8 +172,21 @@ export {
   runsOf,
   shownRuns,
 } from "./schedules/history.ts";
-export { decodeRecord, holderKey, readRecord, type ScheduleRecord } from "./schedules/record.ts";
-export { historyKeys, isHistoryKey, RECORD_KEYS, scheduleName } from "./schedules/record-keys.ts";
+export { chunkIn } from "./schedules/open-list.ts";
+export {
+  countedOpen,
+  decodeRecord,
+  holderKey,
+  readRecord,
+  type ScheduleRecord,
+} from "./schedules/record.ts";
+export {
+  historyKeys,
+  isHistoryKey,
+  openListKeys,
+  RECORD_KEYS,
+  scheduleName,
+} from "./schedules/record-keys.ts";
 export { isDeclaration } from "./schedules/record-swap.ts";
 export { requestRetry } from "./schedules/retries.ts";
 export { type RetryProgress, retryAll } from "./schedules/retry-all.ts";

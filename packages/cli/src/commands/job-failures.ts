@@ -124,7 +124,7 @@ async function withBacklog(
 
 function summaryText({ count, schedules, oldestDueAt, hasDropped }: BacklogSummary): string {
   const found = `Found ${counted(count, "open failure")} in ${counted(schedules, "schedule")}.`;
-  const gap = " Some histories have dropped older failures, so this count may be incomplete.";
+  const gap = " Further failures had no space in the store, and only the logs have them.";
   return `${found} The oldest was due at ${dueText(oldestDueAt)}.${hasDropped ? gap : ""}`;
 }
 

@@ -32,7 +32,7 @@ function textOf(name: string, runs: readonly PastRun[]): string {
   const dropped = runs.at(-1)?.droppedFailures ?? 0;
   const gap =
     `Older rows were dropped, with ${counted(dropped, "failure")} among them. ` +
-    "Only the logs of the processes still have those.";
+    "Only the logs of the processes have their errors. Open ones can still be retried.";
   const notes = [dropped > 0 && gap, adviceOn(name, runs)];
   return [table(HEADER, runs.map(rowOf)), ...notes.filter(Boolean)].join("\n\n");
 }
@@ -46,7 +46,9 @@ function adviceOn(name: string, runs: readonly PastRun[]): string | undefined {
   const command = `holdfast jobs retry ${word} ${dueText(failure.dueAt)}`;
   const last = `Once its cause is corrected, repeat the last failed run:\n  ${command}`;
   if (open < 2) return last;
-  return `There are ${open} open failures: holdfast jobs retry ${word} --all repeats them.\n${last}`;
+  // The history leaves out the oldest of a long list.
+  const count = runs.at(-1)?.endedAt === null ? `at least ${open}` : open;
+  return `There are ${count} open failures: holdfast jobs retry ${word} --all repeats them.\n${last}`;
 }
 
 function rowOf(run: PastRun): readonly string[] {

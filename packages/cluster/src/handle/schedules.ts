@@ -7,11 +7,11 @@ import { readKeys } from "../keyspace/read-keys.ts";
 import { knownArguments } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import { checkName } from "../recipes/lease-options.ts";
-import { readRunsIfFailed } from "../schedules/backlog.ts";
+import { readOpenFailures } from "../schedules/backlog.ts";
 import type { CalendarDate } from "../schedules/dates.ts";
 import { requestDismissal } from "../schedules/dismiss.ts";
-import { openFailuresIn, type PastRun, readHistory, shownRuns } from "../schedules/history.ts";
-import { holderKey, readRecord, type Stored, storedIn } from "../schedules/record.ts";
+import { type PastRun, readHistory, shownRuns } from "../schedules/history.ts";
+import { countedOpen, holderKey, readRecord, type Stored, storedIn } from "../schedules/record.ts";
 import { RECORD_KEYS, REMOVED_KEYS, scheduleName } from "../schedules/record-keys.ts";
 import { dueAtOf, requestRetry } from "../schedules/retries.ts";
 import {
@@ -93,7 +93,8 @@ export class Schedules {
 
   /**
    * The runs that have ended and the times that were left out, newest first: up to 30 rows, and
-   * older failures, with every open one. Rejects with `Refused` if there is no such schedule.
+   * older failures. Up to 200 open ones follow of which only the due time is left. Rejects with
+   * `Refused` if there is no such schedule.
    *
    * @example
    * ```ts
@@ -306,7 +307,8 @@ export class Schedules {
     const { record, version } = stored;
     if (record === undefined) return undefined;
     const { store, date } = this.#platform;
-    const openFailures = openFailuresIn(await readRunsIfFailed(store, stored, limits)).length;
+    const openFailures =
+      countedOpen(record) ?? (await readOpenFailures(store, stored, limits)).length;
     const { run } = record;
     if (run === undefined || run.retryAt !== undefined) {
       return scheduleStatus({ name, record, isRunning: false, openFailures }, date());

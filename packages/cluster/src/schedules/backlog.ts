@@ -1,7 +1,4 @@
-/**
- * Finds the open failures of many schedules. They are always counted in the rows of the histories,
- * because a process of an older version wouldn't keep a count in the record right (schedules-12).
- */
+/** Finds the open failures of many schedules. */
 
 import { keyAfter } from "@holdfast/kv";
 import { Refused } from "../errors.ts";
@@ -12,8 +9,8 @@ import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { utc } from "./dates.ts";
 import { dismissFailures } from "./dismiss.ts";
-import { openFailuresIn, type PastRun, readRows, runsOf } from "./history.ts";
-import { readRecord, type Stored, storedIn } from "./record.ts";
+import { historyOf, isRowless, openFailuresIn, type PastRun } from "./history.ts";
+import { countedOpen, readRecord, type Stored, storedIn } from "./record.ts";
 import { RECORD_KEYS, scheduleName } from "./record-keys.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
@@ -51,7 +48,7 @@ export interface BacklogSummary {
   readonly schedules: number;
   readonly oldestDueAt: number;
   readonly newestEndedAt: number;
-  /** One of the schedules has had failures that are no longer stored. */
+  /** One of the schedules has had failures for which the lists had no space. */
   readonly hasDropped: boolean;
 }
 
@@ -65,14 +62,15 @@ export function matchesSearch(name: string, search = ""): boolean {
   return name.toLowerCase().includes(search.toLowerCase());
 }
 
-/** The runs of a schedule, or none if it has never failed, which saves the read. */
-export async function readRunsIfFailed(
+/** The open failures of a schedule. It reads nothing if the record says that there are none. */
+export async function readOpenFailures(
   store: StorePort,
   stored: Stored,
   limits: CallOptions,
 ): Promise<readonly PastRun[]> {
   const { record } = stored;
-  return record?.failedRuns ? runsOf(record, await readRows(store, stored, limits)) : [];
+  if (record === undefined || (countedOpen(record) === 0 && !record.open?.lost)) return [];
+  return openFailuresIn((await historyOf(store, stored, limits)).runs);
 }
 
 /**
@@ -88,17 +86,15 @@ export async function findBacklog(
   const [failures, retries]: [OpenFailure[], DueTime[]] = [[], []];
   let hasDropped = false;
   const visit = async ([name, stored]: readonly [string, Stored]): Promise<void> => {
-    const { run, retries: waiting = [], failedRuns = 0 } = stored.record ?? {};
+    const { run, retries: waiting = [], open: list } = stored.record ?? {};
     for (const dueAt of run?.isRetry ? [run.dueAt, ...waiting] : waiting)
       retries.push({ name, dueAt });
     if (!matchesSearch(name, selection.search)) return;
-    const runs = await readRunsIfFailed(store, stored, limits);
-    const open = openFailuresIn(runs).filter(
+    const open = (await readOpenFailures(store, stored, limits)).filter(
       ({ dueAt, endedAt }) => dueAt >= since && (endedAt ?? 0) <= endedUntil,
     );
     for (const { dueAt, endedAt } of open) failures.push({ name, dueAt, endedAt });
-    const storedFailures = runs.filter(({ outcome }) => outcome === "failed").length;
-    hasDropped ||= open.length > 0 && storedFailures < failedRuns;
+    hasDropped ||= list?.lost !== undefined;
   };
   for await (const page of recordPages(store, selection.name, limits))
     await Promise.all(page.map(visit));
@@ -120,22 +116,24 @@ export async function dismissAll(
   { failures }: Backlog,
   limits: CallOptions,
 ): Promise<number> {
-  const byName = new Map<string, OpenFailure[]>();
-  for (const one of failures) byName.set(one.name, [...(byName.get(one.name) ?? []), one]);
+  const byName = new Map<string, Map<number, OpenFailure>>();
+  for (const one of failures)
+    byName.set(one.name, (byName.get(one.name) ?? new Map()).set(one.dueAt, one));
   const schedules = [...byName];
   let count = 0;
   while (schedules.length > 0) {
     const calls = schedules.splice(0, DISMISSALS_MAX).map(([name, own]) => {
-      const isWanted = (run: PastRun): boolean => own.some((one) => isSameRun(one, run));
+      const isWanted = (run: PastRun): boolean => isSameRun(own.get(run.dueAt), run);
       return dismissFailures(platform, name, isWanted, limits);
     });
-    for (const dueTimes of await Promise.all(calls)) count += dueTimes?.length ?? 0;
+    for (const outcome of await Promise.all(calls)) count += outcome?.dueTimes.length ?? 0;
   }
   return count;
 }
 
-export function isSameRun(failure: OpenFailure, { dueAt, endedAt }: PastRun): boolean {
-  return failure.dueAt === dueAt && failure.endedAt === endedAt;
+/** The failure may have lost its row since it was found. */
+export function isSameRun(failure: OpenFailure | undefined, run: PastRun): boolean {
+  return failure?.dueAt === run.dueAt && (failure.endedAt === run.endedAt || isRowless(run));
 }
 
 /** The record with this name, or else all records. */

@@ -3,16 +3,17 @@
  * the record, so an unchanged record proves that each row is still in its slot (schedules-12).
  */
 
-import type { Operation } from "@holdfast/kv";
 import { Refused } from "../errors.ts";
-import { bytesOf } from "../keyspace/keys.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { utc } from "./dates.ts";
 import { type History, openFailuresIn, openRowsIn, type PastRun, readHistory } from "./history.ts";
+import { firstBatch } from "./open-list.ts";
+import { type OutcomeSwap, swapOutcome } from "./outcome-swap.ts";
 import type { ScheduleRecord } from "./record.ts";
-import { swapRecord } from "./record-swap.ts";
+import { slotIn } from "./record-keys.ts";
+import type { SlotWrite } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
 /** See `Schedules.dismiss`. Rejects with `Refused`, or like the store. */
@@ -23,9 +24,9 @@ export async function requestDismissal(
   limits: CallOptions,
 ): Promise<number[]> {
   const isWanted = (run: PastRun): boolean => dueAt === undefined || run.dueAt === dueAt;
-  const dueTimes = await dismissFailures(platform, name, isWanted, limits);
-  if (dueTimes === undefined) throw noSuchSchedule(name);
-  if (dueTimes.length > 0) return dueTimes;
+  const outcome = await dismissFailures(platform, name, isWanted, limits, dueAt === undefined);
+  if (outcome === undefined) throw noSuchSchedule(name);
+  if (outcome.hasChanged) return outcome.dueTimes;
   const which = dueAt === undefined ? "" : ` for ${utc(dueAt)}`;
   const remedy = "holdfast jobs history shows its runs";
   throw new Refused(
@@ -33,37 +34,63 @@ export async function requestDismissal(
   );
 }
 
-/** Resolves with the due times, oldest first, or with undefined if there is no such schedule. */
+/**
+ * Resolves with the due times, oldest first, or with undefined if there is no such schedule. With
+ * `isAll`, it also ends the count of the failures that were never listed.
+ */
 export async function dismissFailures(
   { store, date }: Pick<Platform, "store" | "date">,
   name: string,
   isWanted: (failure: PastRun) => boolean,
   limits: CallOptions,
-): Promise<number[] | undefined> {
+  isAll = false,
+): Promise<{ readonly dueTimes: number[]; readonly hasChanged: boolean } | undefined> {
+  const closed: number[] = [];
   for (;;) {
     const before = await readHistory(store, name, limits);
     if (before.record === undefined) return undefined;
     const failures = openFailuresIn(before.runs).filter(isWanted);
-    const dueTimes = failures.map(({ dueAt }) => dueAt).sort((one, other) => one - other);
-    if (dueTimes.length === 0) return dueTimes;
-    const dismissedAt = date();
-    const record = dismissed(before.record, dueTimes, dismissedAt);
-    // These aren't `rows` of the swap, which deletes the history if a full store refuses those.
-    const also = putsOf(before, dueTimes, dismissedAt);
-    const now = await swapRecord(store, { name, before, record, also }, limits);
-    if (now.isWritten) return dueTimes;
+    const all = failures.map(({ dueAt }) => dueAt).sort((one, other) => one - other);
+    const forgets = isAll && before.record.open?.lost !== undefined;
+    if (all.length === 0 && !forgets) return { dueTimes: closed, hasChanged: closed.length > 0 };
+    const closes = firstBatch(before.chunks, all);
+    const update = dismissal(
+      forgets ? withoutLost(before.record) : before.record,
+      before,
+      closes,
+      date(),
+    );
+    const now = await swapOutcome(store, { name, before, ...update }, limits);
+    if (!now.isWritten) continue;
+    closed.push(...closes);
+    if (closes.length === all.length) return { dueTimes: closed, hasChanged: true };
   }
+}
+
+function dismissal(
+  record: ScheduleRecord,
+  history: History,
+  closes: readonly number[],
+  dismissedAt: number,
+): Pick<OutcomeSwap, "record" | "rows" | "closes"> {
+  const dueTimes = new Set(closes);
+  const rows = rowsOf(history, dueTimes, dismissedAt);
+  return { record: dismissed(record, dueTimes, dismissedAt), rows, closes };
+}
+
+function withoutLost(record: ScheduleRecord): ScheduleRecord {
+  return { ...record, open: record.open && { ...record.open, lost: undefined } };
 }
 
 /** Marks the last run, and takes back the waiting retries, which would still run those times. */
 function dismissed(
   record: ScheduleRecord,
-  dueTimes: readonly number[],
+  dueTimes: ReadonlySet<number>,
   dismissedAt: number,
 ): ScheduleRecord {
   const { last, retries = [] } = record;
-  const isLast = last?.hasFailed === true && dueTimes.includes(last.dueAt);
-  const rest = retries.filter((dueAt) => !dueTimes.includes(dueAt));
+  const isLast = last?.hasFailed === true && dueTimes.has(last.dueAt);
+  const rest = retries.filter((dueAt) => !dueTimes.has(dueAt));
   return {
     ...record,
     last: isLast ? { ...last, dismissedAt } : last,
@@ -71,10 +98,9 @@ function dismissed(
   };
 }
 
-function putsOf({ kvs }: History, dueTimes: readonly number[], dismissedAt: number): Operation[] {
-  const rows = [...openRowsIn(kvs)].filter(([, { dueAt }]) => dueTimes.includes(dueAt));
-  return rows.map(([{ key, lease }, row]) => {
-    const value = bytesOf(JSON.stringify({ ...row, dismissedAt }));
-    return { kind: "put", key, value, lease };
+function rowsOf({ kvs }: History, dueTimes: ReadonlySet<number>, dismissedAt: number): SlotWrite[] {
+  const rows = [...openRowsIn(kvs)].filter(([, { dueAt }]) => dueTimes.has(dueAt));
+  return rows.map(([{ key }, row]) => {
+    return { slot: slotIn(key).slot, json: JSON.stringify({ ...row, dismissedAt }) };
   });
 }

@@ -4,9 +4,9 @@ import type { Compare } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { Platform } from "../platform.ts";
 import { retry } from "../waiting/retry.ts";
-import { swapKeepingOpenFailures } from "./failed-retry.ts";
+import { swapOutcome } from "./outcome-swap.ts";
 import { readRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";
-import type { Update } from "./record-swap.ts";
+import { swapRecord, type Update } from "./record-swap.ts";
 
 /** Returns what is to replace the given record; undefined to leave it as it is. */
 export type Change = (record: ScheduleRecord) => Update | undefined;
@@ -46,13 +46,20 @@ export class FollowedRecord {
     this.take(await retry(clock, signal, (options) => readRecord(store, this.#name, options)));
   }
 
-  /** Writes the record if the copy is current and `guard` holds. Resolves with whether it has. */
-  async swap({ record, rows }: Update, signal: Signal, guard?: Compare): Promise<boolean> {
+  /** Stores a plan or a runner if the copy is current. Resolves with whether it has. */
+  swap(update: Update, signal: Signal): Promise<boolean> {
+    return this.#write(swapRecord, update, signal);
+  }
+
+  async #write(
+    by: typeof swapRecord,
+    { record, rows }: Update,
+    signal: Signal,
+    guard?: Compare,
+  ): Promise<boolean> {
     const { clock, store } = this.#platform;
     const swap = { name: this.#name, before: this.#stored, record, rows, guard };
-    const now = await retry(clock, signal, (options) =>
-      swapKeepingOpenFailures(store, swap, options),
-    );
+    const now = await retry(clock, signal, (options) => by(store, swap, options));
     this.take(now);
     return now.isWritten;
   }
@@ -65,7 +72,7 @@ export class FollowedRecord {
     for (let tried = -1; tried !== this.#stored.version; ) {
       tried = this.#stored.version;
       const update = this.record && change(this.record);
-      if (update === undefined || (await this.swap(update, signal, guard))) return;
+      if (update === undefined || (await this.#write(swapOutcome, update, signal, guard))) return;
     }
   }
 }

@@ -8,13 +8,13 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { type DueTime, isSameRun, type OpenFailure } from "./backlog.ts";
 import { openFailuresIn, readHistory } from "./history.ts";
+import { swapOutcome } from "./outcome-swap.ts";
 import { holderKey, type Run, readRecord } from "./record.ts";
-import { swapRecord } from "./record-swap.ts";
 import { RETRIES_MAX, withRetry } from "./retries.ts";
 
 /**
  * - `failed`: the time has failed again, or its retry was canceled.
- * - `closed`: the failure was dismissed, dropped from the history, or removed with its schedule.
+ * - `closed`: the failure was dismissed, or removed with its schedule.
  * - `skipped`: no process has begun the retry, so the failure is still open.
  */
 export type RetryOutcome = "succeeded" | "failed" | "closed" | "skipped";
@@ -38,14 +38,14 @@ export async function retryOnce(
   // Otherwise such retries would add up, and all begin at once when a process returns.
   while (!(await awaitRetry(platform, failure, limits)))
     if (await withdraw(platform, failure, limits)) break;
-  const { record, runs } = await readHistory(platform.store, failure.name, limits);
+  const { record, runs } = await readHistory(platform.store, failure.name, limits, failure.dueAt);
   const run = runs.find(({ dueAt, outcome }) => dueAt === failure.dueAt && outcome !== "skipped");
   if (run === undefined) {
     // The budget of the histories may drop the row of a success at once.
     const hasSucceeded = goodRetries !== undefined && (record?.goodRetries ?? 0) > goodRetries;
     return hasSucceeded ? "succeeded" : "closed";
   }
-  if (run.outcome === "ok") return "succeeded";
+  if (run.outcome === "ok" || run.succeededAt !== undefined) return "succeeded";
   if (!isSameRun(failure, run)) return "failed";
   return run.dismissedAt === undefined ? "skipped" : "closed";
 }
@@ -83,11 +83,11 @@ async function queueIfOpen(
 ): Promise<number | undefined> {
   const { name, dueAt } = failure;
   for (;;) {
-    const before = await readHistory(store, name, limits);
+    const before = await readHistory(store, name, limits, dueAt);
     const isOpen = openFailuresIn(before.runs).some((run) => isSameRun(failure, run));
     const record = isOpen && before.record ? withRetry(before.record, dueAt, date()) : undefined;
     if (record === undefined || (record.retries?.length ?? 0) > RETRIES_MAX) return undefined;
-    const now = await swapRecord(store, { name, before, record }, limits);
+    const now = await swapOutcome(store, { name, before, record }, limits);
     if (now.isWritten) return record.goodRetries ?? 0;
   }
 }
@@ -104,7 +104,7 @@ async function withdraw(
   ) {
     const rest = before.record.retries.filter((other) => other !== dueAt);
     const record = { ...before.record, retries: rest.length > 0 ? rest : undefined };
-    const now = await swapRecord(store, { name, before, record }, limits);
+    const now = await swapOutcome(store, { name, before, record }, limits);
     if (now.isWritten) return true;
     before = now;
   }

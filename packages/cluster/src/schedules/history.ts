@@ -11,8 +11,9 @@ import type { KeyValue, Operation } from "@holdfast/kv";
 import { textOf } from "../keyspace/keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
+import { type Chunk, readChunks, readChunksOf } from "./open-list.ts";
 import { RUN_STOPS, readRecord, type ScheduleRecord, type Stored, type Stretch } from "./record.ts";
-import { historyKeys } from "./record-keys.ts";
+import { historyKeys, slotIn } from "./record-keys.ts";
 import type { SlotWrite } from "./record-swap.ts";
 
 /** An item of `schedules.history()`. Times are in ms since 1970. */
@@ -23,7 +24,7 @@ export interface PastRun {
   readonly outcome: "ok" | "failed" | "skipped";
   /** When its first attempt began. Null for skipped times, and if it wasn't recorded. */
   readonly beganAt: number | null;
-  /** Null for skipped times. */
+  /** Null for skipped times, and for an open failure of which only the due time is left. */
   readonly endedAt: number | null;
   readonly attempts: number;
   /** The machine and process of its last attempt. Null like `beganAt`. */
@@ -40,7 +41,7 @@ export interface PastRun {
   readonly succeededAt?: number;
   /** Set on a failure whose due time an operator has dismissed: when that was. */
   readonly dismissedAt?: number;
-  /** Set on the oldest row if failures of the schedule are no longer stored: how many. */
+  /** Set on the oldest row if rows of failures are no longer stored: how many. */
   readonly droppedFailures?: number;
 }
 
@@ -52,14 +53,16 @@ interface Row extends PastRun {
 /** The newest rows are shown whatever their outcome, and of the older ones only failures. */
 const NEWEST_ROWS = 30;
 export const OLDER_FAILURES = 10;
+/** Of the open failures that have no row, only the newest are shown. */
+const ROWLESS_MAX = 200;
 
 /** A slot is the letter of its ring and a number. */
 const RINGS = {
   o: NEWEST_ROWS,
   s: NEWEST_ROWS,
   f: NEWEST_ROWS + OLDER_FAILURES,
-  // A successful retry must outlast the failure that it answers, or that time could run again.
-  // Meanwhile, every failure that is kept before or after that one may be retried too.
+  // For a process of 0.10, which ignores `successNotes`, a successful retry must outlast the
+  // failure that it answers. Meanwhile, every failure before or after that one may be retried too.
   r: 2 * (NEWEST_ROWS + OLDER_FAILURES),
 } as const;
 
@@ -114,34 +117,48 @@ export function notedStretch({ skipped, after }: ScheduleRecord): Stretch | unde
 export interface History extends Stored {
   /** The keys of its rows. */
   readonly kvs: readonly KeyValue[];
-  /** Newest first. Empty if there is no such schedule. */
+  /** The list of its open failures, as far as it was read. */
+  readonly chunks: readonly Chunk[];
+  /** Newest first, and then the open failures that have no row. Empty without a record. */
   readonly runs: readonly PastRun[];
 }
 
-/** Rejects like `StorePort.range`. */
+/**
+ * With `dueAt`, open failures of other times may be missing if they have no row. Rejects like
+ * `StorePort.range`.
+ */
 export async function readHistory(
   store: StorePort,
   name: string,
   limits: CallOptions,
+  dueAt?: number,
 ): Promise<History> {
-  const stored = await readRecord(store, name, limits);
-  if (stored.record === undefined) return { ...stored, kvs: [], runs: [] };
-  const kvs = await readRows(store, stored, limits);
-  return { ...stored, kvs, runs: runsOf(stored.record, kvs) };
+  return await historyOf(store, await readRecord(store, name, limits), limits, dueAt);
+}
+
+/** Like `readHistory`, for a record that has been read. */
+export async function historyOf(
+  store: StorePort,
+  stored: Stored,
+  limits: CallOptions,
+  dueAt?: number,
+): Promise<History> {
+  if (stored.record === undefined) return { ...stored, kvs: [], chunks: [], runs: [] };
+  const [kvs, chunks] = await Promise.all([
+    readRows(store, stored, limits),
+    dueAt === undefined
+      ? readChunks(store, stored, limits)
+      : readChunksOf(store, stored, [dueAt], limits),
+  ]);
+  return { ...stored, kvs, chunks, runs: runsOf(stored.record, kvs, chunks) };
 }
 
 /**
  * The deletes of the failures whose times will run again because of a repair. The row of such a run
  * is an ordinary one, so the failure would outlast it, and could be retried after its success.
  */
-export async function deletesOfFailures(
-  store: StorePort,
-  stored: Stored,
-  after: number,
-  limits: CallOptions,
-): Promise<Operation[]> {
+export function deletesOfFailures(kvs: readonly KeyValue[], after: number): Operation[] {
   const isRepeated = ({ outcome, dueAt }: Row): boolean => outcome === "failed" && dueAt > after;
-  const kvs = await readRows(store, stored, limits);
   const found = kvs.filter((kv) => [decodeRow(kv)].flat().some(isRepeated));
   return found.slice(0, RINGS.f).map(({ key }) => ({ kind: "delete-range", key }));
 }
@@ -156,15 +173,25 @@ export async function readRows(
   return (await store.range({ ...historyKeys(id), limit }, limits)).kvs;
 }
 
-/** The runs in the keys of a record's `historyKeys` and in the record itself, newest first. */
-export function runsOf(record: ScheduleRecord, kvs: readonly Pick<KeyValue, "value">[]): PastRun[] {
+/** `History.runs`, from the keys of a record's `historyKeys`, the record itself, and its list. */
+export function runsOf(
+  record: ScheduleRecord,
+  kvs: readonly Pick<KeyValue, "value">[],
+  chunks: readonly Chunk[] = [],
+): PastRun[] {
   const rows = withRowsOfRecord(record, kvs.flatMap(decodeRow));
   rows.sort((one, other) => other.place - one.place);
-  return markClosed(moveStretchesBack(rows));
+  const runs = markClosed(moveStretchesBack(rows));
+  const withRow = new Set(newestOfEachTime(runs).map(({ dueAt }) => dueAt));
+  for (const { times } of chunks.toReversed()) {
+    for (const dueAt of times.toReversed()) if (!withRow.has(dueAt)) runs.push(rowless(dueAt));
+  }
+  return runs;
 }
 
 /** What `Schedules.history` returns. */
-export function shownRuns({ record, runs }: History): PastRun[] {
+export function shownRuns({ record, runs: all }: History): PastRun[] {
+  const runs = all.filter((run) => !isRowless(run));
   const older = runs.slice(NEWEST_ROWS).filter(({ outcome }) => outcome === "failed");
   // Otherwise the rows of an operator's retries would displace the times that still need one.
   const wanted = new Set(newestOfEachTime(runs).filter(needsRetry));
@@ -173,6 +200,7 @@ export function shownRuns({ record, runs }: History): PastRun[] {
   );
   const kept = new Set([...ranked.slice(0, OLDER_FAILURES), ...openFailuresIn(runs)]);
   const shown = [...runs.slice(0, NEWEST_ROWS), ...older.filter((run) => kept.has(run))];
+  shown.push(...all.slice(runs.length, runs.length + ROWLESS_MAX));
   const stored = runs.filter(({ outcome }) => outcome === "failed").length;
   const [oldest, droppedFailures] = [shown.at(-1), (record?.failedRuns ?? 0) - stored];
   return oldest && droppedFailures > 0 ? shown.with(-1, { ...oldest, droppedFailures }) : shown;
@@ -191,6 +219,11 @@ export function needsRetry({ outcome, succeededAt, dismissedAt }: PastRun): bool
   return outcome === "failed" && succeededAt === undefined && dismissedAt === undefined;
 }
 
+/** Whether it is an open failure of which only the due time is left. */
+export function isRowless({ outcome, endedAt }: PastRun): boolean {
+  return outcome === "failed" && endedAt === null;
+}
+
 /** The keys among the rows of one schedule that have an open failure, with their rows. */
 export function openRowsIn(kvs: readonly KeyValue[]): Map<KeyValue, PastRun> {
   const keys = new Map(
@@ -200,13 +233,20 @@ export function openRowsIn(kvs: readonly KeyValue[]): Map<KeyValue, PastRun> {
   return new Map([...keys].flatMap(([row, kv]) => (open.has(row) ? [[kv, row] as const] : [])));
 }
 
-/** The keys among the rows of one schedule that have a failure, oldest first. */
-export function failureKeysIn(kvs: readonly KeyValue[]): KeyValue[] {
-  return kvs
-    .flatMap((kv) => [decodeRow(kv)].flat().map((row) => ({ kv, row })))
-    .filter(({ row }) => row.outcome === "failed")
-    .sort((one, other) => one.row.place - other.row.place)
-    .map(({ kv }) => kv);
+/**
+ * Writes `succeededAt` into the rows of failures whose times have succeeded in `runs`. The retries
+ * of a long list displace the row of that success, and the time would then be open again.
+ */
+export function successNotes(kvs: readonly KeyValue[], runs: readonly PastRun[]): SlotWrite[] {
+  const closed = runs.filter(({ succeededAt }) => succeededAt !== undefined);
+  return kvs.flatMap((kv) => {
+    const [row] = closed.length > 0 ? [decodeRow(kv)].flat() : [];
+    if (row?.outcome !== "failed" || row.succeededAt !== undefined) return [];
+    const { succeededAt } =
+      closed.find((one) => one.dueAt === row.dueAt && one.endedAt === row.endedAt) ?? {};
+    if (succeededAt === undefined) return [];
+    return { slot: slotIn(kv.key).slot, json: JSON.stringify({ ...row, succeededAt }) };
+  });
 }
 
 function newestOfEachTime<T extends PastRun>(newestFirst: readonly T[]): T[] {
@@ -251,6 +291,18 @@ function markClosed(newestFirst: readonly Row[]): PastRun[] {
   });
 }
 
+function rowless(dueAt: number): PastRun {
+  return {
+    dueAt,
+    outcome: "failed",
+    beganAt: null,
+    endedAt: null,
+    attempts: 0,
+    holder: null,
+    error: null,
+  };
+}
+
 function stretchRow({ runs }: ScheduleRecord, { from, to }: Stretch): Row {
   return { place: 2 * runs + 1, ...pastRunOf({ dueAt: from, outcome: "skipped", lastDueAt: to }) };
 }
@@ -274,7 +326,7 @@ function decodeRow({ value }: Pick<KeyValue, "value">): Row | [] {
 export function pastRunOf(given: { readonly [K in keyof PastRun]?: unknown }): PastRun {
   const number = (value: unknown): number | null => (typeof value === "number" ? value : null);
   const text = (value: unknown): string | null => (typeof value === "string" ? value : null);
-  const { outcome, lastDueAt, dismissedAt } = given;
+  const { outcome, lastDueAt, dismissedAt, succeededAt } = given;
   const stoppedBy = RUN_STOPS.find((one) => one === given.stoppedBy);
   return {
     dueAt: number(given.dueAt) ?? 0,
@@ -287,6 +339,7 @@ export function pastRunOf(given: { readonly [K in keyof PastRun]?: unknown }): P
     ...(typeof lastDueAt === "number" && { lastDueAt }),
     ...(stoppedBy && { stoppedBy }),
     ...(given.isRetry === true && { isRetry: true }),
+    ...(typeof succeededAt === "number" && { succeededAt }),
     ...(typeof dismissedAt === "number" && { dismissedAt }),
   };
 }

@@ -11,6 +11,7 @@ import { bytesOf, textOf } from "../keyspace/keys.ts";
  */
 const PREFIX = markKey(concatBytes([Uint8Array.of(0xff), bytesOf("schedule/")]));
 const HISTORIES = concatBytes([PREFIX, Uint8Array.of(0xff, 0xff)]);
+const OPEN_LISTS = concatBytes([HISTORIES, Uint8Array.of(0xff)]);
 
 /** The keys of all records. */
 export const RECORD_KEYS: Required<KeyRange> = {
@@ -27,8 +28,35 @@ export const REMOVED_KEYS: Required<KeyRange> = {
 /** The keys of all histories. Watches of the records don't see them. */
 export const HISTORY_KEYS: Required<KeyRange> = {
   key: HISTORIES,
-  rangeEnd: concatBytes([HISTORIES, Uint8Array.of(0xff)]),
+  rangeEnd: OPEN_LISTS,
 };
+
+/**
+ * The keys of all lists of open failures. They are outside of `HISTORY_KEYS`, where a process of
+ * 0.10 would delete them, but `isHistoryKey` takes them, so members leave them out of the quota.
+ */
+export const OPEN_LIST_KEYS: Required<KeyRange> = {
+  key: OPEN_LISTS,
+  rangeEnd: concatBytes([OPEN_LISTS, Uint8Array.of(0xff)]),
+};
+
+/** The keys of the list of open failures of the record with this `Stored.id`. */
+export function openListKeys(id: number): Required<KeyRange> {
+  return { key: openListKey(`${id}/`), rangeEnd: openListKey(`${id}0`) };
+}
+
+/** The key of a chunk of that list. Keys are in the order of `lastDueAt`, which may be Infinity. */
+export function chunkKey(id: number, lastDueAt: number): Uint8Array {
+  if (lastDueAt === Number.POSITIVE_INFINITY) return openListKey(`${id}/~`);
+  // The sum is positive for every date.
+  const digits = (BigInt(Math.ceil(lastDueAt)) + 2n ** 53n).toString(36);
+  return openListKey(`${id}/${digits.padStart(11, "0")}`);
+}
+
+/** The `Stored.id` in a key of `OPEN_LIST_KEYS`. */
+export function ownerOfChunk(key: Uint8Array): number {
+  return Number.parseInt(textOf(key.subarray(OPEN_LIST_KEYS.key.length)), 10);
+}
 
 /** The keys of the history of the record with this `Stored.id`. */
 export function historyKeys(id: number): Required<KeyRange> {
@@ -61,6 +89,10 @@ export function recordKey(name: string): Uint8Array {
 /** The name of the schedule, for a key in `RECORD_KEYS` or `REMOVED_KEYS`. */
 export function scheduleName(key: Uint8Array): string {
   return textOf(key.subarray(PREFIX.length + Number(key[PREFIX.length] === 0xff)));
+}
+
+function openListKey(end: string): Uint8Array {
+  return concatBytes([OPEN_LIST_KEYS.key, bytesOf(end)]);
 }
 
 function historyKey(end: string): Uint8Array {

@@ -112,7 +112,14 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   const message = excerpt(error.message, jsonLimit(bytesMax));
   const shorter = { ...record, error: { ...error, message } };
   const fitted = jsonOf(shorter).length > RECORD_BYTES_MAX ? withoutImpliedPlan(shorter) : shorter;
-  return { record: fitted, value: jsonOf(fitted) };
+  const least = jsonOf(fitted).length > RECORD_BYTES_MAX ? withoutDetails(fitted) : fitted;
+  return { record: least, value: jsonOf(least) };
+}
+
+/** Drops what the row of the last run has too. */
+function withoutDetails(record: ScheduleRecord): ScheduleRecord {
+  const { last } = record;
+  return { ...record, last: last && { ...last, holder: undefined, beganAt: undefined } };
 }
 
 /**

@@ -40,8 +40,22 @@ export interface ScheduleRecord {
   readonly goodRetries?: number | undefined;
   /** Failed times after `after`, which the rule may still run, as it does after a repair. */
   readonly failedAhead?: readonly number[] | undefined;
+  /** Absent before the first failure, and before version 0.11. */
+  readonly open?: OpenCount | undefined;
   /** Stretches of times that were left out. */
   readonly skips?: number | undefined;
+}
+
+/** What a record says about its list of open failures. */
+export interface OpenCount {
+  /** The number of times in the list. */
+  readonly count: number;
+  /** No time in the list is later. */
+  readonly newest?: number | undefined;
+  /** Failures for which the lists had no space, since an operator has last dismissed all. */
+  readonly lost?: number | undefined;
+  /** The sum of `failedRuns` and `goodRetries` when the list was last compared with the rows. */
+  readonly seen: number;
 }
 
 /** The first and the last of consecutive due times. */
@@ -161,6 +175,8 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
     const { failedAhead = [] } = record;
     for (const dueAt of [...retries, ...failedAhead]) numbers.push(dueAt);
     numbers.push(pausedAt ?? 0, resumedAt ?? 0, goodRetries ?? 0, skips ?? 0);
+    const { count, newest = 0, lost = 0 } = record.open ?? { count: 0 };
+    numbers.push(count, newest, lost);
     if (skipped !== undefined) numbers.push(skipped.from, skipped.to);
     const hasParts = [last, error].every((part) => part === undefined || isRecord(part));
     return hasParts &&
@@ -171,6 +187,26 @@ export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * The number of open failures, if the record alone knows it. A process of 0.10 keeps `open` as it
+ * is, so its changes must show elsewhere: a failure or a good retry moves a counter, and a
+ * dismissal drops an empty list of retries, which only `withOpenCount` writes (schedules-12).
+ */
+export function countedOpen(record: ScheduleRecord): number | undefined {
+  const { open, failedRuns, goodRetries = 0, retries } = record;
+  if (failedRuns === 0) return 0;
+  return open?.seen === failedRuns + goodRetries && retries?.length === 0 ? open.count : undefined;
+}
+
+/** The record whose list has just been compared with its rows. */
+export function withOpenCount(
+  record: ScheduleRecord,
+  open: Omit<OpenCount, "seen">,
+): ScheduleRecord {
+  const { failedRuns, goodRetries = 0, retries = [] } = record;
+  return { ...record, retries, open: { ...open, seen: failedRuns + goodRetries } };
 }
 
 /** When the next attempt of a run may begin. Infinity if a pause holds it back (schedules-14). */

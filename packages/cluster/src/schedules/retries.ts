@@ -12,8 +12,8 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { hastened, unheld } from "./attempts.ts";
 import { dateOf, utc } from "./dates.ts";
 import { needsRetry, type PastRun, readHistory } from "./history.ts";
+import { swapOutcome } from "./outcome-swap.ts";
 import { nextAttemptAt, type ScheduleRecord } from "./record.ts";
-import { swapRecord } from "./record-swap.ts";
 import { noSuchSchedule } from "./run-control.ts";
 
 /** With more, a record could grow so large that a full store refuses to begin its runs. */
@@ -36,7 +36,7 @@ export async function requestRetry(
   limits: CallOptions,
 ): Promise<number> {
   for (let dueAt = wanted; ; ) {
-    const before = await readHistory(store, name, limits);
+    const before = await readHistory(store, name, limits, dueAt);
     if (before.record === undefined) throw noSuchSchedule(name);
     // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
     dueAt ??= lastFailure(before.record, before.runs);
@@ -51,7 +51,7 @@ export async function requestRetry(
       const problem = `The schedule ${shown(name)} has ${RETRIES_MAX} retries waiting`;
       throw new Refused(`${problem}: ask again when one has begun`);
     }
-    if ((await swapRecord(store, { name, before, record }, limits)).isWritten) return dueAt;
+    if ((await swapOutcome(store, { name, before, record }, limits)).isWritten) return dueAt;
   }
 }
 
@@ -94,7 +94,8 @@ function checkFailed(
     throw refusal(`is in progress, ${onlyFailed}`);
   }
   const run = rows.find((row) => row.dueAt === dueAt && row.outcome !== "skipped");
-  if (retries.includes(dueAt) || run?.outcome === "failed") return;
+  const isFailed = run?.outcome === "failed" && run.succeededAt === undefined;
+  if (retries.includes(dueAt) || isFailed) return;
   if (run !== undefined) throw refusal(`has succeeded, ${onlyFailed}`);
   if (rows.some((row) => row.dueAt <= dueAt && dueAt <= (row.lastDueAt ?? row.dueAt)))
     throw refusal(`was left out, ${onlyFailed}`);

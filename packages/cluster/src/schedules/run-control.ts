@@ -13,9 +13,10 @@ import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { ended, hastened, unheld } from "./attempts.ts";
-import { swapKeepingOpenFailures } from "./failed-retry.ts";
 import type { Change } from "./followed-record.ts";
-import { deletesOfFailures } from "./history.ts";
+import { deletesOfFailures, historyOf, openFailuresIn } from "./history.ts";
+import { firstBatch } from "./open-list.ts";
+import { type OutcomeSwap, swapOutcome } from "./outcome-swap.ts";
 import {
   decodeRecord,
   holderKey,
@@ -24,7 +25,7 @@ import {
   type ScheduleRecord,
   type Stored,
 } from "./record.ts";
-import { historyKeys, recordKey, removedKey } from "./record-keys.ts";
+import { historyKeys, openListKeys, recordKey, removedKey } from "./record-keys.ts";
 import { swapRecord } from "./record-swap.ts";
 import { aheadMs } from "./status.ts";
 
@@ -91,7 +92,7 @@ export async function cancelRun(
     // Without a runner, all processes stand by, which gives the task a moment to stop.
     const next = { ...canceled, runner: undefined };
     const swap = { name, before, record: next, rows, also: [unlock(record.run)] };
-    const now = await swapKeepingOpenFailures(store, swap, limits);
+    const now = await swapOutcome(store, swap, limits);
     if (now.isWritten) return true;
     before = now;
   }
@@ -115,6 +116,7 @@ export async function removeRecord(
     const compare: Compare[] = [{ key, target: "mod", result: "equal", operand: version }];
     const success: Operation[] = [{ kind: "delete-range", key }];
     success.push({ kind: "delete-range", ...historyKeys(id) });
+    success.push({ kind: "delete-range", ...openListKeys(id) });
     const held = record?.run && (await get(store, holderKey(name, record.run), limits));
     if (held !== undefined) {
       const value = bytesOf(JSON.stringify({ ...record, next: null }));
@@ -143,11 +145,28 @@ export async function repairRecord(
     const record = before.record && repaired(before.record, date());
     if (record === undefined) return false;
     const repeats = record.after !== before.record?.after;
-    const also = repeats ? await deletesOfFailures(store, before, record.after, limits) : [];
-    const now = await swapRecord(store, { name, before, record, also }, limits);
+    const closing = repeats && (await failuresAfter(store, before, record.after, limits));
+    const now = await swapOutcome(store, { name, before, record, ...closing }, limits);
     if (now.isWritten) return true;
     before = now;
   }
+}
+
+/** Closes the failures whose times will run again. Any beyond one batch close when they succeed. */
+async function failuresAfter(
+  store: StorePort,
+  stored: Stored,
+  after: number,
+  limits: CallOptions,
+): Promise<Pick<OutcomeSwap, "also" | "closes">> {
+  if (!stored.record?.failedRuns) return {};
+  const { kvs, chunks, runs } = await historyOf(store, stored, limits);
+  const times = openFailuresIn(runs).map(({ dueAt }) => dueAt);
+  const closes = firstBatch(
+    chunks,
+    times.filter((dueAt) => dueAt > after),
+  );
+  return { also: deletesOfFailures(kvs, after), closes };
 }
 
 /** Undefined unless it is stuck. Only the processes know its rule, so they store the next time. */

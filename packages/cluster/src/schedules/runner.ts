@@ -325,10 +325,12 @@ export class Runner {
     this.rotation.attempted(run, true);
     const message = errorText(error, MESSAGE_LIMIT);
     const failure = { now: platform.date(), message, stoppedBy: stop };
+    const lost = this.#copy.record?.open?.lost ?? 0;
     await this.#end(lease, (before) => {
       const { record, rows } = threw(before, run, failure, pauseMs);
       return { record: this.rotation.failed(record, failure.now), rows };
     });
+    if ((this.#copy.record?.open?.lost ?? 0) > lost) log.notListed(name, run);
   }
 
   /**

@@ -73,6 +73,12 @@ export class ScheduleLog {
     );
   }
 
+  notListed(name: string, run: Run): void {
+    const problem = `has no space to keep ${title(name, run)} as an open failure`;
+    const remedy = "retry or dismiss the others, with holdfast jobs retry --all or dismiss --all";
+    this.#batches.warn("not listed", name, `${problem}, so it may never be retried: ${remedy}`);
+  }
+
   canceled(name: string, run: Run): void {
     this.#warn(name, `has stopped ${title(name, run)}, which an operator has canceled`);
   }

@@ -57,10 +57,15 @@ export interface ScheduleStatus {
   readonly runs: number;
   readonly failedRuns: number;
   /**
-   * How many due times in its history have failed, and were neither canceled, dismissed nor
-   * repeated with success. Absent if there are none.
+   * How many due times have failed, and were neither canceled, dismissed nor repeated with
+   * success. Absent if there are none.
    */
   readonly openFailures?: number;
+  /**
+   * How many more have failed while the open failures of all schedules took all of their 2 MB.
+   * `dismiss` without a time ends this count. Absent if there are none.
+   */
+  readonly lostFailures?: number;
   /** Present while it is paused. Then it is never overdue, and `nextAt` may have passed. */
   readonly pausedAt?: number;
   /** The due times whose retry hasn't begun, if there are any. */
@@ -72,7 +77,7 @@ export interface NamedRecord {
   readonly record: ScheduleRecord;
   /** Its newest attempt still holds the name. A run that neither does nor waits was interrupted. */
   readonly isRunning: boolean;
-  /** Counted in its history. Default 0. */
+  /** Default 0. */
   readonly openFailures?: number;
 }
 
@@ -117,6 +122,7 @@ export function scheduleStatus(named: NamedRecord, now: number): ScheduleStatus 
     runs,
     failedRuns,
     ...(openFailures > 0 && { openFailures }),
+    ...(record.open?.lost !== undefined && { lostFailures: record.open.lost }),
     ...(pausedAt !== undefined && { pausedAt }),
     ...(retries.length > 0 && { retries }),
   };

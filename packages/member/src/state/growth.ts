@@ -22,10 +22,10 @@ export interface Growth {
 /** The key of a lock is a name, and its value names a process. Larger ones are data. */
 const LOCK_PART_BYTES_MAX = 1024;
 /**
- * The histories of schedules don't count against the quota up to this size, so they never make a
- * write fail. The processes that write them keep them smaller.
+ * The histories of schedules, and 2 MB of open failures, don't count against the quota up to this
+ * size, so they never make a write fail. The processes that write them keep them smaller.
  */
-const HISTORY_BYTES_MAX = 2.5e6;
+const HISTORY_BYTES_MAX = 4.5e6;
 /** On the heap, with its copy in a snapshot. An alarm counts as much. */
 const LEASE_BYTES = 1000;
 /** A user with a name, or a hash of a password, of the usual size. */

@@ -2,11 +2,14 @@
 
 import type { ScheduleStatus } from "@holdfast/cluster";
 import {
+  chunkIn,
+  countedOpen,
   decodeRecord,
   historyKeys,
   holderKey,
   OWNER,
   openFailuresIn,
+  openListKeys,
   RECORD_KEYS,
   runsOf,
   type ScheduleRecord,
@@ -46,7 +49,7 @@ export class ScheduleReader {
     if (record === undefined) return undefined;
     const held =
       record.run && rangeOf(store, { key: holderKey(name, record.run), countOnly: true });
-    const openFailures = record.failedRuns > 0 ? this.#countOpen(store, kv, record) : 0;
+    const openFailures = countedOpen(record) ?? this.#countOpen(store, kv, record);
     const isRunning = Boolean(held?.count);
     const status = scheduleStatus({ name, record, isRunning, openFailures }, now);
     return Object.assign(status, factsOf(record));
@@ -56,10 +59,11 @@ export class ScheduleReader {
   #countOpen(store: Store, kv: RecordKey, record: ScheduleRecord): number {
     const { createRevision: id, modRevision } = kv;
     const { count: rows } = rangeOf(store, { ...historyKeys(id), countOnly: true });
-    if (rows === 0) return openFailuresIn(runsOf(record, [])).length;
+    if (rows === 0 && !record.open?.count) return openFailuresIn(runsOf(record, [])).length;
     const known = this.#counts.get(id);
     if (known?.modRevision === modRevision && known.rows === rows) return known.open;
-    const open = openFailuresIn(runsOf(record, rangeOf(store, historyKeys(id)).kvs)).length;
+    const chunks = rangeOf(store, openListKeys(id)).kvs.map(chunkIn);
+    const open = openFailuresIn(runsOf(record, rangeOf(store, historyKeys(id)).kvs, chunks)).length;
     if (this.#counts.size >= COUNTS_MAX) this.#counts.clear();
     this.#counts.set(id, { modRevision, rows, open });
     return open;

@@ -285,13 +285,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   historyBug(
     "dismiss-forgets-rows",
     "A dismissal marks only the last run in the record, and none of the rows",
-    ["schedules/dismiss", "putsOf(before, dueTimes, dismissedAt)", "[]"],
+    ["schedules/dismiss", "rowsOf(history, dueTimes, dismissedAt)", "[]"],
     "dismiss: ",
   ),
   historyBug(
     "dismiss-closes-other-times",
     "The dismissal of one time marks all open failures of the schedule",
-    ["schedules/dismiss", "}]) => dueTimes.includes(dueAt)", "}]) => true"],
+    ["schedules/dismiss", "}]) => dueTimes.has(dueAt)", "}]) => true"],
     "dismiss: ",
   ),
   historyBug(
