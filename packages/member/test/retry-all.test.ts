@@ -102,3 +102,17 @@ test("a schedule whose current run hangs is skipped after a minute", () =>
     await stage.clock.sleep(20_000);
     await cluster.close();
   }));
+
+test("calls that are stopped again and again leave at most 20 retries waiting", () =>
+  withMembers(async (stage) => {
+    const { cluster, stops, find, retry } = await afterOutage(stage, 50);
+    for (const stop of stops) stop.abort();
+
+    for (const selection of [{}, {}, { since: 3 * PERIOD_MS }, {}]) {
+      const stopAt = stage.clock.now() + 15_000;
+      await retry(await find(selection), () => stage.clock.now() > stopAt);
+      await stage.clock.sleep(1000);
+      assert.equal((await find()).retries.length, 20);
+    }
+    await cluster.close();
+  }));

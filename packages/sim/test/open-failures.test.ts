@@ -124,13 +124,13 @@ test("a canceled run isn't open, and nothing to dismiss is refused with a senten
   assert.deepEqual(await schedules.history("bill"), before);
 });
 
-test("a history says how many failures it has dropped", async () => {
+test("a history says how many rows of failures it has dropped", async () => {
   await using cluster = await testCluster({ date: 0 });
   billing(cluster, 45);
   await cluster.advance(50.5 * MINUTE);
 
   const oldest = (await cluster.schedules.history("bill")).at(-1);
-  assert.deepEqual([await openOf(cluster), oldest?.droppedFailures], [40, 5]);
+  assert.deepEqual([await openOf(cluster), oldest?.droppedFailures], [45, 5]);
 });
 
 test("a task knows its last attempt, also after an interruption", async () => {

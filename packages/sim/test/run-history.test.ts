@@ -55,7 +55,7 @@ test("the history has 30 rows and 10 closed failures before them, and ends with 
   const rows = (from: number, to: number, outcome: string) =>
     minutes(from, to).map((minute) => `${minute} ${outcome}`);
   await cluster.advance(45 * MINUTE);
-  assert.deepEqual(await outcomes(cluster), rows(6, 45, "failed").reverse());
+  assert.deepEqual(await outcomes(cluster), rows(1, 45, "failed").reverse());
   await cluster.advance(55 * MINUTE);
   await cluster.schedules.dismiss("bill");
   const kept = [...rows(36, 45, "failed"), ...rows(71, 100, "ok")];

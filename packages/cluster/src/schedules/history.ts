@@ -144,12 +144,11 @@ export async function historyOf(
   dueAt?: number,
 ): Promise<History> {
   if (stored.record === undefined) return { ...stored, kvs: [], chunks: [], runs: [] };
-  const [kvs, chunks] = await Promise.all([
-    readRows(store, stored, limits),
-    dueAt === undefined
-      ? readChunks(store, stored, limits)
-      : readChunksOf(store, stored, [dueAt], limits),
-  ]);
+  // In this order, or a failure that happens in between would seem to have lost its row.
+  const chunks = await (dueAt === undefined
+    ? readChunks(store, stored, limits)
+    : readChunksOf(store, stored, [dueAt], limits));
+  const kvs = await readRows(store, stored, limits);
   return { ...stored, kvs, chunks, runs: runsOf(stored.record, kvs, chunks) };
 }
 

@@ -6,8 +6,7 @@
  */
 
 import type { KeyValue, Operation } from "@holdfast/kv";
-import { compareBytes } from "@holdfast/kv";
-import { MARK_LEASE_MIN } from "../keyspace/hidden-keys.ts";
+import { compareBytes, MARK_LEASE_MIN } from "@holdfast/kv";
 import { bytesOf, textOf } from "../keyspace/keys.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
