@@ -154,6 +154,7 @@ export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
 export { BLOCKED_MS, CHECK_MS } from "./recipes/lease-terms.ts";
 export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
+export { type DoneTask, forgetMarks, markKeys, readMarks } from "./recipes/mark-list.ts";
 export { WorkLog } from "./recipes/work-log.ts";
 export {
   type Backlog,

@@ -34,13 +34,15 @@ for (const [kind, run] of Object.entries(RUNNERS)) {
           endedAt = scene.now;
         };
         const running = run(recipes, work, { signal: stop.signal });
+        running.catch(() => {});
         await scene.sleep(100);
         const next = scene.open().recipes.lock("work");
         if (cause === "close") void recipes.close(60_000);
         else stop.abort();
         await next;
         assert.ok(scene.now >= endedAt && scene.now < endedAt + 100, `at ${scene.now} ms`);
-        await running;
+        // A job that returns after its signal was interrupted.
+        await (kind === "a job" ? assert.rejects(running, { code: "LEASE_ENDED" }) : running);
         await scene.sleep(10);
         assert.equal(clock.timers, 0);
         assert.deepEqual(getEventListeners(stop.signal, "abort"), []);

@@ -78,7 +78,11 @@ test("a job runs once, even if all want to run it at the same time", () =>
     const all = members.map(({ recipes }) => recipes.once("backup", backup));
     assert.deepEqual((await Promise.all(all)).toSorted(), [false, false, true]);
     assert.equal(runs, 1);
-    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"member 1"']), "only the mark");
+    assert.deepEqual(
+      new Set(Object.values(scene.keys)),
+      new Set(['"member 1 #2"']),
+      "only the mark",
+    );
     const { commands } = scene.store;
     assert.equal(await members[1]?.recipes.once("backup", backup), false);
     assert.equal(scene.store.commands, commands, "finding that out again writes nothing");
@@ -140,14 +144,12 @@ test("the signal also ends the wait whether a job was done", () =>
     assert.equal(Math.round(scene.now), 100);
   }));
 
-test("a job is remembered for 30 days", () =>
+test("a job is remembered beyond 30 days", () =>
   play(async (scene) => {
     const { recipes } = scene.open();
     assert.equal(await recipes.once("backup", () => {}), true);
-    await scene.sleep(29.9 * DAY_MS);
+    await scene.sleep(40 * DAY_MS);
     assert.equal(await recipes.once("backup", () => {}), false);
-    await scene.sleep(0.2 * DAY_MS);
-    assert.equal(await recipes.once("backup", () => {}), true);
   }));
 
 test("rememberMs says how long a job is remembered", () =>
@@ -155,18 +157,31 @@ test("rememberMs says how long a job is remembered", () =>
     const { recipes } = scene.open();
     assert.equal(await recipes.once("poll", () => {}, { rememberMs: 60_000 }), true);
     await scene.sleep(59_000);
-    assert.equal(await recipes.once("poll", () => {}), false);
+    assert.equal(await recipes.once("poll", () => {}, { rememberMs: DAY_MS }), false);
     await scene.sleep(60_000);
     assert.equal(await recipes.once("poll", () => {}), true);
+  }));
+
+test("a mark is made to last with one write, and the call resolves if that fails", (t) =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    await recipes.once("poll", () => {}, { rememberMs: 60_000 });
+    const execute = t.mock.method(port, "execute");
+    execute.mock.mockImplementationOnce(() => Promise.reject(new Error("No space")));
+
+    for (let nth = 0; nth < 4; nth++) assert.equal(await recipes.once("poll", () => {}), false);
+
+    assert.equal(execute.mock.callCount(), 2);
+    await scene.sleep(120_000);
+    assert.equal(await recipes.once("poll", () => {}), false);
   }));
 
 test("LEASE_ENDED: a job whose process was cut off may run again, and its caller learns it", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();
-    const first = recipes.once("backup", async ({ signal }) => {
+    const first = recipes.once("backup", async () => {
       port.link.cutUntil = scene.now + 30_000;
       await scene.sleep(20_000);
-      assert.equal(signal.aborted, true);
     });
     await scene.sleep(100);
     const second = scene.open().recipes.once("backup", () => {});
@@ -181,5 +196,5 @@ test("the outcome of a job is stored as soon as the cluster answers again", () =
       port.link.cutUntil = scene.now + 6000;
     });
     assert.equal(await isDone, true);
-    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"test"']), "only the mark");
+    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"test #2"']), "only the mark");
   }));

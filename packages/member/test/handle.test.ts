@@ -129,11 +129,12 @@ test("a task that winds down can still write, also with its lease", () =>
       assert.equal(progress.get("rows"), 5);
       await assert.rejects(client.lock("other"), { reason: "closed" });
     });
+    const interrupted = assert.rejects(job, { code: "LEASE_ENDED", message: /runs it again/ });
     await stage.clock.sleep(1000);
     await client.close();
-    assert.equal(await job, true);
+    await interrupted;
     assert.equal(await member.ask.total(), 5);
-    assert.equal(await member.once("import", () => {}), false);
+    assert.equal(await member.once("import", () => {}), true);
   }));
 
 test("close from inside a loop ends after graceMs", () =>

@@ -303,7 +303,8 @@ for (const graceMs of [undefined, 1000, 20_000]) {
       async (stage, { leader }) => {
         const [holder, worker, expired] = [processOn(stage), processOn(stage), processOn(stage)];
         await holder.cluster.lock("order", { ttlMs: 600_000 });
-        const task = (lease: Lease) => untilAborted(lease).catch(() => {});
+        // It finishes as the outage begins, and never looks at its signal.
+        const task = () => stage.clock.sleep(1000);
         worker.cluster.once("mail", task).catch(() => {});
         expired.cluster.once("bill", task, { ttlMs: 5000 }).catch(() => {});
         await stage.clock.sleep(1000);

@@ -49,11 +49,13 @@ test("a removed schedule starts again in a process that keeps it, but not in one
   cluster.schedule("kept", EACH_MINUTE, () => {});
   await cluster.advance(1.5 * MINUTE);
   for (const name of ["left", "kept"]) await cluster.schedules.remove(name);
-  await cluster.advance(500);
+  await cluster.advance(0.4 * MINUTE);
+  assert.deepEqual(await cluster.schedules.list(), []);
   stop.abort();
-  await cluster.advance(5000);
-  const left = (await cluster.schedules.list()).map(({ name, state }) => [name, state]);
-  assert.deepEqual(left, [["kept", "new"]]);
+  await cluster.advance(0.2 * MINUTE);
+  const left = (await cluster.schedules.list()).map(({ name, last }) => [name, last?.dueAt]);
+  assert.deepEqual(left, [["kept", 2 * MINUTE]]);
+  assert.match(`${cluster.warnings.at(-1)}`, /still has schedule "kept", which was removed/);
   assert.match(cluster.warnings.join(), /removed schedule "kept" but still has it.*signal/);
 });
 

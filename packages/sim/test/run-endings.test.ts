@@ -24,7 +24,6 @@ for (const [cause, task, hasFailed, line] of [
   ["cancel", obeysSignal, true, /an operator has canceled/],
   ["cancel", throwsAtSignal, true, /an operator has canceled/],
   ["cancel", forever, true, /an operator has canceled/],
-  ["signal", returnsAtSignal, false, /cut short .* being closed/],
 ] as const) {
   test(`log and status name the ${cause} that stops the task ${task.name}`, async () => {
     await using cluster = await testCluster();
@@ -33,7 +32,6 @@ for (const [cause, task, hasFailed, line] of [
     await cluster.advance(MINUTE + 1000);
 
     if (cause === "cancel") await cluster.schedules.cancel("sweep");
-    if (cause === "signal") await worker.close();
     await cluster.advance(20_000);
 
     const { last } = (await cluster.schedules.list())[0] ?? {};

@@ -1,6 +1,7 @@
 /** `schedule` and `lead` with a task, on the virtual time of `testCluster`. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mock, test } from "node:test";
 import { type Lease, machine, NotDone, type ScheduledRun } from "@holdfast/cluster";
 import { testCluster } from "@holdfast/sim";
@@ -364,9 +365,12 @@ test("close waits for a run and stores its success; a signal ends one schedule",
   await using cluster = await testCluster();
   const { runs, task } = recorder();
   const first = cluster.connect();
-  first.schedule("sweep", EACH_MINUTE, (run) => untilAborted(run).catch(() => task(run)));
+  const closing = new AbortController();
+  first.schedule("sweep", EACH_MINUTE, (run) =>
+    once(closing.signal, "abort").then(() => task(run)),
+  );
   await cluster.advance(MINUTE);
-  await first.close();
+  await Promise.all([first.close(), closing.abort()]);
   assert.throws(() => first.schedule("sweep", EACH_MINUTE, task), { reason: "closed" });
   const stop = new AbortController();
   cluster.schedule("sweep", EACH_MINUTE, task, { signal: stop.signal });
@@ -452,17 +456,26 @@ test("lead runs its task again after a lost term or an outage, and resolves on c
   await leader.close();
   await led;
   assert.equal(new Set(tokens).size, 3);
-  assert.match(cluster.warnings.join(), /stopped leading "poller", and asks for it again/);
+  assert.match(cluster.warnings.join(), /failed as leader of "poller", and asks for it again/);
   assert.equal(await cluster.holder("poller"), undefined);
 });
 
-test("lead rejects with an error of the task itself, and paces a task that returns", async () => {
+test("by default, an error of the task of lead ends only its term, for one to two seconds", async () => {
   await using cluster = await testCluster();
-  await assert.rejects(
-    cluster.lead("poller", () => Promise.reject(new TypeError("Oops"))),
-    TypeError,
-  );
-  assert.equal(await cluster.holder("poller"), undefined);
+  const starts: number[] = [];
+  const stop = new AbortController();
+  const fail = () => assert.fail(`Oops ${starts.push(cluster.now())}`);
+  const led = cluster.lead("poller", fail, { signal: stop.signal });
+  await cluster.advance(2500);
+  stop.abort();
+  await led;
+  const [first = 0, second = 0] = starts;
+  assert.ok(starts.length === 2 && second - first >= 1000 && second - first <= 2000, `${starts}`);
+  assert.match(cluster.warnings.join(), /failed as leader of "poller".*Oops 1/);
+});
+
+test("lead paces a task that returns", async () => {
+  await using cluster = await testCluster();
   let terms = 0;
   const stop = new AbortController();
   const led = cluster.lead("poller", () => terms++, { signal: stop.signal });

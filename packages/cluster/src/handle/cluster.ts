@@ -204,11 +204,11 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
    */
   lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
   /**
-   * Runs `task` unless any process has done so within `rememberMs`. Resolves with true if it ran
-   * here, with false if it was done elsewhere. If it throws or its process dies, the next caller
-   * runs it. The same holds if it has read its signal and returns after that has fired, unless its
-   * own process has blocked. The call then rejects with `LeaseEnded`, as it does if another process
-   * may have started the task before it returned.
+   * Runs `task` unless any process has ever done so, or within `rememberMs`. Resolves with true if
+   * it ran here, with false if it was done elsewhere. If it throws or its process dies, the next
+   * caller runs it. The same holds if it has read its signal and returns after that has fired,
+   * unless its own process has blocked. The call then rejects with `LeaseEnded`, as it does if
+   * another process may have started the task before it returned.
    *
    * @example
    * ```ts

@@ -24,10 +24,13 @@ interface Drawn extends TtlLease {
 /** A time to live is rounded up to steps of at most this part of it, from 1 s to about an hour. */
 const STEP_RATIO = 1 / 32;
 const STEP_MAX_S = 4096;
-/** A TTL of Infinity becomes these 285 years, which every release grants even when rounded up. */
-const FOREVER_MS = 1000 * (TTL_MAX_S - 2 * STEP_MAX_S);
 
 export class TtlLeases {
+  /**
+   * Lasts for 285 years. All processes and the records of schedules share it, as leases of their
+   * own would add up.
+   */
+  readonly forever: TtlLease = { id: MARK_LEASE_MIN, ttlS: TTL_MAX_S, isGranted: false };
   readonly #platform: Platform;
   /** The newest lease of each length. */
   readonly #newest = new Map<number, Drawn>();
@@ -38,10 +41,11 @@ export class TtlLeases {
 
   /** A lease that ends `ttlMs` from now at the earliest, and at most 1 s and 1.5 steps later. */
   lasting(ttlMs: number): TtlLease {
+    if (ttlMs === Number.POSITIVE_INFINITY) return this.forever;
     const { clock, date } = this.#platform;
     const partS = Math.max(1, Math.min((ttlMs / 1000) * STEP_RATIO, STEP_MAX_S));
     const stepS = 2 ** Math.floor(Math.log2(partS));
-    const neededMs = Math.min(ttlMs + JUMP_MS, FOREVER_MS);
+    const neededMs = ttlMs + JUMP_MS;
     // The additional half of a step is the time in which the lease can be used again.
     const ttlS = Math.ceil(neededMs / 1000 / stepS + 0.5) * stepS;
     const newest = this.#newest.get(ttlS);

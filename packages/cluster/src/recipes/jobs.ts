@@ -1,5 +1,6 @@
 /** `once`: a task under a lock, and the mark which says that it is done. */
 
+import { compareBytes } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone, Refused } from "../errors.ts";
@@ -12,7 +13,7 @@ import { settles } from "../waiting/signals.ts";
 import { type Arrival, busy } from "./acquire.ts";
 import type { HeldLease, Lease } from "./lease.ts";
 import { LeaseEnded } from "./lease-ended.ts";
-import { isDone, leaseOfMark, markDone, withoutMark } from "./marks.ts";
+import { findMark, makeLast, markDone, markValue, withoutMark } from "./marks.ts";
 import type { Claim, OwnedLeases } from "./owned-leases.ts";
 
 /** The number of jobs whose names a handle remembers. */
@@ -35,9 +36,8 @@ export class Jobs {
 
   /** See `Cluster.once`. */
   async once(claim: Claim, task: (lease: Lease) => unknown, rememberMs: number): Promise<boolean> {
-    const { name, deadline } = claim;
-    const wasDone = (signal: Signal): Promise<boolean> =>
-      isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
+    const { name } = claim;
+    const wasDone = (signal: Signal): Promise<boolean> => this.#isDone(claim, rememberMs, signal);
     let isDue = false;
     const lateMarks = this.#lateMarks;
     const look = async ({ fired: signal }: HeldLease, onWait: () => void): Promise<void> => {
@@ -70,6 +70,15 @@ export class Jobs {
       // If the cluster has not answered, the call doesn't wait for it a second time.
       lease.drop();
     }
+  }
+
+  /** A call that remembers forever also makes the mark of an earlier call last. */
+  async #isDone({ name, deadline }: Claim, rememberMs: number, signal: Signal): Promise<boolean> {
+    const limits = (): CallOptions => ({ signal, timeoutMs: deadline.timeoutMs });
+    const mark = await findMark(this.#platform, name, limits());
+    if (mark !== undefined && rememberMs === Number.POSITIVE_INFINITY)
+      await makeLast(this.#platform, name, mark, limits());
+    return mark !== undefined;
   }
 
   /** Whether the call should begin with a write. One that doesn't wait reads the queue anyway. */
@@ -117,9 +126,9 @@ export class Jobs {
     const { clock } = this.#platform;
     // The mark frees the name. The lease is renewed until then (locks-17).
     lease.fire("was released");
-    const tried = new Set<bigint>();
+    let tries = 0;
     const marked = retry(clock, this.#leases.stopped, (options) =>
-      this.#mark(lease, rememberMs, tried, options),
+      this.#mark(lease, rememberMs, ++tries, options),
     );
     lease.writesLast(marked);
     const { name, ttlS, restMs } = lease;
@@ -143,29 +152,31 @@ export class Jobs {
 
   /**
    * Whatever the signal says, only the store knows whether the lease is still held. Resolves with
-   * false if another process has taken the name (locks-12). `tried` collects the marks' leases.
+   * false if another process has taken the name (locks-12).
    */
   async #mark(
     lease: HeldLease,
     rememberMs: number,
-    tried: Set<bigint>,
+    tries: number,
     options: CallOptions,
   ): Promise<boolean> {
     const platform = this.#platform;
-    const isRepeated = tried.size > 0;
+    const value = markValue(platform, lease);
     const markAs = (holder: HeldLease): Promise<boolean> => {
       const lasting = keySpaceOf(platform).markLeases.lasting(rememberMs);
-      tried.add(lasting.id);
-      return markDone(platform, holder, lasting, options);
+      return markDone(platform, holder, { value, lease: lasting }, options);
     };
     let isMarked = await markAs(lease);
     // A try whose answer was lost may have set the mark, and ended the lease with it.
-    if (isRepeated) isMarked ||= tried.has(await leaseOfMark(platform, lease.name, options));
+    if (!isMarked && tries > 1) {
+      const mark = await findMark(platform, lease.name, options);
+      isMarked = mark !== undefined && compareBytes(mark.value, value) === 0;
+    }
     while (!isMarked) {
       const next = await this.#leases.takeBack(lease);
       if (next === undefined) return false;
       try {
-        if (await isDone(platform, lease.name, options)) return false;
+        if (await findMark(platform, lease.name, options)) return false;
         isMarked = await markAs(next);
       } finally {
         this.#lateMarks++;

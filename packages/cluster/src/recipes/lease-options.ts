@@ -18,9 +18,9 @@ export interface LockOptions extends LeaseOptions {
 /** Options of `once`. */
 export interface OnceOptions extends LockOptions {
   /**
-   * The task counts as done for at least this long, in ms: 1000 to 10 years, or `Infinity`. The
-   * default is 30 days, and after that the task runs again. One that is already done keeps the
-   * expiry that it got then, whatever later calls pass.
+   * The task counts as done for at least this long, in ms: 1000 to 10 years, or `Infinity`. After
+   * that it runs again. Default `Infinity`, so pass a time if there is a name for each order. A
+   * task that is already done keeps its expiry, unless a call with `Infinity` removes that.
    */
   readonly rememberMs?: number | undefined;
 }
@@ -37,7 +37,7 @@ export interface LeadOptions extends LeaseOptions {
 
 const DAY_MS = 86_400_000;
 
-export const REMEMBER_MS: number = 30 * DAY_MS;
+export const REMEMBER_MS: number = Number.POSITIVE_INFINITY;
 
 /** `others` are the options that the call has besides `ttlMs` and `signal`. */
 export function checkOptions(

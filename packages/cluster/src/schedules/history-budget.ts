@@ -4,9 +4,10 @@
  * open failures only when nothing else is left.
  */
 
-import type { KeyValue, Operation } from "@holdfast/kv";
+import type { KeyValue } from "@holdfast/kv";
 import { compareBytes } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
+import { deleteIfSame } from "../keyspace/delete-if-same.ts";
 import { readKeys } from "../keyspace/read-keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { Turns } from "../waiting/turns.ts";
@@ -71,7 +72,8 @@ export class HistoryBudget {
       const rows = await this.#read(false);
       excess = byWorth(rows, await this.#openAmong(rows)).slice(ROWS_LEFT);
     }
-    // In this order, a successful retry outlasts its failure even if the loop breaks off.
+    // In this order, a successful retry outlasts its failure even if the loop breaks off. A
+    // schedule's next run reuses the slot of its oldest row, and that new row must stay.
     const deletes = excess.reverse().map(deleteIfSame);
     for (let at = 0; at < deletes.length; at += DELETES_MAX) {
       const success = deletes.slice(at, at + DELETES_MAX);
@@ -111,10 +113,4 @@ function byWorth(rows: readonly KeyValue[], open: ReadonlySet<KeyValue>): KeyVal
     return { row, rank: isLastFailure ? count.failures++ : OLDER_FAILURES + count.others++ };
   });
   return ranked.sort((one, other) => one.rank - other.rank).map(({ row }) => row);
-}
-
-/** A schedule's next run reuses the slot of its oldest row, and that new row must stay. */
-function deleteIfSame({ key, modRevision }: KeyValue): Operation {
-  const compare = [{ key, target: "mod", result: "equal", operand: modRevision }] as const;
-  return { kind: "txn", compare, success: [{ kind: "delete-range", key }] };
 }

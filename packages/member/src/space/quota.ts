@@ -8,7 +8,7 @@
  */
 
 import type { Observe } from "@holdfast/cluster";
-import { NotDone } from "@holdfast/cluster";
+import { markKeys, NotDone, OWNER } from "@holdfast/cluster";
 import type { Command, Store } from "@holdfast/kv";
 import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv";
 import type { NodeId } from "@holdfast/raft";
@@ -373,13 +373,26 @@ export class Quota {
     const whom = isShared ? "all members" : listed(lowest.map(({ id }) => id));
     const isOfDisk = !isOfMemory && (memoryBytes < bytes || this.#isOfVolume);
     const remedy = `give ${whom} ${isOfDisk ? "a larger disk" : "more memory"} or a higher quotaBytes`;
+    const relief = marksRemedy(this.#store, this.usedBytes) ?? "delete keys";
     return isShared
-      ? `delete keys, or ${remedy}`
-      : `that is the quota of ${whom}, so delete keys, or ${remedy}`;
+      ? `${relief}, or ${remedy}`
+      : `that is the quota of ${whom}, so ${relief}, or ${remedy}`;
   }
 }
 
 const NOTHING: Readonly<Record<Kind, number>> = { data: 0, locks: 0, leases: 0, access: 0 };
+
+/** Undefined unless the marks of `once` take about half of what counts against the quota. */
+function marksRemedy(store: Store, usedBytes: number): string | undefined {
+  if (bytesByKind(store).locks - RESERVE_BYTES < usedBytes / 2) return undefined;
+  const found = store.range({ ...markKeys(""), limit: 1 }, OWNER);
+  if (!("kvs" in found)) return undefined;
+  const [first] = found.kvs;
+  // One mark stands for all, as adding them up would block the event loop.
+  const bytes = first ? found.count * versionBytes(first.key.length, first.value.length) : 0;
+  if (bytes < usedBytes / 4) return undefined;
+  return `pass rememberMs to once and forget some of its ${found.count} marks with holdfast marks forget PREFIX`;
+}
 
 function sizeText(bytes: number): string {
   if (bytes < 1000) return `${bytes} bytes`;
