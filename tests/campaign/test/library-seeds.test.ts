@@ -144,6 +144,14 @@ test("schedules-4 schedules-8 workers hang, are busy, reload and meet scripts, w
   for (const seed of [1, 2, 3, 4, 5, 6]) await passes(seed, { recipe: "workers" });
 });
 
+test("locks-19 locks-20 blocked processes keep their names, and frozen ones lose them", async () => {
+  for (const seed of [1, 2, 3, 4, 6]) await passes(seed, { recipe: "blocks" });
+});
+
+test("schedules-13 open failures outlast their rows, among faults", async () => {
+  await passes(1, { recipe: "backlog" });
+});
+
 test("schedules-9 schedules-11 the history is true, and retries and pauses hold, among faults", async () => {
   // One seed for each value of `missed`.
   for (const seed of [1, 2, 3]) await passes(seed, { recipe: "history" });

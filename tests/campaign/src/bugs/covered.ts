@@ -328,7 +328,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     title: "A process that still has a removed schedule never starts it again",
     cites: ["schedules-3"],
     changes: [
-      { file: "cluster/schedules/schedule.js", find: "REMOVED_MS = 1000", put: "REMOVED_MS = 1e9" },
+      { file: "cluster/schedules/schedule.js", find: "planner.firstAt - now", put: "NEVER" },
     ],
     ...inLibrary("schedules", ["schedule:"]),
     coveredBy: {
@@ -403,7 +403,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "own-mark-unrecognized",
     title: "After a lost answer, a job takes its own mark for that of another process",
     cites: ["locks-17"],
-    changes: [{ file: "cluster/recipes/jobs.js", find: "tried.size > 0", put: "false" }],
+    changes: [{ file: "cluster/recipes/jobs.js", find: "tries > 1", put: "false" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
       file: "packages/cluster/test/shared-entries.test.ts",

@@ -242,7 +242,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/recipes/jobs.js",
-        find: "if (await isDone(platform, lease.name, options))\n                    return false;",
+        find: "if (await findMark(platform, lease.name, options))\n                    return false;",
         put: "",
       },
     ],

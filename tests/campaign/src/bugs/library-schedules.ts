@@ -309,6 +309,27 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "pause: no due time runs",
   ),
   historyBug(
+    "pause-lets-attempts-go-on",
+    "A paused schedule makes further attempts",
+    ["schedules/record", "run.wantedIn !== pausedAt", "false"],
+    "pause: no attempt",
+  ),
+  bug(
+    "schedule-stops-and-is-done",
+    "A scheduled task that returns because of its signal counts as done",
+    ["schedules/runner", "!lease.interruptsTask", "true"],
+    "schedule: a task that returns is done",
+  ),
+  {
+    ...bug(
+      "failure-leaves-with-its-row",
+      "An open failure isn't listed, so it is forgotten with its row",
+      ["schedules/outcome-swap", "isOpen.set(dueAt, true)", "isOpen.delete(dueAt)"],
+      "open failures: outlast",
+    ),
+    recipe: "backlog",
+  },
+  historyBug(
     "resume-runs-a-missed-time",
     'At the end of a pause, a schedule with missed: "none" runs the last time of the pause',
     ["schedules/planner", "this.#resumed?.at ?? tooLate, tooLate", "tooLate"],

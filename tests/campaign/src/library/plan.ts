@@ -269,6 +269,8 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   server: { etcdClients: 120, peerCalls: 60, calls: 16, faultsMs: 15_000 },
   runs: { ...SCRIPTED, script: "runs", members: 3, clients: 4, latencyMs: 5 },
   workers: { ...SCRIPTED, script: "workers", members: 3, clients: 4, latencyMs: 5 },
+  blocks: { ...SCRIPTED, script: "blocks", members: 3, clients: 4, latencyMs: 5 },
+  backlog: { ...SCRIPTED, script: "backlog", members: 3, clients: 4, latencyMs: 5 },
   history: { ...SCRIPTED, script: "history", members: 3, clients: 4, latencyMs: 5 },
   requests: { ...SCRIPTED, script: "requests", members: 3, clients: 0, snapshotEvery: 20 },
   waits: { ...SCRIPTED, script: "waits", members: 3, clients: 1, snapshotEvery: 40, latencyMs: 5 },

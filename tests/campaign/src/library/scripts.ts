@@ -4,9 +4,11 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import { playMinority } from "../minority/in-library.ts";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
+import { playBlocks } from "./blocks/run.ts";
 import { playCareless } from "./careless/run.ts";
 import type { Setting } from "./checks/checker.ts";
 import { DisputesRun } from "./disputes/run.ts";
+import { playBacklog } from "./history/backlog.ts";
 import { playHistory } from "./history/run.ts";
 import { playLinks } from "./links/run.ts";
 import { playMishaps } from "./mishaps/run.ts";
@@ -36,7 +38,9 @@ export const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void
   careless: playCareless,
   runs: playRuns,
   workers: playWorkers,
+  blocks: playBlocks,
   history: playHistory,
+  backlog: playBacklog,
   links: playLinks,
   strangers: playStrangers,
 };

@@ -5,6 +5,7 @@ import type { Ending } from "../checks/calls.ts";
 import type { LedMoment } from "../checks/calm.ts";
 import type { Claim, Holder } from "../checks/holders.ts";
 import { hasExpired } from "../checks/lease-times.ts";
+import { effectOf, type SignalEffect } from "../checks/signal-effect.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { waiting, waitOptions, work } from "./lease-calls.ts";
@@ -37,6 +38,8 @@ interface Try {
   holder?: Holder;
   /** Its key was gone when the task returned. */
   isLate?: boolean;
+  /** What the signal meant when the task returned. */
+  effect?: SignalEffect;
 }
 
 class TaskFailed extends Error {}
@@ -78,7 +81,8 @@ export class JobCalls {
     // The store may have the marks of an earlier era, but `#jobs` doesn't.
     const era = "'".repeat(this.#scene.world.origin?.era ?? 0);
     const name = this.#scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`) + era;
-    const rememberMs = dice.chance(25) ? dice.between(1000, 3000) : 86_400_000;
+    const longMs = epoch % 2 === 0 ? Number.POSITIVE_INFINITY : 86_400_000;
+    const rememberMs = dice.chance(25) ? dice.between(1000, 3000) : longMs;
     const fresh: Job = {
       name,
       rememberMs,
@@ -104,7 +108,8 @@ export class JobCalls {
     run.holder = await work(this.#scene, claim, lease);
     if (program.dice.chance(15)) throw new TaskFailed();
     run.isLate = !this.#scene.holders.hasKey(run.holder);
-    job.finishedMs ??= truth.timeMs;
+    run.effect = effectOf(run.holder.signal);
+    if (run.effect !== "interrupts") job.finishedMs ??= truth.timeMs;
   }
 
   #mayBeForgotten({ finishedMs, rememberMs }: Job): boolean {
@@ -124,8 +129,12 @@ export class JobCalls {
   }
 
   /** The task has returned. Either the name was taken, or the cluster hasn't answered. */
-  #checkUnmarked({ job, program, holder, beganAt }: Try, { message }: Error): void {
+  #checkUnmarked({ job, program, holder, beganAt, effect }: Try, { message }: Error): void {
     const { judge, calm, holders } = this.#scene;
+    if (message.includes("returned after its signal")) {
+      judge.expect("once: a task that returns is done", effect !== "none", program, () => message);
+      return;
+    }
     const isRight = message.includes("ttlMs")
       ? holders.queues.wasTaken(job.name, program.name, holder?.lease.token ?? 0)
       : program.graceMs === 0 || !calm.isSince(program, beganAt);
@@ -142,6 +151,7 @@ export class JobCalls {
     else if (ending.kind === "not-done") expect(start === 0, "has run, but is NotDone");
     else if (ending.kind !== "ok") this.#checkUnmarked(run, ending.error);
     else if (ending.value) {
+      expect(run.effect !== "interrupts", "is done, but has stopped at its signal");
       if (!this.#mayBeForgotten(job)) {
         // A compaction doesn't remove the mark, so it never hides a run that has succeeded.
         expect(!job.isDone, "is done here, and was done by another call");

@@ -3,6 +3,7 @@
 import type { Lease, ScheduledRun } from "@holdfast/cluster";
 import type { Claim } from "../checks/holders.ts";
 import { FAILURE, ScheduleRuns } from "../checks/schedule-runs.ts";
+import { effectOf } from "../checks/signal-effect.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { ChangingSchedule } from "./changing-schedule.ts";
@@ -85,13 +86,13 @@ export class ScheduleCalls {
     await mayOutlastClose(this.#scene, await work(this.#scene, claim, lease));
     if (run === undefined) return;
     if (lease.signal.aborted && program.dice.chance(50)) throw lease.signal.reason;
-    if (program.dice.chance(70)) return runs.returned(program, run);
+    if (program.dice.chance(70)) return runs.returned(program, run, effectOf(lease.signal));
     run.throws++;
     run.threwAt.set(lease.token, program.platform.date());
     throw new Error(FAILURE);
   }
 
-  /** Its task obeys the signal by throwing, as `fetch` does. With `retryMs` it also fails. */
+  /** Its task obeys the signal by throwing, as `fetch` does. It also fails. */
   async #lead(program: Program): Promise<void> {
     const scene = this.#scene;
     const [name, signal] = ["poller", scene.loopSignal(program)];
@@ -108,8 +109,8 @@ export class ScheduleCalls {
       const now = platform.clock.now();
       if (now >= beganAt + 2 * PAUSE_MS) failures = 0;
       term.signal.throwIfAborted();
-      if (retry !== undefined && dice.chance(60)) {
-        dueAt = now + Math.min(retry.retryMs * 2 ** failures++, PAUSE_MS);
+      if (dice.chance(60)) {
+        dueAt = now + Math.min((retry?.retryMs ?? 1000) * 2 ** failures++, PAUSE_MS);
         throw new Error(FAILURE);
       }
       failures = 0;

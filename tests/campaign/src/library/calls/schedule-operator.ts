@@ -76,7 +76,7 @@ export class ScheduleOperator {
       "run",
       "schedules.run: asks for a run",
       call,
-      (isFound, seen) => (isFound ? seen?.isRequested === true : seen === undefined),
+      (isFound, seen) => (isFound ? isAsked(seen) : seen === undefined),
     );
   }
 
@@ -125,4 +125,9 @@ export class ScheduleOperator {
     const isRight = history.slice(from).some((seen) => agrees(ending.value, seen));
     judge.expect(check, isRight, program, () => `${text}: ${JSON.stringify(ending.value)}`);
   }
+}
+
+/** A run that waits for its next attempt serves the request with that attempt. */
+function isAsked(seen: Seen): boolean {
+  return seen?.isRequested === true || seen?.run?.wantedAttempt !== undefined;
 }

@@ -6,6 +6,7 @@ import type { Program } from "../world/program.ts";
 import { LAG_MS, TICK_MS } from "./calm.ts";
 import type { Check } from "./checks.ts";
 import { processOf } from "./queues.ts";
+import type { SignalEffect } from "./signal-effect.ts";
 import type { Change } from "./truth.ts";
 
 export interface ScheduleSpec {
@@ -92,10 +93,11 @@ export class ScheduleRuns {
     return run;
   }
 
-  /** A task has returned, so its run must soon have ended. */
-  returned(program: Program, run: RunFacts): void {
+  /** A task has returned, so its run must soon have ended, unless its signal had fired. */
+  returned(program: Program, run: RunFacts, effect: SignalEffect): void {
     const { calm, ticks, now } = this.#scene;
-    run.returns++;
+    if (effect !== "interrupts") run.returns++;
+    if (effect !== "none") return;
     const look = (): void => {
       if (this.#scene.now < now + LAG_MS) return;
       ticks.delete(look);
@@ -138,7 +140,10 @@ export class ScheduleRuns {
     if (isExcused) this.#movedAt = now;
     const hasSteps =
       this.hasWrongClock || world.plan.faults.some((one) => one === "date-jump" || one === "sleep");
-    const limitMs = (this.spec.missed === "none" ? everyMs : 0) + (hasSteps ? STEP_MS : TURNS_MS);
+    // A removed schedule returns at its next due time.
+    const isRemoved = this.#record === undefined && this.history.length > 1;
+    const waitsForTime = this.spec.missed === "none" || isRemoved;
+    const limitMs = (waitsForTime ? everyMs : 0) + (hasSteps ? STEP_MS : TURNS_MS);
     const isMoving = now - this.#movedAt <= limitMs;
     if (isExcused) return;
     this.#expect("schedule: goes on, and takes over", isMoving, JSON.stringify(this.#record));
@@ -177,14 +182,14 @@ export class ScheduleRuns {
     this.#movedAt = this.#scene.now;
     this.#dueAt = this.#scene.now;
     if (before === undefined || record === undefined) return;
-    if (previous !== undefined && record.isRequested) previous.notBefore = 0;
+    if (previous !== undefined && run?.wantedAttempt !== undefined) previous.notBefore = 0;
     const wasRunning = before.run?.retryAt === undefined;
     if (previous === undefined) this.#begins(before, record);
     else if (run === undefined) this.#ends(previous, record);
     else if (!this.#runs.has(run.token)) {
       this.#runs.set(run.token, previous);
       if (wasRunning) this.#scene.judge.situations.add("a run is taken over");
-    } else if (wasRunning && run.retryAt !== undefined) this.#pauses(previous, run.token, record);
+    } else if (wasRunning && run.retryAt !== undefined) this.#pauses(previous, run.token);
   }
 
   #begins(before: ScheduleRecord, { run }: ScheduleRecord): void {
@@ -225,12 +230,12 @@ export class ScheduleRuns {
     }
   }
 
-  #pauses(run: RunFacts, token: number, { isRequested }: ScheduleRecord): void {
+  #pauses(run: RunFacts, token: number): void {
     const { attempts, retryMs } = this.spec;
     const notBefore = (run.threwAt.get(token) ?? Number.NaN) + retryMs * 2 ** run.pauses++;
     const isRight = run.pauses < attempts && !Number.isNaN(notBefore);
     this.#expect("schedule: retries as stated", isRight, `pause ${run.pauses}`);
-    run.notBefore = isRequested ? 0 : notBefore;
+    run.notBefore = notBefore;
   }
 
   #ends(run: RunFacts, { last, error }: ScheduleRecord): void {
@@ -257,7 +262,9 @@ export class ScheduleRuns {
     if (this.#record === undefined) return true;
     const { after, run, isRequested } = this.#record;
     const at = run === undefined ? after - (after % everyMs) + everyMs : (run.retryAt ?? 0);
-    return isRequested === true || at <= date;
+    return (
+      (run === undefined ? isRequested === true : run.wantedAttempt !== undefined) || at <= date
+    );
   }
 
   /** No clock has shown a later date. */

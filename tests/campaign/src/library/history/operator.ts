@@ -10,6 +10,7 @@ import { mayBeExtra, type SeenHistory } from "./seen-history.ts";
 const ONLY_FAILED = "retry: takes only a failed time";
 const EACH_ONCE = "retry: all open failures run, each once";
 const NO_RUN = "pause: no due time runs";
+const NO_ATTEMPT = "pause: no attempt begins";
 const AT_RESUME = "pause: missed decides at resume";
 
 /** From the answer to `pause` until the call of `resume`. */
@@ -57,9 +58,7 @@ export class Operator {
   async finish(): Promise<void> {
     const { cluster } = this.#schedule;
     await this.#schedules.pause(this.#job.name, PATIENT);
-    const isIdle = async (): Promise<boolean> =>
-      ["ok", "failed"].includes((await this.#schedule.status())?.state ?? "");
-    await cluster.until("pause: the current run finishes", isIdle);
+    await this.#endRuns();
     await this.#open.dismiss();
     for (const [dueAt, count] of this.#granted) {
       const retries = this.#seen.runsFor(dueAt).filter(({ isRetry }) => isRetry);
@@ -163,10 +162,18 @@ export class Operator {
   async #pause(): Promise<void> {
     const { cluster } = this.#schedule;
     const { name } = this.#job;
+    const askedAt = this.#schedule.date;
     cluster.equal(NO_RUN, await this.#schedules.pause(name, PATIENT), true);
     const pause = { from: this.#schedule.date, to: Number.POSITIVE_INFINITY };
     this.#pauses.push(pause);
+    const { run, state } = (await this.#schedule.status()) ?? {};
+    const from = this.#job.calls.length;
     await cluster.clock.sleep(cluster.dice.spreadWhole(1000, 20_000));
+    if (run && run.beganAt < askedAt && state !== "requested") {
+      const later = this.#job.calls.slice(from).filter(({ dueAt }) => dueAt === run.dueAt);
+      const attempts = later.map((call) => call.run.attempt);
+      cluster.expect(NO_ATTEMPT, Math.max(...attempts) <= run.attempts, { run, attempts });
+    }
     if (cluster.dice.chance(50)) await this.#retry();
     else await this.#runInPause();
     const status = await this.#schedule.status();
@@ -180,10 +187,20 @@ export class Operator {
     await cluster.until(AT_RESUME, goesOn);
   }
 
+  /** Asks for each attempt that the pause holds back, until no run is left. */
+  async #endRuns(): Promise<void> {
+    await this.#schedule.cluster.until("pause: the current run finishes on request", async () => {
+      const { state = "" } = (await this.#schedule.status()) ?? {};
+      if (["retrying", "interrupted"].includes(state))
+        await this.#schedules.run(this.#job.name, PATIENT);
+      return ["ok", "failed", "new"].includes(state);
+    });
+  }
+
   async #runInPause(): Promise<void> {
     const { cluster } = this.#schedule;
     // A request would only hasten the next attempt of a run that hasn't ended.
-    await this.#schedule.reaches("pause: the current run finishes", "run", null);
+    await this.#endRuns();
     const askedAt = this.#schedule.date;
     await this.#schedules.run(this.#job.name, PATIENT);
     const hasRun = (): boolean => this.#job.calls.some(({ beganAt }) => beganAt >= askedAt);

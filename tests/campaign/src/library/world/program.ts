@@ -42,6 +42,8 @@ export class Program {
   handle: Handle | undefined;
   member: Member | undefined;
   client: ClientPort | undefined;
+  /** Its lease thread, if the run has such threads. It goes on while this one is only blocked. */
+  thread: Program | undefined;
   dateOffsetMs: number = DATE_MS;
   /** Since when nothing has been wrong with this process; Infinity while something is. */
   steadySince: number = Number.POSITIVE_INFINITY;

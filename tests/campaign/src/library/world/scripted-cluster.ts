@@ -15,11 +15,19 @@ import { type Host, World, type WorldEvents } from "./world.ts";
  * - `crash`: the process is killed, or its machine loses power.
  * - `close`: the process closes its handle, and then crashes.
  * - `pause`: the process doesn't run.
+ * - `block`: its event loop doesn't run, but its lease thread does.
  * - `partition`: a member loses its peers, but clients still reach it.
  * - `blackhole`: no connection can be made. A member loses its peers, and a client its connections.
  * - `connection`: the connections of the process are reset.
  */
-export type Fault = "crash" | "close" | "pause" | "partition" | "blackhole" | "connection";
+export type Fault =
+  | "crash"
+  | "close"
+  | "pause"
+  | "block"
+  | "partition"
+  | "blackhole"
+  | "connection";
 
 export class ScriptedCluster extends Checker {
   readonly world: World;
@@ -89,6 +97,13 @@ export class ScriptedCluster extends Checker {
         return () => world.start(host);
       case "pause":
         program.process.pause();
+        program.thread?.process.pause();
+        return () => {
+          program.process.resume();
+          program.thread?.process.resume();
+        };
+      case "block":
+        program.process.pause();
         return () => program.process.resume();
       case "partition":
         world.network.isolate(host.node);
@@ -96,7 +111,8 @@ export class ScriptedCluster extends Checker {
       case "blackhole":
         host.cuts++;
         if (host.node > 0) world.network.isolate(host.node);
-        else for (const connection of world.connectionsOf(program)) connection.stall();
+        for (const connection of world.connectionsOf(program))
+          if (host.node === 0 || connection.client === program.thread) connection.stall();
         return () => {
           host.cuts--;
           if (host.node > 0) world.network.heal();

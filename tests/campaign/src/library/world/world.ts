@@ -33,6 +33,7 @@ import { setDiskTimes } from "../../members/realism.ts";
 import { type Application, applicationOf } from "../application.ts";
 import type { Feature, LibraryPlan } from "../plan.ts";
 import { Connection } from "./connection.ts";
+import { SimulatedThread } from "./lease-thread.ts";
 import { addressesOf, foundingOf, Member, STARTING_MS } from "./member.ts";
 import { Program } from "./program.ts";
 
@@ -115,6 +116,8 @@ export interface WorldEvents {
   leaving?(program: Program): void;
   /** Makes a client a worker of `share`. */
   coworkerOf?(program: Program): NonNullable<HandlePlatform["coworker"]>;
+  /** Each process gets a lease thread. Without one, it is like a process of release 0.10. */
+  readonly hasLeaseThreads?: boolean;
   /** What the host adds to the platform of each process. */
   readonly platform?: Partial<HandlePlatform>;
   /** See `RaftWatch`. */
@@ -199,6 +202,7 @@ export class World {
     if (host.program !== undefined || this.isOver) return;
     const { program, random } = this.#newProgram(host);
     host.program = program;
+    if (this.#events.hasLeaseThreads === true) this.#addThread(host, program);
     if (host.node === 0) this.#connect(host, program, random);
     else this.#open(host, program, random).catch((error) => this.#events.stopped(program, error));
   }
@@ -249,6 +253,7 @@ export class World {
       else connection.stall();
     }
     program.process.kill();
+    program.thread?.process.kill();
     if (host.node > 0) this.network.detach(host.node);
     if (host.node > 0 && keep === "all") this.network.exited(host.node);
     host.program = undefined;
@@ -258,7 +263,9 @@ export class World {
   }
 
   connectionsOf(program: Program): readonly Connection[] {
-    return this.connections.filter(({ client, member }) => [client, member].includes(program));
+    return this.connections.filter(
+      ({ client, member }) => [client, member].includes(program) || client === program.thread,
+    );
   }
 
   /** Names of processes stay unique, and an upgrade is completed. */
@@ -280,6 +287,16 @@ export class World {
     const program = new Program({ ...host, scheduler, random, dice, name, driftPpm, costs });
     Object.assign(program.platform, this.#events.platform);
     return { program, random };
+  }
+
+  #addThread(host: Host, owner: Program): void {
+    const { program } = this.#newProgram(hostOf(`${owner.name}.thread`, 0));
+    const dialer = this.#dialer(host, program, remoteOf("root"));
+    const members = addressesOf(this.plan.members).filter((_, at) => at + 1 !== host.node);
+    owner.thread = program;
+    Object.assign(owner.platform, {
+      leaseThread: new SimulatedThread(owner, program, dialer, members),
+    });
   }
 
   #numbers(): readonly number[] {
