@@ -10,6 +10,7 @@ import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
+import { compareLists, LIST_WORDS } from "./release-list.ts";
 import { compareRuns, RUNS_WORDS } from "./release-runs.ts";
 
 const RELEASE = process.env["RELEASE"] || String([...RELEASES.keys()].at(-1));
@@ -149,11 +150,12 @@ async function compareCalls(cases: readonly Case[], checkout: string, dir: strin
 
 const isWanted = (words: readonly string[]): boolean => ONLY.every((one) => words.includes(one));
 const cases = CASES.filter((one) => isWanted(one.map(String)));
-if (cases.length === 0 && !isWanted(RUNS_WORDS))
+if (cases.length === 0 && !isWanted(RUNS_WORDS) && !isWanted(LIST_WORDS))
   throw new Error(`No row has all of ${ONLY}: try --only client,ask,64`);
 const checkout = await buildRelease(RELEASE);
 await inScratchDirectory(async (dir) => {
   const calls = cases.length > 0 ? await compareCalls(cases, checkout, dir) : [];
   const runs = isWanted(RUNS_WORDS) ? await compareRuns(RELEASE, checkout, dir) : [];
-  handOver([...calls, ...runs]);
+  const lists = isWanted(LIST_WORDS) ? await compareLists(RELEASE, checkout, dir) : [];
+  handOver([...calls, ...runs, ...lists]);
 });
