@@ -4029,6 +4029,7 @@ interface ScheduleStatus {
         readonly attempts: number;
         readonly hasFailed: boolean;
         readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+        readonly dismissedAt?: number;
     } | null;
     readonly error: {
         readonly at: number;
@@ -4037,6 +4038,7 @@ interface ScheduleStatus {
     readonly runs: number;
     readonly failedRuns: number;
     readonly openFailures?: number;
+    readonly lostFailures?: number;
     readonly pausedAt?: number;
     readonly retries?: readonly number[];
 }

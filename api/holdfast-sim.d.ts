@@ -998,6 +998,7 @@ interface ScheduleStatus {
         readonly attempts: number;
         readonly hasFailed: boolean;
         readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+        readonly dismissedAt?: number;
     } | null;
     readonly error: {
         readonly at: number;
@@ -1006,6 +1007,7 @@ interface ScheduleStatus {
     readonly runs: number;
     readonly failedRuns: number;
     readonly openFailures?: number;
+    readonly lostFailures?: number;
     readonly pausedAt?: number;
     readonly retries?: readonly number[];
 }

@@ -499,6 +499,7 @@ export interface ScheduleStatus {
         readonly attempts: number;
         readonly hasFailed: boolean;
         readonly stoppedBy?: "time-limit" | "cancel" | "signal";
+        readonly dismissedAt?: number;
     } | null;
     readonly error: {
         readonly at: number;
@@ -507,6 +508,7 @@ export interface ScheduleStatus {
     readonly runs: number;
     readonly failedRuns: number;
     readonly openFailures?: number;
+    readonly lostFailures?: number;
     readonly pausedAt?: number;
     readonly retries?: readonly number[];
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fromEnv, type Lease, share } from "holdfast";
 
 const cluster = await share(fromEnv());
-await cluster.lead("invoice-poller", poll, { retryMs: 1000 });
+await cluster.lead("invoice-poller", poll);
 
 async function poll({ signal, token }: Lease): Promise<void> {
   for (; ; await sleep(500, undefined, { signal }))

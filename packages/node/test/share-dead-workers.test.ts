@@ -190,7 +190,7 @@ test("locks-18 a worker is found by any of its leases, and writes a removed note
   assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
 });
 
-test("locks-18 schedules-8 a new host renews for a blocked runner until it dies", {
+test("locks-18 schedules-8 a new host renews for a runner without a thread until it dies", {
   skip,
 }, async (t) => {
   const dir = tmpDir(t);
@@ -200,7 +200,10 @@ test("locks-18 schedules-8 a new host renews for a blocked runner until it dies"
   const { child } = await worker(
     t,
     dir,
-    `await new Promise((began) => cluster.schedule("dump", { everyMs: 300 }, () => {
+    `const { createRequire, syncBuiltinESMExports } = await import("node:module");
+    createRequire("/")("node:worker_threads").Worker = undefined;
+    syncBuiltinESMExports();
+    await new Promise((began) => cluster.schedule("dump", { everyMs: 300 }, () => {
       began();
       return new Promise(() => {});
     }, ${JSON.stringify(options)}))`,
