@@ -157,7 +157,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "ttl-lease-used-too-long",
-    title: "A key gets a lease that has less time left than the key needs",
+    title: "A mark gets a lease that has less time left than the mark needs",
     cites: ["log-time-4"],
     changes: [
       {
@@ -166,6 +166,6 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
         put: "ageMs <= ttlS * 1000",
       },
     ],
-    ...inLibrary("waits", ["ttlMs:"]),
+    ...inLibrary("jobs", ["once: a job that is done"]),
   },
 ];

@@ -13,11 +13,11 @@ type Kind = (typeof KINDS)[number];
 export const TTL_MS = 10_000;
 /** For the expiry of a lease, and for an election before it. */
 export const SLACK_MS = 5000;
-export const KEEPS = "a blocked process keeps its names";
-export const FREES = "the names of other processes become free";
-const NO_SIGNAL = "no signal fires while the thread renews";
-const TOLD = "a holder that has lost its name knows that at once";
-const DONE = "a task is done after its own block, and interrupted after an outage";
+export const KEEPS = "blocks: a blocked process keeps its names";
+export const FREES = "blocks: the names of other processes become free";
+const NO_SIGNAL = "blocks: no signal fires while the thread renews";
+const TOLD = "blocks: a holder that has lost its name knows that at once";
+const DONE = "blocks: a task is done after its own block, and interrupted after an outage";
 const KINDS = ["lock", "semaphore", "once", "schedule"] as const;
 
 /** No fault hits the holder, but a member may fail while a client blocks. */

@@ -5,7 +5,7 @@ import type { Ending } from "../checks/calls.ts";
 import type { LedMoment } from "../checks/calm.ts";
 import type { Claim, Holder } from "../checks/holders.ts";
 import { hasExpired } from "../checks/lease-times.ts";
-import { effectOf, type SignalEffect } from "../checks/signal-effect.ts";
+import { effectOf, hideReadsOfSome, type SignalEffect } from "../checks/signal-effect.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { waiting, waitOptions, work } from "./lease-calls.ts";
@@ -105,10 +105,11 @@ export class JobCalls {
     job.known = undefined;
     run.start = job.starts.push(lease.token);
     if (run.start > 1) judge.situations.add("a job is started again");
+    hideReadsOfSome(lease);
     run.holder = await work(this.#scene, claim, lease);
     if (program.dice.chance(15)) throw new TaskFailed();
     run.isLate = !this.#scene.holders.hasKey(run.holder);
-    run.effect = effectOf(run.holder.signal);
+    run.effect = effectOf(lease, run.holder.signal);
     if (run.effect !== "interrupts") job.finishedMs ??= truth.timeMs;
   }
 
@@ -132,7 +133,8 @@ export class JobCalls {
   #checkUnmarked({ job, program, holder, beganAt, effect }: Try, { message }: Error): void {
     const { judge, calm, holders } = this.#scene;
     if (message.includes("returned after its signal")) {
-      judge.expect("once: a task that returns is done", effect !== "none", program, () => message);
+      const isRight = effect === "interrupts" || effect === "lapse";
+      judge.expect("once: a task that returns is done", isRight, program, () => message);
       return;
     }
     const isRight = message.includes("ttlMs")

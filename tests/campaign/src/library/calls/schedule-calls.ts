@@ -3,7 +3,7 @@
 import type { Lease, ScheduledRun } from "@holdfast/cluster";
 import type { Claim } from "../checks/holders.ts";
 import { FAILURE, ScheduleRuns } from "../checks/schedule-runs.ts";
-import { effectOf } from "../checks/signal-effect.ts";
+import { effectOf, hideReadsOfSome } from "../checks/signal-effect.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { ChangingSchedule } from "./changing-schedule.ts";
@@ -83,10 +83,11 @@ export class ScheduleCalls {
     const { program } = claim;
     this.#scene.judge.uses("schedules");
     const run = runs.began(program, lease.token, lease.dueAt.getTime());
+    hideReadsOfSome(lease);
     await mayOutlastClose(this.#scene, await work(this.#scene, claim, lease));
     if (run === undefined) return;
     if (lease.signal.aborted && program.dice.chance(50)) throw lease.signal.reason;
-    if (program.dice.chance(70)) return runs.returned(program, run, effectOf(lease.signal));
+    if (program.dice.chance(70)) return runs.returned(program, run, effectOf(lease, lease.signal));
     run.throws++;
     run.threwAt.set(lease.token, program.platform.date());
     throw new Error(FAILURE);

@@ -97,7 +97,7 @@ export class ScheduleRuns {
   returned(program: Program, run: RunFacts, effect: SignalEffect): void {
     const { calm, ticks, now } = this.#scene;
     if (effect !== "interrupts") run.returns++;
-    if (effect !== "none") return;
+    if (effect === "interrupts" || effect === "lapse") return;
     const look = (): void => {
       if (this.#scene.now < now + LAG_MS) return;
       ticks.delete(look);
