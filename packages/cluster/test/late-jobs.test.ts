@@ -33,7 +33,7 @@ test("locks-12 a job that has blocked beyond its TTL is done, and leaves only it
   play(async (scene) => {
     const member = scene.open();
     assert.equal(await report(scene, member, () => assert.deepEqual(scene.keys, {})), true);
-    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"test"']));
+    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"test #2"']));
     assert.equal(await runsElsewhere(scene), false);
     assert.equal(member.clock.timers, 0);
   }));

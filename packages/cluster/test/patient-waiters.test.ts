@@ -119,7 +119,7 @@ test("locks-11 a job that has waited outlives an outage between its turn and its
     await scene.sleep(100);
     const range = port.range.bind(port);
     port.range = (request, options) => {
-      if (request.countOnly === true) {
+      if (request.key[0] === 255) {
         port.link.cutUntil = scene.now + 60_000;
         port.range = range;
       }

@@ -9,7 +9,7 @@ import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { utc } from "./dates.ts";
 import { type History, openFailuresIn, openRowsIn, type PastRun, readHistory } from "./history.ts";
-import { firstBatch } from "./open-list.ts";
+import { batchFrom, endOfBatch } from "./open-list.ts";
 import { type OutcomeSwap, swapOutcome } from "./outcome-swap.ts";
 import type { ScheduleRecord } from "./record.ts";
 import { slotIn } from "./record-keys.ts";
@@ -45,26 +45,25 @@ export async function dismissFailures(
   limits: CallOptions,
   isAll = false,
 ): Promise<{ readonly dueTimes: number[]; readonly hasChanged: boolean } | undefined> {
-  const closed: number[] = [];
-  for (;;) {
-    const before = await readHistory(store, name, limits);
+  const outcome = { dueTimes: [] as number[], hasChanged: false };
+  for (let from = Number.NEGATIVE_INFINITY; from < Number.POSITIVE_INFINITY; ) {
+    const before = await readHistory(store, name, limits, batchFrom(from));
     if (before.record === undefined) return undefined;
-    const failures = openFailuresIn(before.runs).filter(isWanted);
-    const all = failures.map(({ dueAt }) => dueAt).sort((one, other) => one - other);
-    const forgets = isAll && before.record.open?.lost !== undefined;
-    if (all.length === 0 && !forgets) return { dueTimes: closed, hasChanged: closed.length > 0 };
-    const closes = firstBatch(before.chunks, all);
-    const update = dismissal(
-      forgets ? withoutLost(before.record) : before.record,
-      before,
-      closes,
-      date(),
-    );
-    const now = await swapOutcome(store, { name, before, ...update }, limits);
-    if (!now.isWritten) continue;
-    closed.push(...closes);
-    if (closes.length === all.length) return { dueTimes: closed, hasChanged: true };
+    const end = endOfBatch(before.chunks);
+    const closes = openFailuresIn(before.runs)
+      .filter((run) => run.dueAt >= from && run.dueAt <= end && isWanted(run))
+      .map(({ dueAt }) => dueAt)
+      .sort((one, other) => one - other);
+    const record = isAll ? withoutLost(before.record) : before.record;
+    if (closes.length > 0 || record !== before.record) {
+      const swap = { name, before, ...dismissal(record, before, closes, date()) };
+      if (!(await swapOutcome(store, swap, limits)).isWritten) continue;
+      outcome.dueTimes.push(...closes);
+      outcome.hasChanged = true;
+    }
+    from = end + 1;
   }
+  return outcome;
 }
 
 function dismissal(
@@ -79,7 +78,8 @@ function dismissal(
 }
 
 function withoutLost(record: ScheduleRecord): ScheduleRecord {
-  return { ...record, open: record.open && { ...record.open, lost: undefined } };
+  const { open } = record;
+  return open?.lost === undefined ? record : { ...record, open: { ...open, lost: undefined } };
 }
 
 /** Marks the last run, and takes back the waiting retries, which would still run those times. */

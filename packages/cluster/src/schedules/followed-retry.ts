@@ -38,7 +38,10 @@ export async function retryOnce(
   // Otherwise such retries would add up, and all begin at once when a process returns.
   while (!(await awaitRetry(platform, failure, limits)))
     if (await withdraw(platform, failure, limits)) break;
-  const { record, runs } = await readHistory(platform.store, failure.name, limits, failure.dueAt);
+  const { record, runs } = await readHistory(platform.store, failure.name, limits, {
+    from: failure.dueAt,
+    count: 1,
+  });
   const run = runs.find(({ dueAt, outcome }) => dueAt === failure.dueAt && outcome !== "skipped");
   if (run === undefined) {
     // The budget of the histories may drop the row of a success at once.
@@ -83,7 +86,7 @@ async function queueIfOpen(
 ): Promise<number | undefined> {
   const { name, dueAt } = failure;
   for (;;) {
-    const before = await readHistory(store, name, limits, dueAt);
+    const before = await readHistory(store, name, limits, { from: dueAt, count: 1 });
     const isOpen = openFailuresIn(before.runs).some((run) => isSameRun(failure, run));
     const record = isOpen && before.record ? withRetry(before.record, dueAt, date()) : undefined;
     if (record === undefined || (record.retries?.length ?? 0) > RETRIES_MAX) return undefined;

@@ -11,7 +11,7 @@ import type { KeyValue, Operation } from "@holdfast/kv";
 import { textOf } from "../keyspace/keys.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { type Chunk, readChunks, readChunksOf } from "./open-list.ts";
+import { type Chunk, type ListPart, readChunks, readChunksFrom } from "./open-list.ts";
 import { RUN_STOPS, readRecord, type ScheduleRecord, type Stored, type Stretch } from "./record.ts";
 import { historyKeys, slotIn } from "./record-keys.ts";
 import type { SlotWrite } from "./record-swap.ts";
@@ -124,16 +124,16 @@ export interface History extends Stored {
 }
 
 /**
- * With `dueAt`, open failures of other times may be missing if they have no row. Rejects like
- * `StorePort.range`.
+ * With `part`, open failures outside of that part of the list are missing if they have no row.
+ * Rejects like `StorePort.range`.
  */
 export async function readHistory(
   store: StorePort,
   name: string,
   limits: CallOptions,
-  dueAt?: number,
+  part?: ListPart,
 ): Promise<History> {
-  return await historyOf(store, await readRecord(store, name, limits), limits, dueAt);
+  return await historyOf(store, await readRecord(store, name, limits), limits, part);
 }
 
 /** Like `readHistory`, for a record that has been read. */
@@ -141,13 +141,13 @@ export async function historyOf(
   store: StorePort,
   stored: Stored,
   limits: CallOptions,
-  dueAt?: number,
+  part?: ListPart,
 ): Promise<History> {
   if (stored.record === undefined) return { ...stored, kvs: [], chunks: [], runs: [] };
   // In this order, or a failure that happens in between would seem to have lost its row.
-  const chunks = await (dueAt === undefined
+  const chunks = await (part === undefined
     ? readChunks(store, stored, limits)
-    : readChunksOf(store, stored, [dueAt], limits));
+    : readChunksFrom(store, stored, part, limits));
   const kvs = await readRows(store, stored, limits);
   return { ...stored, kvs, chunks, runs: runsOf(stored.record, kvs, chunks) };
 }

@@ -20,6 +20,12 @@ export interface Chunk {
   readonly times: readonly number[];
 }
 
+/** At most `count` chunks, from the one in which `from` belongs. */
+export interface ListPart {
+  readonly from: number;
+  readonly count: number;
+}
+
 /** What a list becomes. */
 export interface ListChange {
   readonly writes: readonly Operation[];
@@ -31,6 +37,8 @@ export interface ListChange {
 export const CHUNK_BYTES_MAX = 1000;
 /** With the rows and the record, the writes must fit into a transaction of 128 operations. */
 const CHUNKS_PER_WRITE = 30;
+/** The rows of a history have fewer times. */
+const TIMES_APART_MAX = 200;
 
 /** The whole list. Rejects like `StorePort.range`. */
 export async function readChunks(
@@ -42,23 +50,34 @@ export async function readChunks(
   return (await readKeys(store, openListKeys(id), limits)).kvs.map(chunkIn);
 }
 
+/** Consecutive chunks, from the one in which `from` belongs. Rejects like `StorePort.range`. */
+export async function readChunksFrom(
+  store: StorePort,
+  { id, record }: Stored,
+  { from, count }: ListPart,
+  limits: CallOptions,
+): Promise<readonly Chunk[]> {
+  if (!record?.open?.count) return [];
+  const keys = { ...openListKeys(id), ...(Number.isFinite(from) && { key: chunkKey(id, from) }) };
+  return (await store.range({ ...keys, limit: count }, limits)).kvs.map(chunkIn);
+}
+
 /** The chunks in which these times belong, in their order. Rejects like `StorePort.range`. */
 export async function readChunksOf(
   store: StorePort,
-  { id, record }: Stored,
+  stored: Stored,
   times: readonly number[],
   limits: CallOptions,
 ): Promise<readonly Chunk[]> {
   const chunks: Chunk[] = [];
-  const { rangeEnd } = openListKeys(id);
-  for (const dueAt of times.toSorted((one, other) => one - other)) {
-    const [key, last] = [chunkKey(id, dueAt), chunks.at(-1)];
-    if (last !== undefined && compareBytes(key, last.key) <= 0) continue;
-    const found = record?.open?.count
-      ? await store.range({ key, rangeEnd, limit: 1 }, limits)
-      : undefined;
-    const [kv] = found?.kvs ?? [];
-    chunks.push(kv ? chunkIn(kv) : { key: chunkKey(id, Number.POSITIVE_INFINITY), times: [] });
+  const last = { key: chunkKey(stored.id, Number.POSITIVE_INFINITY), times: [] };
+  // Many times are those of a dismissal, and are in consecutive chunks.
+  const count = times.length > TIMES_APART_MAX ? CHUNKS_PER_WRITE : 1;
+  for (const from of times.toSorted((one, other) => one - other)) {
+    const known = chunks.at(-1);
+    if (known !== undefined && compareBytes(chunkKey(stored.id, from), known.key) <= 0) continue;
+    const found = await readChunksFrom(store, stored, { from, count }, limits);
+    chunks.push(...(found.length > 0 ? found : [last]));
   }
   return chunks;
 }
@@ -75,12 +94,14 @@ export function chunkIn({ key, value }: Pick<KeyValue, "key" | "value">): Chunk 
   }
 }
 
-/** Those of the times that one write can close. `chunks` is the whole list. */
-export function firstBatch(chunks: readonly Chunk[], times: readonly number[]): readonly number[] {
-  const wanted = new Set(times);
-  const touched = chunks.filter((chunk) => chunk.times.some((dueAt) => wanted.has(dueAt)));
-  const end = touched[CHUNKS_PER_WRITE]?.times[0] ?? Number.POSITIVE_INFINITY;
-  return times.filter((dueAt) => dueAt < end);
+/** The part of a list that one write can change, from this time on. */
+export function batchFrom(from: number): ListPart {
+  return { from, count: CHUNKS_PER_WRITE };
+}
+
+/** The latest time that belongs to the batch with these chunks. Infinity for the last batch. */
+export function endOfBatch(chunks: readonly Chunk[]): number {
+  return chunks[CHUNKS_PER_WRITE - 1]?.times.at(-1) ?? Number.POSITIVE_INFINITY;
 }
 
 /** `isOpen` says for some times whether they belong in the list. `chunks` are those of the times. */

@@ -20,7 +20,7 @@ import { slotKey } from "./record-keys.ts";
 import { type Swap, swapRecord } from "./record-swap.ts";
 
 export interface OutcomeSwap extends Swap {
-  /** Times that are no longer open, whatever their rows say. They must fit `firstBatch`. */
+  /** Times that are no longer open, whatever their rows say. They must be of one `batchFrom`. */
   readonly closes?: readonly number[];
 }
 

@@ -36,7 +36,12 @@ export async function requestRetry(
   limits: CallOptions,
 ): Promise<number> {
   for (let dueAt = wanted; ; ) {
-    const before = await readHistory(store, name, limits, dueAt);
+    const before = await readHistory(
+      store,
+      name,
+      limits,
+      dueAt === undefined ? undefined : { from: dueAt, count: 1 },
+    );
     if (before.record === undefined) throw noSuchSchedule(name);
     // The choice stands, so a call that has lost a race to an equal one can't pick an older time.
     dueAt ??= lastFailure(before.record, before.runs);

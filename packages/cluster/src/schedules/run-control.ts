@@ -15,7 +15,7 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { ended, hastened, unheld } from "./attempts.ts";
 import type { Change } from "./followed-record.ts";
 import { deletesOfFailures, historyOf, openFailuresIn } from "./history.ts";
-import { firstBatch } from "./open-list.ts";
+import { batchFrom, endOfBatch } from "./open-list.ts";
 import { type OutcomeSwap, swapOutcome } from "./outcome-swap.ts";
 import {
   decodeRecord,
@@ -160,12 +160,9 @@ async function failuresAfter(
   limits: CallOptions,
 ): Promise<Pick<OutcomeSwap, "also" | "closes">> {
   if (!stored.record?.failedRuns) return {};
-  const { kvs, chunks, runs } = await historyOf(store, stored, limits);
+  const { kvs, chunks, runs } = await historyOf(store, stored, limits, batchFrom(after));
   const times = openFailuresIn(runs).map(({ dueAt }) => dueAt);
-  const closes = firstBatch(
-    chunks,
-    times.filter((dueAt) => dueAt > after),
-  );
+  const closes = times.filter((dueAt) => dueAt > after && dueAt <= endOfBatch(chunks));
   return { also: deletesOfFailures(kvs, after), closes };
 }
 

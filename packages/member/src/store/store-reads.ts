@@ -26,7 +26,7 @@ import type {
   TxnRequest,
   WatchRequest,
 } from "@holdfast/kv";
-import { memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv";
+import { JOB_PREFIX, memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { CallContext, Identity } from "../calls/call-context.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
@@ -121,7 +121,9 @@ export class StoreReads {
       if (answer instanceof Promise) answer.catch(() => {});
       const readRevision = this.#machine.store.revisionAt(readIndex);
       const { format } = this.#calls.replica;
-      return { answer, origin: request.countOnly ? { readRevision, format } : { readRevision } };
+      // A job that finds no mark needs to know whether the marks of 0.2 have been copied.
+      const hasFormat = request.countOnly || request.key[0] === JOB_PREFIX[0];
+      return { answer, origin: hasFormat ? { readRevision, format } : { readRevision } };
     };
     const peek = () => {
       const { answer, origin } = this.peek(() => look(this.#calls.replica.status().applied));
