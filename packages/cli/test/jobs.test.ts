@@ -33,7 +33,7 @@ async function scene(t: TestContext) {
 }
 
 test("an operator starts runs, and sees them run, retry, fail and succeed", async (t) => {
-  const { member, jobs, all, reaches } = await scene(t);
+  const { member, address, jobs, all, reaches } = await scene(t);
   assert.match((await jobs()).stdout, /^There are no schedules/);
   const name = "re\x1b[2Jport";
   let task = (): Promise<void> => Promise.reject(new Error("no\x1b[31m\ndisk"));
@@ -54,13 +54,20 @@ test("an operator starts runs, and sees them run, retry, fail and succeed", asyn
     `${await row()}`,
     /\|retrying in \d+ min\|-\|1\|.*\|\d+ s ago: .*no\\x1b\[31m\\x0adisk$/,
   );
-  assert.match((await jobs("pause", name)).stdout, /its attempts go on: holdfast jobs cancel/);
+  assert.match((await jobs("pause", name)).stdout, /a further attempt waits: holdfast jobs cancel/);
   await run("failed");
-  assert.doesNotMatch((await jobs("pause", name)).stdout, /attempts/);
+  assert.doesNotMatch((await jobs("pause", name)).stdout, /attempt/);
   await jobs("resume", name);
   assert.match(`${await row()}`, /\|failed\|\d+ s ago, failed\|2\|/);
   assert.equal((await jobs()).stdout.match(/^.*failed.*$/gm)?.length, 1, "a script counts these");
   assert.match(member.metrics(), /^holdfast_schedule_failed\{schedule="re\\\\u\{1b\}.*"\} 1$/m);
+  const isFailing = async () =>
+    /failed .* ago/.test((await runHere(["status", `--members=${address}`])).stdout);
+  await eventually("status reports the failure", isFailing);
+  await jobs("dismiss", name);
+  assert.match(`${await row()}`, /\|\d+ s ago, dismissed\|/);
+  assert.match(member.metrics(), /^holdfast_schedule_failed\{.*\} 0$/m);
+  await eventually("the dismissal ends that report", async () => !(await isFailing()));
   let finish = (): void => {};
   const finished = new Promise<void>((resolve) => {
     finish = resolve;
@@ -88,15 +95,15 @@ test("an operator sees who holds a run and cancels it, also after its schedule i
   await reaches("export", "new");
   assert.match((await jobs("cancel", "export")).stderr, /There is no run of export/);
 
-  for (const [nth, state] of ["failed", "new"].entries()) {
+  for (const [nth, state] of ["failed", "removed"].entries()) {
     await jobs("run", "export");
     await eventually("the task runs", () => signals.length > nth);
-    if (state === "new") await jobs("remove", "export");
+    if (state === "removed") await jobs("remove", "export");
     assert.match((await jobs()).stdout, new RegExp(`export +running .* ${process.pid} `));
     assert.equal((await jobs("cancel", "export", "--json")).stdout, '{"canceled":"export"}\n');
     await eventually("its signal fires", () => signals[nth]?.aborted === true);
-    await reaches("export", state);
-    assert.equal((await all())[0]?.run, null);
+    if (state === "failed") await reaches("export", state);
+    await eventually("no run is listed", async () => (await all()).every(({ run }) => !run));
   }
 });
 
@@ -113,8 +120,7 @@ test("a schedule that no process has is overdue until an operator removes it", a
   );
   assert.equal((await jobs("remove", "dropped", "--json")).stdout, '{"removed":"dropped"}\n');
   assert.match((await jobs("remove", "kept")).stdout, /^Removed kept\./);
-  await reaches("kept", "new");
-  assert.equal((await all()).length, 1);
+  assert.deepEqual(await all(), [], "its process makes it again only when it is due");
   for (const verb of ["run", "remove"]) {
     const stderr = `holdfast jobs ${verb}: There is no schedule dropped: holdfast jobs lists the names\n`;
     assert.deepEqual(await jobs(verb, "dropped"), { code: 1, stdout: "", stderr });

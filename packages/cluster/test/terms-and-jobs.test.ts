@@ -162,6 +162,17 @@ test("rememberMs says how long a job is remembered", () =>
     assert.equal(await recipes.once("poll", () => {}), true);
   }));
 
+test("a mark that shares the lease of an earlier one is remembered for its whole time", () =>
+  play(async (scene) => {
+    const { recipes } = scene.open();
+    const ran = (name: string) => recipes.once(name, () => {}, { rememberMs: 60_000 });
+    await ran("first");
+    await scene.sleep(30_000);
+    await ran("second");
+    await scene.sleep(59_000);
+    assert.equal(await ran("second"), false);
+  }));
+
 test("a mark is made to last with one write, and the call resolves if that fails", (t) =>
   play(async (scene) => {
     const { recipes, port } = scene.open();

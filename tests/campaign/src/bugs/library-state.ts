@@ -167,5 +167,9 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
       },
     ],
     ...inLibrary("jobs", ["once: a job that is done"]),
+    coveredBy: {
+      file: "packages/cluster/test/terms-and-jobs.test.ts",
+      name: "a mark that shares the lease of an earlier one is remembered for its whole time",
+    },
   },
 ];
