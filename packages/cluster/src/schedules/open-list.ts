@@ -104,7 +104,7 @@ export function endOfBatch(chunks: readonly Chunk[]): number {
   return chunks[CHUNKS_PER_WRITE - 1]?.times.at(-1) ?? Number.POSITIVE_INFINITY;
 }
 
-/** `isOpen` says for some times whether they belong in the list. `chunks` are those of the times. */
+/** `isOpen` says for some times whether they belong in the list. `chunks` must cover them. */
 export function changeList(
   id: number,
   chunks: readonly Chunk[],

@@ -1,4 +1,4 @@
-/** Episodes in which a holder blocks, inside or outside of its task, while a rival wants its name. */
+/** Episodes in which a holder blocks, in or beside its task, while a rival wants its name. */
 
 import type { Lease } from "@holdfast/cluster";
 import { errorOf, PATIENT } from "../checks/checker.ts";

@@ -1,6 +1,6 @@
 /**
- * A run of the recipe `backlog`: a job fails more often than its history has rows, while workers and
- * members have faults. Then an operator retries all of those times.
+ * A run of the recipe `backlog`: a job fails more often than its history has rows, while workers
+ * and members have faults. Then an operator retries all of those times.
  */
 
 import { findBacklog, retryAll } from "@holdfast/cluster";
