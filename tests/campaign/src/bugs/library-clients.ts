@@ -11,8 +11,8 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: "place ??= this.#take();",
-        put: "place = this.#take();",
+        find: "place ??= this.#take(",
+        put: "place = this.#take(",
       },
     ],
     ...inLibrary("clients", ["do:", "call:"]),
@@ -50,7 +50,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: "seq, session.floor, ...args]",
+        find: "seq, floorOf(session, seq), ...args]",
         put: "seq, seq, ...args]",
       },
     ],
