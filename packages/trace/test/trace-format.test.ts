@@ -135,7 +135,7 @@ test("TRACE_FORMAT: invalid kinds, headers and numbers are rejected with line an
     [[header, "{", "{", header], 2, ""],
     [["{", header], 1, ""],
     [headed({ format: "other" }), 1, "format"],
-    [headed({ version: 3 }), 1, "version"],
+    [headed({ version: 4 }), 1, "version"],
     [headed({ version: 0 }), 1, "version"],
     [headed({ version: "1" }), 1, "version"],
     [headed({ kind: "real" }), 1, "kind"],

@@ -24,7 +24,7 @@ const OWN: readonly PlantedBug[] = [
     [
       APPLICATION,
       "const bytes = this.#bytes(name, input, this.#releases.version, holder);",
-      "const bytes = this.#bytes(name, input, this.#releases.version, holder); this.#proposals.propose(bytes, options).catch(() => {});",
+      "const bytes = this.#bytes(name, input, this.#releases.version, holder); this.proposals.propose(bytes, options).catch(() => {});",
     ],
   ),
   bug(
