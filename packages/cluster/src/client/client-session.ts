@@ -26,7 +26,7 @@ const TTL_MS = 3_600_000;
 const FOREVER = noTimeout(undefined);
 /** How long a new session waits for the answers in the last one. A validator may take any time. */
 const DRAIN = { timeoutMs: 1000 } as const;
-/** Commands and writes leave the rest of the session's window to locks and renewals (sessions-4). */
+/** Commands and writes leave the rest of the window to locks and renewals (sessions-4). */
 const ORDERED_SPAN_MAX = SESSION_WINDOW - CALLS_MAX;
 
 interface Session {
