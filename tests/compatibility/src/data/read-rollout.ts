@@ -25,7 +25,7 @@ async function printContents(member: TillMember): Promise<void> {
     print(`the token of ${name}`, (await member.holder(name))?.token);
   }
   for (const job of ["done 0", "failed"]) print(`${job} runs`, await member.once(job, () => {}));
-  await until(() => member.once("forgotten", () => {}));
+  await until(() => member.once("forgotten", () => {}, { rememberMs: 86_400_000 }));
 }
 
 async function activate(members: readonly TillMember[]): Promise<void> {

@@ -21,7 +21,7 @@ async function printContents(member) {
     }
     for (const job of ["done 0", "failed"])
         print(`${job} runs`, await member.once(job, () => { }));
-    await until(() => member.once("forgotten", () => { }));
+    await until(() => member.once("forgotten", () => { }, { rememberMs: 86_400_000 }));
 }
 async function activate(members) {
     const [first] = members;
