@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   CertificateAuthority,
   eventually,
@@ -43,7 +44,16 @@ async function expectKept(
   [cwd, way, options]: readonly [cwd: string, way: string, options: object],
   meanwhile: () => Promise<unknown> = async () => {},
 ): Promise<void> {
-  const app = new Program([process.execPath, "app.mjs", way, JSON.stringify(options)], { t, cwd });
+  const app = new Program(
+    [
+      process.execPath,
+      "--disallow-code-generation-from-strings",
+      "app.mjs",
+      way,
+      JSON.stringify(options),
+    ],
+    { t, cwd },
+  );
   await app.prints(/^blocks$/m);
   await meanwhile();
   await assert.rejects(other.lock("migrate", { waitMs: 8000 }), { reason: "busy" });
@@ -79,6 +89,23 @@ describe("locks-19 a blocked process keeps its name", { concurrency: true }, () 
       assert.equal(note().slice(31), before.slice(31));
       await first.close();
       await second.kv.get("ready", PATIENT);
+    });
+  });
+
+  test("as a worker whose host ends, beside two other members", async (t) => {
+    const [members, secret] = [await freeMembers(3), TEST_SECRET];
+    const own = { id: 3, members, secret, dir: tmpDir(t) };
+    const [host, other] = await Promise.all([
+      closedAfter(t, share({ ...own, log: NO_LOG })),
+      ...[1, 2].map((id) =>
+        closedAfter(t, open({ id, members, secret, dir: tmpDir(t), log: NO_LOG })),
+      ),
+    ]);
+    await host.kv.get("ready", PATIENT);
+    await expectKept(t, other ?? assert.fail(), [project(t), "share", own], async () => {
+      // By then the thread has a client, which follows that host.
+      await sleep(3000);
+      await host.close();
     });
   });
 

@@ -152,6 +152,8 @@ export class HeldLease implements Lease {
   #onLastWrite: (() => void) | undefined;
   /** Set while the lease thread would renew the lease during a block (locks-19). */
   #protection: Protection | undefined;
+  /** When the protection should end; 0 if none is wanted. A lone member can't give any yet. */
+  #protectedUntilMs = 0;
 
   /** The caller must now send the command that grants the lease. */
   constructor(platform: Platform, name: string, terms: LeaseTerms<HeldLease>) {
@@ -246,6 +248,7 @@ export class HeldLease implements Lease {
 
   /** Called regularly with the times of both clocks (locks-3). */
   tick(steadyMs: number, dateMs: number): void {
+    if (this.#protection === undefined && this.#protectedUntilMs > 0) this.protect();
     const ageMs = this.#ageAt(steadyMs, dateMs);
     this.#takeRenewalOfThread(ageMs);
     this.#notePause(ageMs);
@@ -312,11 +315,14 @@ export class HeldLease implements Lease {
 
   /** From now on the lease outlasts blocks of the event loop, if the process has a thread. */
   protect(): void {
+    this.#protectedUntilMs ||= Number.POSITIVE_INFINITY;
     this.#protection = this.#terms.keeper.protect(this);
+    this.#protection?.limit(this.#protectedUntilMs);
   }
 
   /** The protection ends at this time of the steady clock. */
   limitProtection(untilMs: number): void {
+    if (this.#protectedUntilMs > 0) this.#protectedUntilMs = untilMs;
     this.#protection?.limit(untilMs);
   }
 
@@ -431,6 +437,7 @@ export class HeldLease implements Lease {
   }
 
   #endProtection(): void {
+    this.#protectedUntilMs = 0;
     if (this.#protection === undefined) return;
     this.#takeRenewalOfThread(this.#ageMs());
     this.#protection.end();

@@ -30,7 +30,7 @@ export interface WayToCluster {
 /** The way is looked up at most this often, as a lock should cost next to nothing here. */
 const WAY_MS = 1000;
 
-/** The code of the client is compiled only when it is needed. */
+/** The code of the client is compiled only when it is needed. A flag may forbid `eval`. */
 const PROGRAM = `
 const { parentPort, workerData: code } = require("node:worker_threads");
 const { performance } = require("node:perf_hooks");
@@ -53,7 +53,8 @@ function look(handle) {
   const at = performance.now();
   if (heartbeat !== handle.seen?.heartbeat) handle.seen = { heartbeat, at };
   if (heartbeat === 0 || at - handle.seen.at < ${BLOCKED_MS}) return;
-  loaded ??= (0, eval)("(async (require) => {" + code + "\\n})")(require);
+  const source = "(async (require, load) => {" + code + "\\n})";
+  loaded ??= require("node:vm").runInThisContext(source)(require, (url) => import(url));
   handle.renewer = loaded.then(({ startRenewer }) => startRenewer(handle, handle.seen));
 }
 setInterval(() => handles.forEach(look), ${CHECK_MS});

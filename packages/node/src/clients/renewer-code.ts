@@ -3,8 +3,8 @@
  * behind, so the package replaces this module with one that has the code in a string.
  */
 
-/** The body of an async function that returns the module. It may use `require`. */
+/** The body of an async function that returns the module. It may use `require` and `load`. */
 export function renewerCode(): string {
   const url = new URL("../lease-thread/renewer.js", import.meta.url);
-  return `return await import(${JSON.stringify(url.href)});`;
+  return `return await load(${JSON.stringify(url.href)});`;
 }

@@ -84,6 +84,8 @@ export async function openDirectoryStandIn(way: DirectoryWay): Promise<StandIn> 
   );
   port.redirect(way.members, clusterId);
   const route = new Route(port, dialer, clusterId);
+  // Otherwise the first notice of a host would replace them, and that host may end.
+  route.addOthers({ addresses: way.members, clusterId, lookUp: undefined });
   const watch = new HostWatch(path, {
     hello: () => ({}),
     onNotice: (notice) => route.leadTo(notice?.member),
