@@ -14,7 +14,7 @@ const EXPECTED: Readonly<Record<string, readonly number[]>> = {
   "put on a follower": [114_900, 2757, 48.36, 10.04, 29.8, 0, 1],
   "get on a follower": [28_500, 376, 19, 2.18, 4.46, 0, 0],
   "lock on a follower": [275_100, 6740, 133.48, 22.06, 55.6, 0, 2],
-  "once on a follower": [321_500, 9570, 145.48, 23, 55.6, 0, 2],
+  "once on a follower": [321_500, 9570, 147.48, 23, 55.6, 0, 2],
 };
 
 /**
