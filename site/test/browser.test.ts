@@ -206,7 +206,7 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
   });
 
   test("the playground opens from its guide, runs, and leads back", async () => {
-    await visit("guide/playground.html");
+    await visit("learn/playground.html");
     await link("Open the playground").click();
     const acknowledged = (count: string) => page.locator(`#acknowledged:text-is("${count}")`);
     await acknowledged("1").waitFor();

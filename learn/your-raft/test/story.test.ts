@@ -41,7 +41,7 @@ test("a race is told as in the guide: where a goroutine was held up, and what ov
     ],
   ]);
   const guide = readFileSync(
-    new URL("../../../../docs/guide/your-raft.md", import.meta.url),
+    new URL("../../../../learn/your-raft.md", import.meta.url),
     "utf8",
   );
   assert.equal(

@@ -1,5 +1,5 @@
 /**
- * A simple second encoder, written from docs/reference/value-format.md: no chunks, no optimization,
+ * A simple second encoder, written from docs/internals/value-format.md: no chunks, no optimization,
  * no checks.
  */
 

@@ -19,7 +19,7 @@ import { simpleBytes } from "./simple-encoder.ts";
 import { describe } from "./value-samples.ts";
 
 const GOLDEN = new URL("../../testdata/value-bytes.txt", import.meta.url);
-const FORMAT_PAGE = new URL("../../../../docs/reference/value-format.md", import.meta.url);
+const FORMAT_PAGE = new URL("../../../../docs/internals/value-format.md", import.meta.url);
 
 const STATE: Purpose = {
   root: "state",

@@ -1,7 +1,7 @@
 /**
  * Tells the keys of locks and jobs from all others, by a key and its lease alone. A program's write
  * treats them as if they didn't exist (keys-1). Stored entries depend on all of this. The layout is
- * in docs/reference/key-layout.md.
+ * in docs/internals/key-layout.md.
  */
 
 import type { Command } from "./request.ts";

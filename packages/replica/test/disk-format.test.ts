@@ -1,5 +1,5 @@
 /**
- * The bytes on disk: they are as docs/reference/disk-format.md says, and files of older releases
+ * The bytes on disk: they are as docs/internals/disk-format.md says, and files of older releases
  * can be read.
  */
 
@@ -14,7 +14,7 @@ import { makeDisk } from "./crashes.ts";
 import { model, snapshotMeta, summary } from "./writes.ts";
 
 const GOLDEN = new URL("../../testdata/disk-files.txt", import.meta.url);
-const PAGE = new URL("../../../../docs/reference/disk-format.md", import.meta.url);
+const PAGE = new URL("../../../../docs/internals/disk-format.md", import.meta.url);
 const IDENTITY = { nodeId: 2, storeId: 1000, clusterId: 5000 };
 const FOUNDING = {
   clusterId: 5000,

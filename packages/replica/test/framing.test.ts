@@ -11,7 +11,7 @@ import fc from "fast-check";
 import { FRAME_HEADER_BYTES, FrameReader, writeFrame } from "../src/wire/framing.ts";
 
 const LIMIT = 1000;
-const FORMAT_PAGE = new URL("../../../../docs/reference/wire-format.md", import.meta.url);
+const FORMAT_PAGE = new URL("../../../../docs/internals/wire-format.md", import.meta.url);
 
 function framesOf(payloads: readonly Uint8Array[]): Buffer {
   const bytes = payloads.reduce((sum, one) => sum + FRAME_HEADER_BYTES + one.length, 0);

@@ -18,7 +18,7 @@ import { foundingMembers } from "../src/store/founding.ts";
 import { makeDisk } from "./crashes.ts";
 import { fakeCore } from "./fake-core.ts";
 
-const FORMAT_PAGE = new URL("../../../../docs/reference/wire-format.md", import.meta.url);
+const FORMAT_PAGE = new URL("../../../../docs/internals/wire-format.md", import.meta.url);
 const FOUNDING = foundedBy([1, 2]);
 
 interface Node {

@@ -18,7 +18,7 @@ import type { ServiceCommand } from "../src/wire/service-command.ts";
 import { FROM, packet, SAMPLES, TO } from "./packet-samples.ts";
 
 const GOLDEN = new URL("../../testdata/wire-packets.txt", import.meta.url);
-const FORMAT_PAGE = new URL("../../../../docs/reference/wire-format.md", import.meta.url);
+const FORMAT_PAGE = new URL("../../../../docs/internals/wire-format.md", import.meta.url);
 
 const hex = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");

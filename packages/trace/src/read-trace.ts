@@ -1,5 +1,5 @@
 /**
- * Reads trace files strictly: every line, kind and field must match docs/reference/trace-format.md.
+ * Reads trace files strictly: every line, kind and field must match docs/internals/trace-format.md.
  */
 
 import { fromVersion1 } from "./old-data/version-1.ts";

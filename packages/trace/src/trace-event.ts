@@ -1,5 +1,5 @@
 /**
- * The content of a recorded trace: a header, then events. Format: docs/reference/trace-format.md.
+ * The content of a recorded trace: a header, then events. Format: docs/internals/trace-format.md.
  */
 
 import type { EntryKind, Index, Input, NodeId, RaftEvent, Role, Term } from "@holdfast/raft";

@@ -217,7 +217,7 @@ function rowsOf(text: string, title: string): ReadonlyMap<string, string> {
   return new Map(rows.reverse().map(([, name = "", cell = ""]) => [name, cell]));
 }
 
-test("docs/reference/trace-format.md lists every kind, message and field as in the code", () => {
+test("docs/internals/trace-format.md lists every kind, message and field as in the code", () => {
   const text = readFileSync(DOCUMENT, "utf8");
   const sections: readonly (readonly [string, (kind: string) => boolean])[] = [
     ["Events of the core", (kind) => Object.keys(KIND_FIELDS).indexOf(kind) < CORE_KINDS],
@@ -259,7 +259,7 @@ test("docs/reference/trace-format.md lists every kind, message and field as in t
   }
 });
 
-test("docs/reference/trace-format.md: the example is a valid trace", () => {
+test("docs/internals/trace-format.md: the example is a valid trace", () => {
   const example = /```json\n([\s\S]*?)```/.exec(readFileSync(DOCUMENT, "utf8"))?.[1] ?? "";
 
   const recordings = readTrace(example.split("\n"));
@@ -268,7 +268,7 @@ test("docs/reference/trace-format.md: the example is a valid trace", () => {
   assert((recordings[0]?.events.length ?? 0) >= 5);
 });
 
-const DOCUMENT = new URL("../../../../docs/reference/trace-format.md", import.meta.url);
+const DOCUMENT = new URL("../../../../docs/internals/trace-format.md", import.meta.url);
 /** Number of kinds from the core. They come first in `KIND_FIELDS`. */
 const CORE_KINDS = 20;
 const INPUTS: readonly string[] = KIND_FIELDS.input.input as readonly string[];

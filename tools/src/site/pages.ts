@@ -128,7 +128,7 @@ function adapt({ path: name, text }: ProjectFile, project: Project): string {
   if (name === "README.md") {
     return `${fileAt(HERO, project)?.text ?? ""}\n${themed.slice(themed.indexOf("\n## "))}`;
   }
-  if (name === "docs/guide/playground.md") return themed.replace("\n", `\n\n${PLAY_BUTTON}\n`);
+  if (name === "learn/playground.md") return themed.replace("\n", `\n\n${PLAY_BUTTON}\n`);
   const [example] = EXAMPLE.exec(name) ?? [];
   const files = example === undefined ? [] : filesIn(example, project);
   return [themed, ...files.filter((file) => file.path !== "README.md").map(listing)].join("\n");

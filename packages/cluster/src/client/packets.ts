@@ -1,6 +1,6 @@
 /**
  * The packets between clients and members. Each is a list in the value format: the number of a
- * call, a word, and what belongs to it. Layout: docs/reference/client-protocol.md.
+ * call, a word, and what belongs to it. Layout: docs/internals/client-protocol.md.
  */
 
 import type { Signal } from "@holdfast/replica";

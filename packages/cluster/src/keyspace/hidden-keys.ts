@@ -1,4 +1,4 @@
-/** The keys that `kv` and maps leave out. The layout is in docs/reference/key-layout.md. */
+/** The keys that `kv` and maps leave out. The layout is in docs/internals/key-layout.md. */
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
 import { isOfJob, isOfRecipe, isSingleKey, JOB_PREFIX } from "@holdfast/kv";

@@ -1,5 +1,5 @@
 /**
- * The answers to calls, as bytes: docs/reference/value-format.md. Details come third, where older
+ * The answers to calls, as bytes: docs/internals/value-format.md. Details come third, where older
  * clients don't look, so that they still tell a failure from a result.
  */
 

@@ -1,4 +1,4 @@
-/** Calls in the log, as bytes: docs/reference/value-format.md. */
+/** Calls in the log, as bytes: docs/internals/value-format.md. */
 
 import { NotDone } from "../errors.ts";
 import type { Holder, PortCallOptions } from "../port.ts";

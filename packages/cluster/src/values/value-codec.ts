@@ -1,6 +1,6 @@
 /**
  * The default codec of typed machines. Encodes plain data, maps, sets, dates, bytes and bigints
- * without loss. Format: docs/reference/value-format.md.
+ * without loss. Format: docs/internals/value-format.md.
  */
 
 import { concatBytes } from "@holdfast/replica";

@@ -1,4 +1,4 @@
-/** Supported types of the default codec and their tags: docs/reference/value-format.md. */
+/** Supported types of the default codec and their tags: docs/internals/value-format.md. */
 
 /**
  * The first byte: format and version. UTF-8 text can't begin with it, so JSON is never mistaken for

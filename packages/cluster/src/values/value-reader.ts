@@ -1,4 +1,4 @@
-/** Decodes values. Format: docs/reference/value-format.md. */
+/** Decodes values. Format: docs/internals/value-format.md. */
 
 import { concatBytes } from "@holdfast/replica";
 import { latin1Name, latin1Text, wideText } from "./value-bytes.ts";

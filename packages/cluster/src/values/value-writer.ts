@@ -1,4 +1,4 @@
-/** Turns the parts of a value into bytes. Format: docs/reference/value-format.md. */
+/** Turns the parts of a value into bytes. Format: docs/internals/value-format.md. */
 
 import { Numbering } from "./numbering.ts";
 import { pooledBytes } from "./pooled-bytes.ts";

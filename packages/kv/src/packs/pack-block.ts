@@ -1,7 +1,7 @@
 /**
  * The blocks of a pack: rows, then the large values of those rows. Each has a checksum of its own,
  * so that rows can be read without values, and a value alone.
- * Layout: docs/reference/disk-format.md.
+ * Layout: docs/internals/disk-format.md.
  */
 
 import { repeated, single, writeNumber } from "../protobuf/field.ts";

@@ -1,7 +1,7 @@
 /**
  * The list of the backups that this member has written, in its data directory. Only a file in this
  * list is ever removed, and its order says which are old: names and dates prove neither. Layout:
- * docs/reference/disk-format.md.
+ * docs/internals/disk-format.md.
  */
 
 import type { Disk } from "@holdfast/replica";

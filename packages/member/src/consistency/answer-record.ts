@@ -5,7 +5,7 @@
  * hashes to a file before any caller gets a result, together with the hashes of a small state, or
  * of the outline of a large one. Both are left out when time is short, but the items that each
  * command names are always hashed. The next process compares its replay with all of these. Layout:
- * docs/reference/disk-format.md.
+ * docs/internals/disk-format.md.
  */
 
 import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster";

@@ -1,7 +1,7 @@
 /**
  * The file `state.dat`: a snapshot of the application's state alone (application-20). It is not one
  * of the replica's snapshots, so it replaces none of them and doesn't shorten the log. Layout:
- * docs/reference/disk-format.md.
+ * docs/internals/disk-format.md.
  */
 
 import { type ApplicationMachine, Hash, STATE } from "@holdfast/cluster";

@@ -1,4 +1,4 @@
-/** What a member does for each call of a client: docs/reference/client-protocol.md. */
+/** What a member does for each call of a client: docs/internals/client-protocol.md. */
 
 import {
   CLIENT_MIN,

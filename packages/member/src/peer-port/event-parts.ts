@@ -1,7 +1,7 @@
 /**
  * Sends many events to a client in several packets. A revision can delete 100,000 keys, and
  * encoding or decoding them at once would block the event loop on both sides. Layout:
- * docs/reference/client-protocol.md.
+ * docs/internals/client-protocol.md.
  */
 
 import type { StoreEvents } from "@holdfast/cluster";

@@ -1,6 +1,6 @@
 /**
  * The lane for clients and operators on the port for peers, behind the same handshake and TLS. Both
- * ends of a connection are here. Layout: docs/reference/client-protocol.md.
+ * ends of a connection are here. Layout: docs/internals/client-protocol.md.
  */
 
 import type { Socket } from "node:net";

@@ -1,6 +1,6 @@
 /**
  * The first bytes of a connection: an envelope around the replicas' hello and its answer. Layout:
- * docs/reference/wire-format.md.
+ * docs/internals/wire-format.md.
  */
 
 import { crc32 } from "node:zlib";

@@ -1,6 +1,6 @@
 /**
  * Writes the node's trace to a file in the background, with bounded memory. Format:
- * docs/reference/trace-format.md.
+ * docs/internals/trace-format.md.
  */
 
 import { writeSync } from "node:fs";

@@ -123,7 +123,7 @@ export interface NodeOptions<M> extends AccessOptions {
   readonly onFailure?: ((error: Error) => void) | undefined;
   /**
    * File to append a trace of the node to. Best outside `dir`. Format:
-   * docs/reference/trace-format.md.
+   * docs/internals/trace-format.md.
    */
   readonly trace?: string | undefined;
   /** Closes the node when aborted. */

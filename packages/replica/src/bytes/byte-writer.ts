@@ -1,6 +1,6 @@
 /**
  * Writes integers and byte strings, as used in packets, the log and snapshots. Layout:
- * docs/reference/wire-format.md, "Field types".
+ * docs/internals/wire-format.md, "Field types".
  */
 
 import { assert, isCount } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * The encoding of a configuration, which is the same in packets, in the log and in snapshots.
- * Layout: docs/reference/wire-format.md, "Members".
+ * Layout: docs/internals/wire-format.md, "Members".
  */
 
 import type { Entry, EntryKind, Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * The hello, which two nodes exchange on a new connection before any packet.
- * Layout: docs/reference/wire-format.md.
+ * Layout: docs/internals/wire-format.md.
  */
 
 import { type Index, NO_NODE, type NodeId, type Term } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * Converts a directory of release fc882c7. Term, vote and indexes stay, so each node can do it
- * alone. The steps, and why a crash is harmless: docs/reference/disk-format.md, "Format 1".
+ * alone. The steps, and why a crash is harmless: docs/internals/disk-format.md, "Format 1".
  */
 
 import type { Entry, RaftConfig } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * Reads the log and the snapshots of release fc882c7, and changes nothing. The differences from
- * today's formats: docs/reference/disk-format.md, "Format 1".
+ * today's formats: docs/internals/disk-format.md, "Format 1".
  */
 
 import type { Entry, HardState, NodeId } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * The sessions in a snapshot: they come first, then the bytes of the state machine (sessions-5).
- * Layout: docs/reference/disk-format.md, "Snapshots".
+ * Layout: docs/internals/disk-format.md, "Snapshots".
  */
 
 import type { Index } from "@holdfast/raft";

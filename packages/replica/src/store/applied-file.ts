@@ -1,7 +1,7 @@
 /**
  * The file in which a node notes how far it has applied its log (local-reads-1). It is only a hint:
  * it is hardly ever synced while the node runs, and a node works without it.
- * Layout: docs/reference/disk-format.md, "Applied entries".
+ * Layout: docs/internals/disk-format.md, "Applied entries".
  */
 
 import type { Index, Term } from "@holdfast/raft";

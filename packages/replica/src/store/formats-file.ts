@@ -3,7 +3,7 @@
  * them after a restart while those are away (identity-17). It is only a hint: if it is damaged or
  * can't be written, the member waits for hellos as if it were new. Each row also has the peer's
  * newest format, which release 0.10 goes by after a rollback.
- * Layout: docs/reference/disk-format.md, "Formats of peers".
+ * Layout: docs/internals/disk-format.md, "Formats of peers".
  */
 
 import type { NodeId } from "@holdfast/raft";

@@ -1,5 +1,5 @@
 /**
- * The bytes of the identity file and of founding records. Layout: docs/reference/disk-format.md.
+ * The bytes of the identity file and of founding records. Layout: docs/internals/disk-format.md.
  */
 
 import type { NodeId } from "@holdfast/raft";

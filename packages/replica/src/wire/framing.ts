@@ -1,4 +1,4 @@
-/** Frames, which separate packets in a byte stream. Layout: docs/reference/wire-format.md. */
+/** Frames, which separate packets in a byte stream. Layout: docs/internals/wire-format.md. */
 
 import { shareClasses } from "@holdfast/raft";
 import { concatBytes } from "../bytes/byte-arrays.ts";

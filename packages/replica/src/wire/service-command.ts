@@ -1,7 +1,7 @@
 /**
  * The commands of the replica itself, which travel in log entries of the kind `service`, and their
  * encoding.
- * Layout: docs/reference/wire-format.md, "Service commands".
+ * Layout: docs/internals/wire-format.md, "Service commands".
  */
 
 import type { Entry, Index } from "@holdfast/raft";

@@ -3,7 +3,7 @@
  * once, and a large store is restored from its rows alone (packs-7).
  *
  * For that, the peer sends the table of its packs in place of the image's header. The packs get
- * temporary names here until the snapshot is installed. Layout: docs/reference/wire-format.md.
+ * temporary names here until the snapshot is installed. Layout: docs/internals/wire-format.md.
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /**
  * The table at the end of a checkpoint: its packs, and where each belongs among its own bytes.
- * Layout: docs/reference/disk-format.md.
+ * Layout: docs/internals/disk-format.md.
  */
 
 import { ByteReader } from "../../bytes/byte-reader.ts";

@@ -1,4 +1,4 @@
-/** Values of every kind in docs/reference/value-format.md, and values that it can't hold. */
+/** Values of every kind in docs/internals/value-format.md, and values that it can't hold. */
 
 import { Dice } from "@holdfast/sim";
 import { Random } from "@holdfast/virtual";
