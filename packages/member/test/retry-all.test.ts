@@ -116,3 +116,30 @@ test("calls that are stopped again and again leave at most 20 retries waiting", 
     }
     await cluster.close();
   }));
+
+test("a retry that an operator has asked for goes on waiting for its process", () =>
+  withMembers(async (stage) => {
+    const { cluster, stops, find, retry } = await afterOutage(stage, 2);
+    stops[0]?.abort();
+    const dueAt = await cluster.schedules.retry("tenant 0");
+
+    const { succeeded, skipped } = await retry(await find());
+
+    assert.deepEqual([succeeded, skipped], [3, 3]);
+    assert.deepEqual((await find()).retries, [{ name: "tenant 0", dueAt: +dueAt }]);
+    await cluster.close();
+  }));
+
+test("twenty retries that wait for a process don't keep other schedules from theirs", () =>
+  withMembers(async (stage) => {
+    const { cluster, stops, find, retry } = await afterOutage(stage, 21);
+    for (const [nth, stop] of stops.slice(0, 20).entries()) {
+      stop.abort();
+      await cluster.schedules.retry(`tenant ${nth}`);
+    }
+
+    const { succeeded } = await retry(await find());
+
+    assert.deepEqual([succeeded, (await find()).retries.length], [3, 19]);
+    await cluster.close();
+  }));

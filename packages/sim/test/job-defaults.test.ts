@@ -130,6 +130,36 @@ test("schedules-14 a retry during a pause isn't stuck after a run that the pause
   assert.deepEqual(job.calls.slice(3), ["2.0 #1", "2.0 #2", "1.0 #1"]);
 });
 
+test("schedules-14 an attempt that is asked for in a pause is made again after a deployment", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const old = cluster.connect();
+  const job = billing(old);
+  await cluster.advance(HOUR + 1000);
+  await cluster.schedules.pause("bill");
+  job.work = returnsAtSignal;
+  await cluster.schedules.run("bill");
+  await cluster.advance(1000);
+
+  await old.close();
+  billing(cluster.connect(), job.calls);
+  await cluster.advance(HOUR);
+
+  assert.deepEqual(job.calls, ["1.0 #1", "1.0 #2", "1.0 #3"]);
+});
+
+test("schedules-14 a pause holds a run back again once the retry behind it is dismissed", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const { calls } = billing(cluster);
+  await cluster.advance(2 * HOUR + 1000);
+  await cluster.schedules.pause("bill");
+
+  await cluster.schedules.retry("bill", { dueAt: HOUR });
+  await cluster.schedules.dismiss("bill");
+  await cluster.advance(HOUR);
+
+  assert.deepEqual(calls.slice(3), ["2.0 #1"]);
+});
+
 test("a run that is asked for during an attempt follows the last attempt", async () => {
   await using cluster = await testCluster({ date: 0 });
   const job = billing(cluster);

@@ -47,7 +47,9 @@ export function retryBegun(record: ScheduleRecord, holder: Holder): ScheduleReco
 export function resumed(record: ScheduleRecord, run: Run, holder: Holder): ScheduleRecord {
   const { attempts, firstBeganAt = run.beganAt } = run;
   const next = { ...run, ...holder, attempts: attempts + 1, firstBeganAt, retryAt: undefined };
-  return { ...record, run: { ...next, wantedAttempt: undefined } };
+  // The request stays until the attempt ends, or the pause would hold it back if it is interrupted.
+  const isWanted = record.pausedAt !== undefined && isAttemptWanted(run);
+  return { ...record, run: { ...next, wantedAttempt: isWanted ? next.attempts : undefined } };
 }
 
 /** Asks for the next attempt of a run that waits for one. Undefined if that was done before. */
@@ -68,8 +70,8 @@ export function hastened(
  */
 export function unheld(record: ScheduleRecord): ScheduleRecord {
   const { run, pausedAt } = record;
-  if (run === undefined || pausedAt === undefined || run.wantedIn === pausedAt) return record;
-  return { ...record, run: { ...run, wantedIn: pausedAt } };
+  if (run === undefined || pausedAt === undefined || run.followedIn === pausedAt) return record;
+  return { ...record, run: { ...run, followedIn: pausedAt } };
 }
 
 /** Notes that the process of the attempt is closing. Undefined if there is nothing to note. */
@@ -127,7 +129,8 @@ export function threw(
 ): Update {
   if (pauseMs === undefined) return ended(record, run, failure);
   const { now, message } = failure;
-  const paused = { ...run, failures: run.failures + 1, retryAt: now + pauseMs };
+  const failures = run.failures + 1;
+  const paused = { ...run, failures, retryAt: now + pauseMs, wantedAttempt: undefined };
   return { record: { ...record, run: paused, error: { at: now, message } } };
 }
 

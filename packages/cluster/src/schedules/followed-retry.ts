@@ -28,16 +28,21 @@ const BLOCKED_MS = 60_000;
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 500;
 
+/**
+ * A retry that doesn't begin is withdrawn, or all of them would begin at once when a process
+ * returns. If somebody else has asked for it, `keepsEarlier` decides whether it goes on waiting.
+ */
 export async function retryOnce(
   platform: Parts,
   failure: OpenFailure,
   limits: CallOptions,
+  keepsEarlier: () => boolean,
 ): Promise<RetryOutcome> {
   const goodRetries = await queueIfOpen(platform, failure, limits);
-  // A retry is withdrawn if no process begins it, also one that a stopped call has queued.
-  // Otherwise such retries would add up, and all begin at once when a process returns.
-  while (!(await awaitRetry(platform, failure, limits)))
+  while (!(await awaitRetry(platform, failure, limits))) {
+    if (goodRetries === undefined && keepsEarlier()) break;
     if (await withdraw(platform, failure, limits)) break;
+  }
   const { record, runs } = await readHistory(platform.store, failure.name, limits, {
     from: failure.dueAt,
     count: 1,

@@ -97,11 +97,10 @@ export interface Run {
   readonly retryAt?: number | undefined;
   /** The number of an attempt that an operator has asked for, which begins also during a pause. */
   readonly wantedAttempt?: number | undefined;
-  /**
-   * The `pausedAt` of a pause that doesn't hold this run back, because an operator has asked during
-   * that pause for this run, or for one that has to follow it.
-   */
+  /** The `pausedAt` of the pause in which the run has begun, which doesn't hold it back. */
   readonly wantedIn?: number | undefined;
+  /** The `pausedAt` of a pause in which an operator has asked for a run that has to follow it. */
+  readonly followedIn?: number | undefined;
   /** The start of the first attempt, once there is another. */
   readonly firstBeganAt?: number | undefined;
   /**
@@ -210,15 +209,18 @@ export function withOpenCount(
 }
 
 /** When the next attempt of a run may begin. Infinity if a pause holds it back (schedules-14). */
-export function nextAttemptAt({ pausedAt }: ScheduleRecord, run: Run, now: number): number {
+export function nextAttemptAt(record: ScheduleRecord, run: Run, now: number): number {
   if (isAttemptWanted(run)) return now;
-  const isHeld = pausedAt !== undefined && run.wantedIn !== pausedAt;
+  const { pausedAt, isRequested } = record;
+  // A request that was dismissed or withdrawn no longer needs the run to end.
+  const isFollowed = run.followedIn === pausedAt && (isRequested === true || hasRetries(record));
+  const isHeld = pausedAt !== undefined && run.wantedIn !== pausedAt && !isFollowed;
   return isHeld ? Number.POSITIVE_INFINITY : (run.retryAt ?? now);
 }
 
-/** Whether an operator has asked for the next attempt of the run. */
-export function isAttemptWanted({ wantedAttempt, attempts }: Run): boolean {
-  return wantedAttempt === attempts + 1;
+/** Whether an operator has asked for an attempt of the run that has neither thrown nor returned. */
+export function isAttemptWanted({ wantedAttempt, attempts, retryAt }: Run): boolean {
+  return wantedAttempt === attempts + 1 || (wantedAttempt === attempts && retryAt === undefined);
 }
 
 export function hasRetries({ retries = [] }: ScheduleRecord): boolean {

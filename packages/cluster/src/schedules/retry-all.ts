@@ -65,6 +65,8 @@ class RetryQueue {
   readonly #busy: string[] = [];
   readonly #skipped = new Set<string>();
   readonly #outcomes = { succeeded: 0, failed: 0, closed: 0, skipped: 0 };
+  /** The earlier retries that haven't begun, and go on waiting. */
+  #kept = 0;
 
   constructor(platform: Parts, { failures, retries }: Backlog, limits: CallOptions) {
     const keyOf = ({ name, dueAt }: DueTime): string => `${dueAt} ${name}`;
@@ -87,16 +89,13 @@ class RetryQueue {
 
   /**
    * Follows one retry after the other. Each call is one of the concurrent lanes, and ends when all
-   * remaining failures belong to schedules that other lanes are retrying. It also ends at a retry
-   * outside of the selection that doesn't begin, as that one keeps counting against the limit.
+   * remaining failures belong to schedules that other lanes are retrying. It also ends at an
+   * earlier retry that goes on waiting, as that one keeps counting against the limit.
    */
   async work(): Promise<void> {
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
       this.#busy.push(next.name);
-      const isWaiting =
-        "endedAt" in next
-          ? await this.#retry(next).then(() => false)
-          : !(await awaitRetry(this.#platform, next, this.#limits));
+      const isWaiting = await ("endedAt" in next ? this.#retry(next) : this.#follow(next));
       this.#busy.splice(this.#busy.indexOf(next.name), 1);
       if (isWaiting) return;
     }
@@ -118,12 +117,28 @@ class RetryQueue {
     return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }
 
-  async #retry(failure: OpenFailure): Promise<void> {
+  /** Resolves with whether the retry, which is outside of the selection, goes on waiting. */
+  async #follow(retry: DueTime): Promise<boolean> {
+    if (await awaitRetry(this.#platform, retry, this.#limits)) return false;
+    this.#kept++;
+    return true;
+  }
+
+  /** Resolves with whether an earlier retry of the failure goes on waiting. */
+  async #retry(failure: OpenFailure): Promise<boolean> {
+    let isKept = false;
+    // One lane stays free, or schedules that no process has would block all others for good.
+    const keepsEarlier = (): boolean => {
+      isKept = this.#asked.has(failure) && this.#kept < IN_FLIGHT_MAX - 1;
+      this.#kept += Number(isKept);
+      return isKept;
+    };
     const outcome =
       this.#skipped.has(failure.name) && !this.#asked.has(failure)
         ? "skipped"
-        : await retryOnce(this.#platform, failure, this.#limits);
+        : await retryOnce(this.#platform, failure, this.#limits, keepsEarlier);
     if (outcome === "skipped") this.#skipped.add(failure.name);
     this.#outcomes[outcome]++;
+    return isKept;
   }
 }

@@ -129,5 +129,6 @@ export class ScheduleOperator {
 
 /** A run that waits for its next attempt serves the request with that attempt. */
 function isAsked(seen: Seen): boolean {
-  return seen?.isRequested === true || seen?.run?.wantedAttempt !== undefined;
+  const { wantedAttempt = 0, attempts = 0 } = seen?.run ?? {};
+  return seen?.isRequested === true || wantedAttempt > attempts;
 }
