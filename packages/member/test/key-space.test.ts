@@ -203,11 +203,12 @@ test("keys and marks share leases, and a revoked one is granted again", () =>
     await put(0);
     assert.equal((await stored()).length, 1);
 
-    await client.once("short", () => {}, { rememberMs: 3000 });
+    const runsShort = () => client.once("short", () => {}, { rememberMs: 3000 });
+    await runsShort();
     await sleep(2900);
-    assert.equal(await runs(client, "short"), false);
+    assert.equal(await runsShort(), false);
     await sleep(3100);
-    assert.equal(await runs(client, "short"), true);
+    assert.equal(await runsShort(), true);
   }));
 
 test("a put with a time to live and a put with an ended lease are refused together", () =>

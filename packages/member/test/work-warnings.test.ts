@@ -60,6 +60,19 @@ function scene(
 
 const crashAll = (stage: ClientScene) => Promise.all([1, 2, 3].map((id) => stage.crash(id)));
 
+scene("a process logs that it makes a removed schedule again", async (stage) => {
+  const [worker, operator] = [processOn(stage), processOn(stage)];
+  worker.cluster.schedule("sweep", { everyMs: 60_000 }, () => {});
+  await stage.clock.sleep(1000);
+
+  await operator.cluster.schedules.remove("sweep");
+  await stage.clock.sleep(61_000);
+
+  assert.equal(worker.warnings.length, 1);
+  assert.match(`${worker.warnings}`, /still has schedule "sweep", which was removed.*stop all/);
+  await Promise.all([worker.cluster.close(), operator.cluster.close()]);
+});
+
 scene("a healthy process logs nothing, also through an election", async (stage, { leader }) => {
   const both = [processOn(stage), processOn(stage)];
   for (const { cluster } of both) {

@@ -26,7 +26,12 @@ import { connect, open, share } from "holdfast";
 async function main() {
   const cluster = await { connect, open, share }[process.argv[2]](JSON.parse(process.argv[3]));
   await cluster.kv.get("ready", { timeoutMs: 60_000 });
-  const task = ({ signal }) => {
+  const task = async ({ signal }) => {
+    for (const [id, address] of Object.entries(JSON.parse(process.argv[4]))) {
+      await cluster.members.add(Number(id), address);
+      // The thread learns of a new member at one of the lease's next checks.
+      await new Promise((resolve) => setTimeout(resolve, 3000));
+    }
     writeSync(1, "blocks\\n");
     while (!existsSync("go")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
     writeSync(1, signal.aborted ? "lost\\n" : "kept\\n");
@@ -41,7 +46,7 @@ void main();
 async function expectKept(
   t: TestContext,
   other: Pick<Cluster, "lock" | "once">,
-  [cwd, way, options]: readonly [cwd: string, way: string, options: object],
+  [cwd, way, options, added = {}]: readonly [string, string, object, added?: object],
   meanwhile: () => Promise<unknown> = async () => {},
 ): Promise<void> {
   const app = new Program(
@@ -51,6 +56,7 @@ async function expectKept(
       "app.mjs",
       way,
       JSON.stringify(options),
+      JSON.stringify(added),
     ],
     { t, cwd },
   );
@@ -118,6 +124,21 @@ describe("locks-19 a blocked process keeps its name", { concurrency: true }, () 
     );
     const own = { id: 3, members, secret, dir: tmpDir(t) };
     await expectKept(t, other ?? assert.fail(), [project(t), "open", own]);
+  });
+
+  test("as the only member of a cluster that then grows", async (t) => {
+    const [members, secret, dir] = [await freeMembers(3), TEST_SECRET, tmpDir(t)];
+    const { 1: address = "", ...added } = members;
+    const founder = await open({ id: 1, members: { 1: address }, secret, dir, log: NO_LOG });
+    await founder.kv.put("ready", "", PATIENT);
+    await founder.close();
+    const [other] = await Promise.all(
+      [2, 3].map((id) =>
+        closedAfter(t, open({ id, members, secret, dir: tmpDir(t), log: NO_LOG })),
+      ),
+    );
+    const own = { id: 1, members, secret, dir };
+    await expectKept(t, other ?? assert.fail(), [project(t), "open", own, added]);
   });
 
   test("as a client of a directory", async (t) => {

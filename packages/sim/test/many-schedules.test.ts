@@ -55,7 +55,6 @@ test("a removed schedule starts again in a process that keeps it, but not in one
   await cluster.advance(0.2 * MINUTE);
   const left = (await cluster.schedules.list()).map(({ name, last }) => [name, last?.dueAt]);
   assert.deepEqual(left, [["kept", 2 * MINUTE]]);
-  assert.match(`${cluster.warnings.at(-1)}`, /still has schedule "kept", which was removed/);
   assert.match(cluster.warnings.join(), /removed schedule "kept" but still has it.*signal/);
 });
 

@@ -73,6 +73,8 @@ test("failures are retried and dismissed, and the page is true through a restart
   await page.click("#question-yes");
   await page.waitForSelector("#dismiss-all:disabled");
   assert.deepEqual(await Promise.all(NAMES.map(isDismissed)), [false, true, true, false, false]);
+  // A dismissed failure raises no alarm, so the filter drops its schedule.
+  await page.waitForSelector('#lines .bars[data-job="bill eve"]', { state: "detached" });
 
   await page.fill("#job-search", "");
   await sees("retry-all", "(2)");

@@ -67,12 +67,11 @@ async function oldMark(caller: Caller): Promise<void> {
 async function failingLeader(caller: Caller): Promise<void> {
   const { cluster, handle, program } = caller;
   const error = new Error("fetch failed", { cause: new Error("failed", { cause: { port: 80 } }) });
-  const lead = () => handle.lead("fetcher", () => fail(error));
-  await cluster.fails("lead rejects with the error of its task", lead, "fetch failed");
   const stop = new AbortController();
   let terms = 0;
   const task = (): unknown => ++terms === 1 && fail(error);
-  const leading = handle.lead("fetcher", task, { retryMs: 10, signal: stop.signal });
+  const options = cluster.dice.chance(50) ? { retryMs: 10 } : {};
+  const leading = handle.lead("fetcher", task, { ...options, signal: stop.signal });
   await cluster.untilLogged(/failed as leader .*: fetch failed \({"port":80}\)$/, program.warnings);
   await cluster.untilLogged(/a term ends when its task returns/, program.warnings);
   stop.abort(null);
