@@ -40,10 +40,7 @@ test("a race is told as in the guide: where a goroutine was held up, and what ov
       ],
     ],
   ]);
-  const guide = readFileSync(
-    new URL("../../../../learn/your-raft.md", import.meta.url),
-    "utf8",
-  );
+  const guide = readFileSync(new URL("../../../../learn/your-raft.md", import.meta.url), "utf8");
   assert.equal(
     tell(subject, { ...planOf(), snapshotEvery: 2 }),
     /```text\n(.*?)\n```/s.exec(guide)?.[1],
