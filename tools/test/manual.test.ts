@@ -45,8 +45,9 @@ test("docs/reference/api.md names every call and option of holdfast", () => {
   );
 });
 
-test("each case in docs/reference/failures.md links to a test", () => {
-  const cases = read("docs/reference/failures.md").match(/^\*\*.+(?:\n.+)*/gm) ?? [];
+test("each failure in docs/guide/trouble.md links to a test", () => {
+  // A case is a paragraph that begins with its name in bold.
+  const cases = read("docs/guide/trouble.md").match(/^\*\*.+(?:\n.+)*/gm) ?? [];
   assert.ok(cases.length > 10, `only ${cases.length} cases`);
   assert.deepEqual(
     cases.filter((text) => !/\]\(\S+\.test\.ts\)\)$/.test(text)),

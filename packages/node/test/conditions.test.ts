@@ -9,7 +9,7 @@ import { open } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
 import { NodeLog } from "../src/observing/node-log.ts";
 
-const MANUAL = new URL("../../../../docs/reference/conditions.md", import.meta.url);
+const MANUAL = new URL("../../../../docs/guide/monitoring.md", import.meta.url);
 const ROW = /^\| `(\S+)` \| .* \| (yes|no) \| (\w+) \| (.*) \|$/gm;
 const ROWS = Array.from(readFileSync(MANUAL, "utf8").matchAll(ROW), (row) => {
   const [, code, ready, leadership, remedy] = row;
