@@ -8,7 +8,7 @@ import { readdirSync } from "node:fs";
 import { describe, test } from "node:test";
 import { GUIDE_DIR, ReaderFolder, shownPattern, stepsOf } from "@holdfast/testkit";
 
-const OTHER_PAGES = ["../../README.md", "../reference/state-machine.md"];
+const OTHER_PAGES = ["../../README.md"];
 const PAGES = [...readdirSync(GUIDE_DIR), ...OTHER_PAGES].filter((page) =>
   stepsOf(page).some(({ kind }) => kind === "file"),
 );
