@@ -155,12 +155,15 @@ describe("the recipes of the guide", { concurrency: 3 }, () => {
     const till = stepsOf(page).find(({ kind }) => kind === "file");
     assert.ok(till?.kind === "file");
     const folder = await ReaderFolder.create(t);
-    folder.save(till.name, till.code);
-    await folder.start(`node ${till.name} apples`).ended();
-    folder.save(till.name, till.code.replace("+= 10", "+= 12"));
+    // Without `close`, the state isn't saved, as after a crash.
+    const crashing = till.code.replace("await cluster.close()", "process.exit()");
+    assert.notEqual(crashing, till.code);
+    folder.save(till.name, crashing);
+    await folder.start(`node ${till.name}`).ended();
+    folder.save(till.name, crashing.replace("+= 10", "+= 12"));
     const text = readFileSync(new URL(page, GUIDE_DIR), "utf8");
     const [, message = assert.fail()] = /^```text\n(.*\n)/m.exec(text) ?? [];
-    await folder.start(`node ${till.name} pears`).prints(shownPattern(`…\n…${message}…\n`));
+    await folder.start(`node ${till.name}`).prints(shownPattern(`…\n…${message}…\n`));
   });
 });
 
