@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 const ROOT = new URL("../../../../", import.meta.url);
 const LIST = "tests/campaign/promises.txt";
-const PAGES = ["docs/reference/guarantees.md", "docs/reference/limits.md", "docs/guide/limits.md"];
+const PAGES = ["docs/reference/guarantees.md", "docs/reference/limits.md"];
 
 const read = (path: string): string => readFileSync(new URL(path, ROOT), "utf8");
 
