@@ -1,4 +1,4 @@
-/** Generates the error reference from the source: each code and each reason, with its meaning. */
+/** Generates the error reference from the source: the codes and reasons, with their meanings. */
 
 import type { Document } from "./documents.ts";
 import { errorsPage, type ListedError } from "./errors-page.ts";

@@ -11,20 +11,44 @@ export interface ListedError {
   readonly reasons: readonly string[];
 }
 
-/** An error belongs to the first section that matches its source file. */
-const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
-  ["Calls", /^packages\/cluster\/|\/members-error\.ts$/],
-  ["Options and addresses", /^packages\/(member|node\/src\/(disk|errors|network\/errors))|config/],
-  ["The data directory", /^packages\/replica\/src\/(identity|store)\//],
-  ["A running member", /^packages\/(replica\/src\/errors|raft\/)/],
-  ["Tests and simulations", /^packages\/(sim|virtual|linearizability|trace)\/|^(tests|learn)\//],
-  ["Other errors", /./],
+/**
+ * Codes that no public call throws and no operator meets. Holdfast catches these errors itself, or
+ * only its own tools throw them. The command prints the message of an error, but not its code.
+ */
+const INTERNAL =
+  /^(WAL_CLOSED|SIM_(PUMP|BUDGET|STALLED)|(MESSAGE|TRACE)_FORMAT|(CLI|HISTORY|WIRE)_\w+)$/;
+
+interface Section {
+  readonly title: string;
+  /** Matches the source file and the code of an error, with a space between them. */
+  readonly errors: RegExp;
+  /** For errors whose messages name the remedy. Each meaning keeps only its first sentence. */
+  readonly remedy?: string;
+}
+
+/** An error belongs to the first section that matches it. */
+const SECTIONS: readonly Section[] = [
+  { title: "Calls", errors: /^packages\/cluster\/|\/members-error\.ts / },
+  {
+    title: "Options and addresses",
+    errors: /^packages\/(member|node\/src\/(disk|errors|basics\/network-errors))|config/,
+  },
+  {
+    title: "Data that a member refuses",
+    errors: /\/identity-errors\.ts | (WAL_DAMAGED|STORE_GAP|STORE_INCOMPLETE)$/,
+    remedy: "The message of each of these errors says what to do.",
+  },
+  { title: "The disk", errors: /^packages\/replica\/src\/(store\/|ports)/ },
+  { title: "A running member", errors: /^packages\/(replica\/src\/errors|raft\/)/ },
+  { title: "Simulations", errors: /^packages\/sim\// },
+  { title: "Other errors", errors: /./ },
 ];
 
-export function errorsPage(errors: readonly ListedError[]): string {
+export function errorsPage(all: readonly ListedError[]): string {
+  const errors = all.filter(({ code }) => !INTERNAL.test(code));
   const sections = SECTIONS.flatMap((section) => {
-    const own = errors.filter(({ path }) => SECTIONS.find(([, of]) => of.test(path)) === section);
-    return own.length === 0 ? [] : [`## ${section[0]}`, own.map(itemOf).join("\n")];
+    const own = errors.filter((error) => sectionOf(error) === section);
+    return own.length === 0 ? [] : blocksOf(section, own);
   });
   const reasons = errors
     .filter((error) => error.reasons.length > 0)
@@ -35,11 +59,23 @@ export function errorsPage(errors: readonly ListedError[]): string {
   return `${[
     "# Errors",
     "<!-- `npm run fix` generates this page from the comments on the error classes. -->",
-    "Every error that Holdfast throws on purpose has a `code`, and some also have a [`reason`](#reasons).\n" +
+    "Each error has a `code`, and some also have a [`reason`](#reasons).\n" +
       "In a program, check these fields and not the message, because messages may change in any release.",
     ...sections,
     ...(reasons.length === 0 ? [] : ["## Reasons", ...reasons]),
   ].join("\n\n")}\n`;
+}
+
+function sectionOf({ path, code }: ListedError): Section | undefined {
+  return SECTIONS.find(({ errors }) => errors.test(`${path} ${code}`));
+}
+
+function blocksOf({ title, remedy }: Section, errors: readonly ListedError[]): readonly string[] {
+  if (remedy === undefined) return [`## ${title}`, errors.map(itemOf).join("\n")];
+  const items = errors.map((error) =>
+    itemOf({ ...error, meaning: error.meaning.replace(/(?<=\.) [A-Z].*/, "") }),
+  );
+  return [`## ${title}`, remedy, items.join("\n")];
 }
 
 function itemOf({ code, className, path, meaning }: ListedError): string {

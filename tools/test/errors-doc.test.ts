@@ -1,4 +1,4 @@
-/** The error reference lists every code with its meaning, and reports those without a test. */
+/** The error reference lists the codes that users meet, and reports any code without a test. */
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -23,13 +23,27 @@ function rows(text: string): readonly string[] {
 describe("errorsDoc", () => {
   test("errorsDoc lists a code with its class and meaning", () => {
     const source = `/**\n * The log is damaged.\n * Give up.\n */\nexport class WalError extends Error {
-      readonly code = "WAL_DAMAGED";\n}`;
-    const proof = `test("a flipped bit is found", () => { assert.throws(f, { code: "WAL_DAMAGED" }); });`;
+      readonly code = "WAL_BROKEN";\n}`;
+    const proof = `test("a flipped bit is found", () => { assert.throws(f, { code: "WAL_BROKEN" }); });`;
     const { text, faults } = reference({ [PLACE]: source, [TEST]: proof });
     assert.deepEqual(faults, []);
     assert.deepEqual(rows(text), [
-      `- **\`WAL_DAMAGED\`** ([\`WalError\`](../../${PLACE})). The log is damaged. Give up.`,
+      `- **\`WAL_BROKEN\`** ([\`WalError\`](../../${PLACE})). The log is damaged. Give up.`,
     ]);
+  });
+
+  test("errorsDoc leaves out an internal code, but still asks for its test", () => {
+    const source = `/** It is closed. */\nexport class OneError extends Error { readonly code = "WAL_CLOSED"; }`;
+    const { text, faults } = reference({ [PLACE]: source });
+    assert.deepEqual(rows(text), []);
+    assert.deepEqual(faults, [`${PLACE}:2 OneError: no test names the code WAL_CLOSED`]);
+  });
+
+  test("errorsDoc doesn't repeat a remedy that the message names", () => {
+    const source = `/** The log is damaged. Restore it. Or give up. */
+      export class OneError extends Error { readonly code = "WAL_DAMAGED"; }`;
+    const { text } = reference({ [PLACE]: source });
+    assert.match(text, /says what to do\.\n\n- .*WAL_DAMAGED.*\)\)\. The log is damaged\.\n$/);
   });
 
   test("errorsDoc reads unions, in place or by name, and the list item for each code", () => {
