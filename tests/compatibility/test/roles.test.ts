@@ -41,7 +41,7 @@ const DIFFERENCES: Record<string, Difference> = {
   },
 
   "the worker that runs the member gives its schedule away": {
-    reference: { "schedules.md": /runs the member leaves each run to another worker/ },
+    reference: { "../guide/schedules.md": /runs the member leaves each run to another worker/ },
     open: "keeps it",
     host: "gives it away",
     worker: "keeps it",
@@ -81,7 +81,7 @@ const DIFFERENCES: Record<string, Difference> = {
   "a restart after a kill frees the locks only with `open`": {
     reference: {
       "api.md": /The locks of a killed worker last until their TTL/,
-      "locks.md": /it frees its former names at once/,
+      "../guide/locks.md": /it frees its former names at once/,
     },
     open: "free",
     host: "taken",

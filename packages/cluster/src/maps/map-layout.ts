@@ -1,7 +1,7 @@
 /**
- * Where the items of a map are in the store: docs/guide/keys.md. `a/b/c` can be an item of the map
- * `a` or of `a/b`. So such a value begins with a tag, in white space that JSON ignores. If the key
- * has the tag of another map, the item goes to a spare key.
+ * Where the items of a map are in the store: docs/internals/key-layout.md. `a/b/c` can be an item
+ * of the map `a` or of `a/b`. So such a value begins with a tag, in white space that JSON ignores.
+ * If the key has the tag of another map, the item goes to a spare key.
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
