@@ -126,7 +126,7 @@ test("what can't be honored is refused with the remedy", async (t) => {
   for (const [line, message] of [
     [`--data-dir ${restored}`, /has a backup of Holdfast .* run holdfast snapshot restore/],
     [`--data-dir ${dir}`, /has the data of etcd in member\/.*holdfast import/],
-    ["--force-new-cluster", /--force-new-cluster is not supported: use holdfast recover/],
+    ["--force-new-cluster", /--force-new-cluster is not supported: .*use holdfast recover/],
     ["-- --name=a", /Unexpected argument --/],
     ["--nmae a", /Unknown flag --nmae/],
     ["--quota-mb 1", /can't be combined/],

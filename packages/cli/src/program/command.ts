@@ -5,6 +5,7 @@ import { CliError, lineOf, UsageError } from "./cli-error.ts";
 import { ignoreClosedPipes } from "./closed-pipes.ts";
 import { describeFlags, type Flag, parseArguments, type Settings, valueIn } from "./flags.ts";
 import { printError, printLine } from "./output.ts";
+import { Refusals } from "./refusals.ts";
 
 export interface Command {
   /** The command without flags: `holdfast serve`. */
@@ -75,9 +76,11 @@ export async function runProgram(call: string, main: () => Promise<number>): Pro
   process.stdout.write("", () => process.exit(exitCode));
 }
 
-/** Prints the message of a failure and returns the exit code. */
+/** Prints a failure, with a line for each refused setting, and returns the exit code. */
 export function reportFailure(error: unknown, call: string): number {
   const isExpected = error instanceof CliError;
-  printError(`${call.replace(/ --$/, "")}: ${lineOf(error)}${isExpected ? "" : framesOf(error)}`);
+  for (const one of error instanceof Refusals ? error.errors : [error]) {
+    printError(`${call.replace(/ --$/, "")}: ${lineOf(one)}${isExpected ? "" : framesOf(one)}`);
+  }
   return isExpected ? error.exitCode : 1;
 }

@@ -3,6 +3,7 @@
 import { type NumberFlag, OPTIONS } from "@holdfast/node";
 import type { ServerOptions } from "@holdfast/server";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
+import { readEach } from "../program/refusals.ts";
 
 interface Row extends NumberFlag {
   /** The option, and the group of options that it is in, such as `timing`. */
@@ -44,10 +45,11 @@ export function withNumbers<T extends Partial<ServerOptions>>(options: T, settin
 /** Like `withNumbers`, for flags among the settings of etcd, whose defaults stay. */
 export function withNumbersBesideEtcd<T extends object>(options: T, settings: Settings): T {
   let all = options;
-  for (const row of ROWS.filter(({ name }) => settings.has(name))) {
+  const given = ROWS.filter(({ name }) => settings.has(name));
+  readEach(given, (row) => {
     const range = { min: row.min, max: BESIDE_ETCD_MAX };
     all = withNumber(all, row, wholeNumber(settings, row.name, range));
-  }
+  });
   return all;
 }
 

@@ -15,7 +15,9 @@ import {
 } from "@holdfast/node";
 import { asUsage } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
+import { readAll, readEach } from "../program/refusals.ts";
 import { dataDirIn } from "./etcd/etcd-options.ts";
+import type { EtcdSettings } from "./etcd/etcd-settings.ts";
 import { etcdVariablesIn, type ReadSettings } from "./etcd/read-settings.ts";
 import { ETCD_SETTINGS } from "./etcd/setting-names.ts";
 
@@ -46,12 +48,28 @@ export function checkOwnStart(settings: Settings, env: Env, note: Note): void {
   asUsage(() => reportMistakes(mistakes, note));
 }
 
-/** For a start with etcd's settings. Throws `UsageError`. */
+/** For a start with etcd's settings. Throws `UsageError`, with all serious mistakes. */
 export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, note: Note): void {
-  const isAlone = etcd.list("initial-cluster").length <= 1;
+  const report = (mistakes: readonly Mistake[]): void => {
+    readEach(mistakes, (one) => asUsage(() => reportMistakes([one], note)));
+  };
+  readAll(
+    () => report(unusedBeside(etcd, env)),
+    () => report(misspelledIn(unknown, isAlone(etcd))),
+    () => report(mistakesInNames(env, isAlone(etcd))),
+    () => report(mistakesBeside(own, env, Object.keys(PLACE))),
+  );
+}
+
+function isAlone(etcd: EtcdSettings): boolean {
+  return etcd.list("initial-cluster").length <= 1;
+}
+
+/** Holdfast's variables that have no effect beside etcd's settings. */
+function unusedBeside(etcd: EtcdSettings, env: Env): readonly Mistake[] {
   const isPlain = !etcd.list("listen-peer-urls").some((url) => /^https:/i.test(url));
   const example = etcd.sourceOf(etcd.names[0] ?? "name");
-  const unused = [...givenIn(env)].flatMap(([source, text]) => {
+  return [...givenIn(env)].flatMap(([source, text]) => {
     // Peers with TLS do use the revocation list.
     if (source.startsWith("HOLDFAST_TLS_") && (isPlain || !source.endsWith("_CRL")))
       return [{ source, problem: NO_TLS, isSerious: isPlain }];
@@ -61,34 +79,24 @@ export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, n
     const isSerious =
       source === "HOLDFAST_DIR"
         ? etcd.path("data-dir") === undefined
-        : isAlone && (source === "HOLDFAST_DISCOVER" || itemsIn(text).length > 1);
+        : isAlone(etcd) && (source === "HOLDFAST_DISCOVER" || itemsIn(text).length > 1);
     const where =
       source === "HOLDFAST_DIR" ? `; they put the data in ${shown(dataDirIn(etcd))}` : "";
     const problem = `has no effect beside etcd's settings, such as ${example}: ${remedy}${where}`;
     return [{ source, problem, isSerious }];
   });
-  const misspelled = unknown.flatMap(([name, { source }]) => {
+}
+
+function misspelledIn(unknown: ReadSettings["unknown"], hasNoPeers: boolean): readonly Mistake[] {
+  return unknown.flatMap(([name, { source }]) => {
     const meant = nearestName(name, [...ETCD_SETTINGS.keys()]);
     if (meant === undefined) return [];
     const spelled = /ETCD_\w+"?$/i.test(source)
       ? `ETCD_${meant.toUpperCase().replaceAll("-", "_")}`
       : meant;
     const problem = `is not a setting of etcd: did you mean ${spelled}?`;
-    return [{ source, problem, isSerious: isAlone && meant === "initial-cluster" }];
+    return [{ source, problem, isSerious: hasNoPeers && meant === "initial-cluster" }];
   });
-  const unexpanded = etcd.names
-    .filter((name) => ETCD_SETTINGS.get(name)?.kind === "honored")
-    .flatMap((name) => {
-      const namesDir = name === "name" && etcd.path("data-dir") === undefined;
-      const dir = namesDir ? dataDirIn(etcd) : undefined;
-      return shellSyntaxIn(etcd.sourceOf(name), etcd.text(name) ?? "", dir);
-    });
-  const others = [
-    ...mistakesInNames(env, isAlone),
-    ...mistakesBeside(own, env, Object.keys(PLACE)),
-  ];
-  const mistakes = [...unused, ...misspelled, ...unexpanded, ...others];
-  asUsage(() => reportMistakes(mistakes, note));
 }
 
 /** Checks the values of flags and variables, and names the variables that a flag overrides. */

@@ -1,52 +1,95 @@
 /** `holdfast serve` in etcd's place. */
 
 import { type Access, NO_SECRET, secretsFromEnv } from "@holdfast/node";
-import { asUsage } from "../../program/cli-error.ts";
+import { asUsage, type CliError } from "../../program/cli-error.ts";
+import { attempt, readAll, refusalOf } from "../../program/refusals.ts";
 import { backupOption } from "../backup-flags.ts";
 import { withNumbersBesideEtcd } from "../number-flags.ts";
 import { priorityVariable } from "../priority-variable.ts";
 import { clientNames, http2In, type Launch, LOG_LEVELS } from "../serve-options.ts";
 import { checkEtcdStart } from "../unused-settings.ts";
-import { etcdOptions } from "./etcd-options.ts";
-import { findPlace } from "./find-place.ts";
+import { type EtcdOptions, etcdOptions } from "./etcd-options.ts";
+import type { EtcdSettings, Url } from "./etcd-settings.ts";
+import { checkPlaceSettings, findPlace } from "./find-place.ts";
 import { noteUnusedPeerUrls, peerListener } from "./peer-settings.ts";
-import { type Env, readSettings } from "./read-settings.ts";
-import { noteUnusedTls } from "./tls-settings.ts";
+import { type Env, type ReadSettings, readSettings } from "./read-settings.ts";
+import { checkTlsFiles, noteUnusedTls, peerTlsIn } from "./tls-settings.ts";
 
-/** `note` gets lines for the log. Rejects with `CliError`, or like `openServer`. */
-export async function etcdLaunch(
-  argv: readonly string[],
-  env: Env,
-  note: (line: string) => void,
-): Promise<Launch> {
+type Note = (line: string) => void;
+
+/** What the settings say before any peer is asked. */
+interface Checked {
+  readonly options: EtcdOptions;
+  readonly listener: Url;
+  readonly access: Access;
+  readonly logLevel: Launch["logLevel"];
+}
+
+/**
+ * `note` gets lines for the log. Rejects with `CliError`, or like `openServer`. All mistakes in the
+ * settings are in one error, which comes before a peer is asked or the directory is changed.
+ */
+export async function etcdLaunch(argv: readonly string[], env: Env, note: Note): Promise<Launch> {
   const read = await readSettings(argv, env, note);
-  checkEtcdStart(read, env, note);
   const { etcd: settings, own } = read;
-  const listener = peerListener(settings, note);
-  const options = etcdOptions(settings, listener.isSecure, note);
-  const { dir, tls, clientTls } = options;
-  // etcd needs no secret, so neither does a server that takes its place.
-  const access: Access = tls
-    ? { tls }
-    : { secret: asUsage(() => secretsFromEnv(env)) ?? [NO_SECRET] };
-  noteUnusedTls(settings, options, note);
-  if (clientTls?.caFile !== undefined && options.etcd?.ignoresCertificateNames === true) {
+  const refused = [...read.refused];
+  const checked = attempt(() => checkAll(read, env, note), refused);
+  if (checked === undefined || refused.length > 0) return refuse(settings, refused);
+  const { options, listener, access, logLevel } = checked;
+  noteUnusedTls(settings, { ...options, ...access }, note);
+  if (options.clientTls?.caFile !== undefined && options.etcd?.ignoresCertificateNames === true) {
     note("takes no user from the name in a certificate, because client-cert-auth is off");
   }
-  const level = settings.choice("log-level", [...LOG_LEVELS, "dpanic", "panic", "fatal"]) ?? "info";
-  const trace = own.get("trace");
-  const server = {
-    ...withNumbersBesideEtcd(options, own),
-    ...access,
-    listen: listener.address,
-    clientNames: [...(options.clientNames ?? []), ...clientNames(own)],
-    etcd: { ...options.etcd, ...http2In(own) },
-    ...(trace && { trace }),
-    ...backupOption(own, env),
-    ...priorityVariable(own, env),
-    ...(await findPlace({ settings, dir, listener, access, note })),
-  };
+  const place = await findPlace({ settings, dir: options.dir, listener, access, note });
+  const server = { ...options, ...access, listen: listener.address, ...place };
   noteUnusedPeerUrls(settings, server.peers?.[server.id], note);
-  const logLevel = settings.isOn("debug") ? "debug" : LOG_LEVELS.find((one) => one === level);
-  return { server, machineFile: own.get("machine"), logLevel: logLevel ?? "error" };
+  return { server, machineFile: own.get("machine"), logLevel };
+}
+
+function checkAll(read: ReadSettings, env: Env, note: Note): Checked {
+  const { etcd: settings, own } = read;
+  const [, listener, ofEtcd, access, logLevel, names, http2, backup, priority] = readAll(
+    () => checkEtcdStart(read, env, note),
+    () => peerListener(settings, note),
+    () => etcdOptions(settings, note),
+    () => accessIn(settings, env),
+    () => logLevelIn(settings),
+    () => clientNames(own),
+    () => http2In(own),
+    () => backupOption(own, env),
+    () => priorityVariable(own, env),
+    () => withNumbersBesideEtcd({}, own),
+    () => checkPlaceSettings(settings),
+  );
+  const trace = own.get("trace");
+  const options = {
+    ...withNumbersBesideEtcd(ofEtcd, own),
+    clientNames: [...(ofEtcd.clientNames ?? []), ...names],
+    etcd: { ...ofEtcd.etcd, ...http2 },
+    ...(trace && { trace }),
+    ...backup,
+    ...priority,
+  };
+  return { options, listener, access, logLevel };
+}
+
+/** The server would refuse files that it can't read only at the next start, so they are added. */
+function refuse(settings: EtcdSettings, refused: readonly CliError[]): never {
+  const errors = [...refused];
+  for (const side of ["client", "peer"] as const) {
+    attempt(() => checkTlsFiles(settings, side), errors);
+  }
+  throw refusalOf(errors);
+}
+
+function accessIn(settings: EtcdSettings, env: Env): Access {
+  if (peerListener(settings, () => {}).isSecure) return { tls: peerTlsIn(settings) };
+  // etcd needs no secret, so neither does a server that takes its place.
+  return { secret: asUsage(() => secretsFromEnv(env)) ?? [NO_SECRET] };
+}
+
+function logLevelIn(settings: EtcdSettings): Launch["logLevel"] {
+  const level = settings.choice("log-level", [...LOG_LEVELS, "dpanic", "panic", "fatal"]) ?? "info";
+  if (settings.isOn("debug")) return "debug";
+  return LOG_LEVELS.find((one) => one === level) ?? "error";
 }

@@ -2,11 +2,12 @@
 
 import { DEFAULTS } from "@holdfast/raft";
 import type { ServerOptions } from "@holdfast/server";
+import { attempt, readAll } from "../../program/refusals.ts";
 import { type EtcdSettings, urlText } from "./etcd-settings.ts";
-import { clientTlsIn, peerTlsIn } from "./tls-settings.ts";
+import { clientTlsIn, hasHttps } from "./tls-settings.ts";
 
-/** All but those that say which member this is. */
-export type EtcdOptions = Omit<ServerOptions, "id" | "peers" | "listen">;
+/** All but those that say which member this is, and how its peers connect. */
+export type EtcdOptions = Omit<ServerOptions, "id" | "peers" | "listen" | "tls">;
 type ForEtcd = NonNullable<ServerOptions["etcd"]>;
 type Note = (line: string) => void;
 
@@ -17,33 +18,38 @@ const COMMAND_EXTRA_BYTES = 64 << 10;
 const REQUEST_BYTES_MAX = 32 << 20;
 
 /** Throws `UsageError`. `note` gets a line for each value that means something else in etcd. */
-export function etcdOptions(settings: EtcdSettings, hasPeerTls: boolean, note: Note): EtcdOptions {
-  const name = nameIn(settings);
-  const [listen, advertise, listenMetrics] = [
-    "listen-client-urls",
-    "advertise-client-urls",
-    "listen-metrics-urls",
-  ].map((one) => settings.urls(one).map(urlText)) as [string[], string[], string[]];
-  const hasClientTls = [...listen, ...listenMetrics].some((url) => url.startsWith("https"));
-  const quota = settings.integer("quota-backend-bytes");
-  const everyEntries = settings.integer("snapshot-count", 0);
-  const limits = limitsIn(settings, note);
+export function etcdOptions(settings: EtcdSettings, note: Note): EtcdOptions {
+  const urlsIn = (name: string): string[] => settings.urls(name).map(urlText);
+  const [name, dir, listen, advertise, listenMetrics, clientTls, ...rest] = readAll(
+    () => nameIn(settings),
+    () => dataDirIn(settings),
+    () => urlsIn("listen-client-urls"),
+    () => urlsIn("advertise-client-urls"),
+    () => urlsIn("listen-metrics-urls"),
+    () => (hasHttps(settings, "client") ? clientTlsIn(settings) : undefined),
+    () => settings.integer("quota-backend-bytes"),
+    () => settings.integer("snapshot-count", 0),
+    () => limitsIn(settings, note),
+    () => hostsIn(settings, note),
+    () => timingIn(settings),
+    () => compactionIn(settings, note),
+  );
+  const [quota, everyEntries, limits, clientNames, timing, autoCompaction] = rest;
   const commandBytesMax = (limits.requestBytesMax ?? 0) + COMMAND_EXTRA_BYTES;
   return {
-    dir: dataDirIn(settings),
+    dir,
     client: listen.length > 0 ? listen : [CLIENT_URL],
     advertise: advertise.length > 0 ? advertise : undefined,
-    clientNames: hostsIn(settings, note),
-    clientTls: hasClientTls ? clientTlsIn(settings) : undefined,
-    timing: timingIn(settings),
+    clientNames,
+    clientTls,
+    timing,
     etcd: {
       name,
       listenMetrics,
       limits,
-      autoCompaction: compactionIn(settings, note),
+      autoCompaction,
       ...(!settings.isOn("client-cert-auth") && { ignoresCertificateNames: true }),
     },
-    ...(hasPeerTls && { tls: peerTlsIn(settings) }),
     ...(quota && { quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota }),
     ...(everyEntries && { snapshot: { everyEntries } }),
     ...(commandBytesMax > DEFAULTS.commandBytesMax && { limits: { commandBytesMax } }),
@@ -59,10 +65,13 @@ export function dataDirIn(settings: EtcdSettings): string {
 }
 
 function timingIn(settings: EtcdSettings): NonNullable<ServerOptions["timing"]> {
-  const electionTimeoutMs = settings.integer("election-timeout", 10, HOUR_MS) ?? 1000;
-  const heartbeatMs =
-    settings.integer("heartbeat-interval", 1, Math.floor(electionTimeoutMs / 2)) ??
-    Math.min(100, Math.floor(electionTimeoutMs / 5));
+  const electionIn = (): number => settings.integer("election-timeout", 10, HOUR_MS) ?? 1000;
+  // If the election timeout is wrong, the heartbeat is checked against the longest one.
+  const heartbeatMsMax = Math.floor((attempt(electionIn, []) ?? HOUR_MS) / 2);
+  const [electionTimeoutMs, given] = readAll(electionIn, () =>
+    settings.integer("heartbeat-interval", 1, heartbeatMsMax),
+  );
+  const heartbeatMs = given ?? Math.min(100, Math.floor(electionTimeoutMs / 5));
   return { electionTimeoutMs, electionTimeoutMaxMs: 2 * electionTimeoutMs, heartbeatMs };
 }
 
@@ -76,7 +85,7 @@ function hostsIn(settings: EtcdSettings, note: Note): readonly string[] {
 }
 
 function limitsIn(settings: EtcdSettings, note: Note): NonNullable<ForEtcd["limits"]> {
-  const [bytes = 0, operationsMax] = ["max-request-bytes", "max-txn-ops"].map((name) => {
+  const limitIn = (name: string): number | undefined => {
     const limit = settings.integer(name, 0);
     if (limit === 0) {
       note(
@@ -84,11 +93,15 @@ function limitsIn(settings: EtcdSettings, note: Note): NonNullable<ForEtcd["limi
       );
     }
     return limit;
-  });
+  };
+  const [bytes = 0, operationsMax, progressMs = 0] = readAll(
+    () => limitIn("max-request-bytes"),
+    () => limitIn("max-txn-ops"),
+    () => settings.durationMs("watch-progress-notify-interval", "ns"),
+  );
   if (bytes > REQUEST_BYTES_MAX) {
     note(`takes requests of up to 32 MiB, less than ${settings.sourceOf("max-request-bytes")}`);
   }
-  const progressMs = settings.durationMs("watch-progress-notify-interval", "ns") ?? 0;
   return {
     ...(bytes > 0 && { requestBytesMax: Math.min(bytes, REQUEST_BYTES_MAX) }),
     ...(operationsMax && { operationsMax }),
@@ -99,10 +112,12 @@ function limitsIn(settings: EtcdSettings, note: Note): NonNullable<ForEtcd["limi
 
 function compactionIn(settings: EtcdSettings, note: Note): ForEtcd["autoCompaction"] {
   const [modeName, name] = ["auto-compaction-mode", "auto-compaction-retention"];
-  const mode = settings.choice(modeName, ["periodic", "revision"]) ?? "periodic";
+  const [mode = "periodic"] = readAll(
+    () => settings.choice(modeName, ["periodic", "revision"]),
+    () => checkRetention(settings, name),
+  );
   const source = settings.sourceOf(name);
   const ms = settings.durationMs(name, mode === "periodic" ? "h" : "ns") ?? 0;
-  if (ms < 0) throw settings.error(name, "must not be negative: 0 turns compaction off");
   if (ms === 0) return undefined;
   if (settings.isEmpty(modeName)) {
     note(`compacts periodically, although ${source} has no ${modeName}: etcd 3.5 would not`);
@@ -114,4 +129,10 @@ function compactionIn(settings: EtcdSettings, note: Note): ForEtcd["autoCompacti
     note(`keeps ${retention} revisions, as etcd would: for a time in ${source}, use mode periodic`);
   }
   return { mode, retention };
+}
+
+/** The unit of a bare number depends on the mode, but whether the value is valid doesn't. */
+function checkRetention(settings: EtcdSettings, name: string): void {
+  if ((settings.durationMs(name, "h") ?? 0) >= 0) return;
+  throw settings.error(name, "must not be negative: 0 turns compaction off");
 }

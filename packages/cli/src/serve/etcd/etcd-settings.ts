@@ -2,11 +2,14 @@
 
 import { addressOfUrl, itemsIn, pathIn, shown, trimmed } from "@holdfast/node";
 import { asUsage, UsageError } from "../../program/cli-error.ts";
+import { readEach } from "../../program/refusals.ts";
 
 export interface Given {
   readonly text: string;
   /** Such as `--name`, `ETCD_NAME` or `name in etcd.yml`. */
   readonly source: string;
+  /** Why the value can't be used. Whatever reads the setting throws this error. */
+  readonly refusal?: UsageError;
 }
 
 export interface Url {
@@ -35,7 +38,7 @@ export class EtcdSettings {
 
   constructor(given: ReadonlyMap<string, Given>) {
     this.#all = given;
-    this.#given = new Map([...given].filter(([, { text }]) => trimmed(text) !== ""));
+    this.#given = new Map([...given].filter(([, one]) => trimmed(one.text) !== "" || one.refusal));
   }
 
   get names(): readonly string[] {
@@ -57,12 +60,12 @@ export class EtcdSettings {
   }
 
   text(name: string): string | undefined {
-    const given = this.#given.get(name);
+    const given = this.#usable(name);
     return given && trimmed(given.text);
   }
 
   path(name: string): string | undefined {
-    const given = this.#given.get(name);
+    const given = this.#usable(name);
     return given && asUsage(() => pathIn(given.source, given.text));
   }
 
@@ -106,7 +109,7 @@ export class EtcdSettings {
   }
 
   urls(name: string): readonly Url[] {
-    return this.list(name).map((item) => this.urlIn(name, item));
+    return readEach(this.list(name), (item) => this.urlIn(name, item));
   }
 
   urlIn(name: string, text: string): Url {
@@ -116,6 +119,12 @@ export class EtcdSettings {
       name,
       `must have URLs like http://host:port or https://host:port, got ${shown(text)}`,
     );
+  }
+
+  #usable(name: string): Given | undefined {
+    const given = this.#given.get(name);
+    if (given?.refusal !== undefined) throw given.refusal;
+    return given;
   }
 
   #wrong(name: string, rule: string): never {

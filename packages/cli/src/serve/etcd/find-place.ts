@@ -20,10 +20,12 @@ import {
 } from "@holdfast/node";
 import { Backoff, type IdentityContent, openIdentity } from "@holdfast/replica";
 import type { ServerOptions } from "@holdfast/server";
-import { CliError, lineOf } from "../../program/cli-error.ts";
+import { CliError, failWith, lineOf } from "../../program/cli-error.ts";
+import { readAll } from "../../program/refusals.ts";
 import { failedRestoreIn } from "../failed-restore.ts";
+import { dataDirIn } from "./etcd-options.ts";
 import type { EtcdSettings, Url } from "./etcd-settings.ts";
-import { advertisedIn, initialCluster, mayBeSame } from "./peer-settings.ts";
+import { advertisedIn, initialCluster, mayBeSame, peerListener } from "./peer-settings.ts";
 
 export type Place = Pick<ServerOptions, "id" | "peers"> & { readonly foundingMark?: number };
 
@@ -42,16 +44,18 @@ const RETRY_MS_MAX = 2000;
 const UNLISTED_ANSWERS_MAX = 8;
 const AS_ADDED = "start with an empty data-dir and the variables that etcdctl member add prints";
 
-/** Waits while a cluster to join can't be reached. */
+/** Checks the directory and the `initial-*` settings, without asking a peer. Throws `CliError`. */
+export function checkPlaceSettings(settings: EtcdSettings): void {
+  const dir = dataDirIn(settings);
+  readAll(
+    () => checkNotOfEtcd(dir),
+    () => hasRun(dir) || checkFirstStart(settings),
+  );
+}
+
+/** Call it after {@link checkPlaceSettings}. Waits while a cluster to join can't be reached. */
 export async function findPlace(start: Start): Promise<Place> {
   const { settings, dir, listener } = start;
-  if (existsSync(join(dir, "member"))) {
-    throw new CliError(
-      failedRestoreIn(dir) ??
-        `${dir} has the data of etcd in member/, which Holdfast can't read: choose another ` +
-          "data-dir, and copy the keys from the running etcd with holdfast import",
-    );
-  }
   const identity = identityIn(dir);
   if (identity?.founding !== undefined) return await placeAgain(start, identity);
   const initial = initialCluster(settings, listener);
@@ -63,16 +67,44 @@ export async function findPlace(start: Start): Promise<Place> {
     checkNumber(dir, identity, id);
     return id === initial.id ? initial : { ...initial, id, peers: peersOf(roster, id, address) };
   }
-  if (Object.keys(others).length === 0) {
-    throw settings.error(
-      "initial-cluster",
-      "must list the running members to join them, as etcdctl member add prints it",
-    );
-  }
   const { roster, id } = await awaitListing(start, address, Object.values(others));
   checkNumber(dir, identity, id);
   await bindTo(roster.clusterId, dir, id);
   return { id, peers: peersOf(roster, id, address) };
+}
+
+function checkNotOfEtcd(dir: string): void {
+  if (!existsSync(join(dir, "member"))) return;
+  throw new CliError(
+    failedRestoreIn(dir) ??
+      `${dir} has the data of etcd in member/, which Holdfast can't read: choose another ` +
+        "data-dir, and copy the keys from the running etcd with holdfast import",
+  );
+}
+
+/** A directory that can't be read is one more refusal, so that it doesn't hide the others. */
+function hasRun(dir: string): boolean {
+  try {
+    return identityIn(dir)?.founding !== undefined;
+  } catch (error) {
+    return failWith(error);
+  }
+}
+
+function checkFirstStart(settings: EtcdSettings): void {
+  const [{ peers }, joins] = readAll(
+    () =>
+      initialCluster(
+        settings,
+        peerListener(settings, () => {}),
+      ),
+    () => isJoining(settings),
+  );
+  if (!joins || Object.keys(peers).length > 1) return;
+  throw settings.error(
+    "initial-cluster",
+    "must list the running members to join them, as etcdctl member add prints it",
+  );
 }
 
 /** As in etcd, the cluster's record counts from now on, and the `initial-*` settings don't. */

@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { isIP } from "node:net";
 import { addressOfUrl, isHidden, parseAddress, shown, trimmed } from "@holdfast/node";
 import { MARK_LIMIT } from "@holdfast/replica";
+import { readAll, readEach } from "../../program/refusals.ts";
 import { nameIn } from "./etcd-options.ts";
 import { type EtcdSettings, type Url, urlText } from "./etcd-settings.ts";
 
@@ -20,8 +21,10 @@ const PEER_URL: Url = { isSecure: false, address: "localhost:2380" };
 
 /** A member has one port for peers. `note` gets a line if there are more URLs. */
 export function peerListener(settings: EtcdSettings, note: (line: string) => void): Url {
-  const urls = settings.urls("listen-peer-urls");
-  const advertised = advertisedUrl(settings);
+  const [urls, advertised] = readAll(
+    () => settings.urls("listen-peer-urls"),
+    () => advertisedUrl(settings),
+  );
   const url =
     urls.find(({ address }) => address === advertised?.address) ??
     urls.find(({ address }) => !/^(localhost|127\.[\d.]+|\[::1\]):/.test(address)) ??
@@ -111,13 +114,13 @@ function memberIn(item: string): readonly string[] | undefined {
 function membersIn(settings: EtcdSettings, listener: Url): Map<string, string> {
   const wrong = (problem: string): Error => settings.error("initial-cluster", problem);
   const members = new Map<string, string>();
-  for (const item of settings.list("initial-cluster")) {
+  readEach(settings.list("initial-cluster"), (item) => {
     const [name, text] = memberIn(item) ?? [];
     if (name === undefined || text === undefined) {
       throw wrong(`must be like a=http://host:2380,b=..., got ${shown(item)}`);
     }
     const url = settings.urlIn("initial-cluster", text);
-    if (members.has(name) && name !== "") continue;
+    if (members.has(name) && name !== "") return;
     if (url.isSecure !== listener.isSecure) {
       throw wrong(
         `has ${urlText(url)}, but this member listens on ${urlText(listener)}: use TLS for all peers or none`,
@@ -126,6 +129,6 @@ function membersIn(settings: EtcdSettings, listener: Url): Map<string, string> {
     if ([...members.values()].includes(url.address)) throw wrong(`has ${url.address} twice`);
     // `etcdctl member add` prints no name for a member that was added earlier and hasn't started.
     members.set(name || url.address, url.address);
-  }
+  });
   return members;
 }

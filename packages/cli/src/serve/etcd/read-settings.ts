@@ -6,14 +6,15 @@ import {
   hasKey,
   hiddenFlaw,
   isServiceVariable,
+  shellSyntaxIn,
   shown,
   trimmed,
 } from "@holdfast/node";
-import { UsageError } from "../../program/cli-error.ts";
-import { parseFlags, type Settings } from "../../program/flags.ts";
-import { BACKUP_FLAGS } from "../backup-flags.ts";
-import { NUMBER_FLAGS } from "../number-flags.ts";
-import { SERVE_FLAGS } from "../serve-options.ts";
+import { CliError, UsageError } from "../../program/cli-error.ts";
+import type { Settings } from "../../program/flags.ts";
+import { attempt, refusalOf } from "../../program/refusals.ts";
+import { FLAG, flagsIn } from "./etcd-flags.ts";
+import { dataDirIn } from "./etcd-options.ts";
 import { EtcdSettings, type Given } from "./etcd-settings.ts";
 import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
 import { readYamlFile } from "./yaml-file.ts";
@@ -25,18 +26,15 @@ export interface ReadSettings {
   /** Flags of Holdfast for which etcd has none. */
   readonly own: Settings;
   /** Variables and keys of the file that are not settings of etcd, by the names of flags. */
-  readonly unknown: readonly (readonly [string, Given])[];
+  readonly unknown: readonly Row[];
+  /** The mistakes found so far. The caller must throw them, together with those that it finds. */
+  readonly refused: readonly CliError[];
 }
+
+type Row = readonly [string, Given];
 
 /** No start with the flags of Holdfast lacks all of these. */
 const OWN_WAY = ["id", "dir", "peers", "discover", "client", "config", "help", "h"];
-const SHARED = ["machine", "trace", "client-names", "http2"].concat(
-  NUMBER_FLAGS.filter(({ isBesideEtcd }) => isBesideEtcd).map(({ name }) => name),
-  BACKUP_FLAGS.map(({ name }) => name),
-);
-const OWN_SWITCHES = BACKUP_FLAGS.flatMap(({ name, value }) => (value === undefined ? name : []));
-const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
-const NOT_ASKED = /^--?version=(0|f|false)$/i;
 
 export function isEtcdStart(argv: readonly string[], env: Env): boolean {
   const names = argv.flatMap((word) => FLAG.exec(word)?.[1] ?? []);
@@ -50,27 +48,26 @@ export function etcdVariablesIn(env: Env): readonly string[] {
   return deliberateIn(env).map(([, { source }]) => source);
 }
 
-/** `note` gets a line for what has no effect. Rejects with `CliError`. */
+/**
+ * `note` gets a line for what has no effect. Rejects with `CliError` only if the config file can't
+ * be read, because then there are no settings to check.
+ */
 export async function readSettings(
   argv: readonly string[],
   env: Env,
   note: (line: string) => void,
 ): Promise<ReadSettings> {
-  const { flags, own } = flagsIn(argv);
+  const { flags, own, refused: ofFlags } = flagsIn(argv);
   const variables = variablesIn(env).filter(([name]) => ETCD_SETTINGS.has(name));
-  const known = variables.filter(hasValue);
-  for (const [, { source, text }] of known) {
-    const flaw = hiddenFlaw(text);
-    if (flaw !== undefined) throw new UsageError(`${source} ${flaw}`);
-  }
-  const file = new EtcdSettings(new Map([...known, ...flags])).path("config-file");
+  const known = variables.filter(hasValue).map((row) => refusedFor(hiddenFlaw(row[1].text), row));
+  const refused = [...ofFlags, ...refusalsIn(known)];
+  const file = await fileIn([...known, ...flags], refused);
   // Never their values: scripts keep passwords in such variables.
-  const report = (why: string, list: readonly (readonly [string, Given])[]): void => {
+  const report = (why: string, list: readonly Row[]): void => {
     if (list.length > 0) note(`ignores ${why}: ${list.map(([, { source }]) => source).join(", ")}`);
   };
-  const all = file === undefined ? [...known, ...flags] : await readYamlFile(file);
-  const [, key] = all.find(([name, { text }]) => ETCD_SETTINGS.has(name) && hasKey(text)) ?? [];
-  if (key !== undefined) throw new UsageError(`${key.source} ${HAS_KEY}`);
+  const all = withRefusals(file ?? [...known, ...flags]);
+  refused.push(...refusalsIn(all));
   if (file === undefined) {
     report(
       "variables for which there is a flag",
@@ -82,20 +79,71 @@ export async function readSettings(
   }
   report(
     "empty settings",
-    [...variables, ...flags].filter((one) => !hasValue(one)),
+    [...variables, ...flags].filter((one) => !hasValue(one) && one[1].refusal === undefined),
   );
-  const unknown = [...deliberateIn(env), ...all].filter(([name]) => !ETCD_SETTINGS.has(name));
+  const unknown = [...deliberateIn(env), ...all].filter(
+    ([name, { refusal }]) => !ETCD_SETTINGS.has(name) && refusal === undefined,
+  );
   report("what is not a setting of etcd", unknown);
   const etcd = new EtcdSettings(new Map(all.filter(([name]) => ETCD_SETTINGS.has(name))));
-  sortOut(etcd, note);
-  return { etcd, own, unknown };
+  sortOut(etcd, refused, note);
+  return { etcd, own, unknown, refused };
 }
 
-/** Throws for a setting that is refused, and notes those that are ignored. */
-function sortOut(settings: EtcdSettings, note: (line: string) => void): void {
-  const ignored = settings.names.filter((name) => isIgnored(settings, name));
+/** The rows of the config file, if there is one. If it can't be read, `refused` is thrown too. */
+async function fileIn(
+  rows: readonly Row[],
+  refused: readonly CliError[],
+): Promise<readonly Row[] | undefined> {
+  try {
+    const file = new EtcdSettings(new Map(rows)).path("config-file");
+    return file === undefined ? undefined : await readYamlFile(file);
+  } catch (error) {
+    throw error instanceof CliError ? refusalOf([...refused, error]) : error;
+  }
+}
+
+/** Marks the values that no later check may use or show: private keys, and a shell's syntax. */
+function withRefusals(rows: readonly Row[]): readonly Row[] {
+  const hasDataDir = new EtcdSettings(new Map(rows)).names.includes("data-dir");
+  return rows.map((row) => {
+    const [name, { text, source, refusal }] = row;
+    const treatment = ETCD_SETTINGS.get(name);
+    if (treatment === undefined || refusal !== undefined) return row;
+    if (hasKey(text)) return refusedFor(HAS_KEY, row);
+    // The refusal of a switch names the values that it takes.
+    if (treatment.kind !== "honored" || treatment.isSwitch || isOverridden(row, rows)) return row;
+    const namesDir = name === "name" && !hasDataDir;
+    const dir = namesDir ? dataDirIn(new EtcdSettings(new Map([row]))) : undefined;
+    const [mistake] = shellSyntaxIn(source, trimmed(text), dir);
+    if (mistake === undefined) return row;
+    return [name, { text, source, refusal: new UsageError(`${source}: ${mistake.problem}`) }];
+  });
+}
+
+function isOverridden(row: Row, rows: readonly Row[]): boolean {
+  return rows.findLast(([name]) => name === row[0]) !== row;
+}
+
+/** `problem` continues a sentence that starts with the setting. Without one, the row stays. */
+function refusedFor(problem: string | undefined, row: Row): Row {
+  if (problem === undefined) return row;
+  const [name, { text, source }] = row;
+  return [name, { text, source, refusal: new UsageError(`${source} ${problem}`) }];
+}
+
+function refusalsIn(rows: readonly Row[]): readonly CliError[] {
+  return rows.flatMap(([, { refusal }]) => refusal ?? []);
+}
+
+/** Adds the settings that are refused to `refused`, and notes those that are ignored. */
+function sortOut(settings: EtcdSettings, refused: CliError[], note: (line: string) => void): void {
+  const ignored = settings.names.filter((name) =>
+    attempt(() => isIgnored(settings, name), refused),
+  );
   if (ignored.length === 0) return;
-  const v2 = settings.isOn("enable-v2") ? "; the v2 API is not served" : "";
+  const hasV2 = ignored.includes("enable-v2") && settings.isOn("enable-v2");
+  const v2 = hasV2 ? "; the v2 API is not served" : "";
   const cors = ignored.includes("cors") ? "; web pages of other origins are refused" : "";
   note(`ignores settings that only etcd has: ${ignored.join(", ")}${v2}${cors}`);
 }
@@ -110,66 +158,17 @@ function isIgnored(settings: EtcdSettings, name: string): boolean {
   throw settings.error(name, `is not supported: ${remedy}`);
 }
 
-/** As in Go: one dash or two, a switch takes a value only after `=`, and the last wins. */
-function flagsIn(argv: readonly string[]): {
-  readonly flags: ReadonlyMap<string, Given>;
-  readonly own: Settings;
-} {
-  const flags = new Map<string, Given>();
-  const own: string[] = [];
-  const words = argv.filter((word) => !NOT_ASKED.test(word));
-  // It ends the flags, and etcd takes no other arguments.
-  if (words.at(-1) === "--") words.pop();
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    const [, written, inline] = FLAG.exec(word) ?? [];
-    if (written === undefined) throw unexpected(word);
-    const name = plainName(written);
-    const treatment = ETCD_SETTINGS.get(name);
-    if (treatment === undefined && !SHARED.includes(name)) throw unknownFlag(written);
-    const isSwitch = treatment?.isSwitch ?? OWN_SWITCHES.includes(name);
-    const text = inline ?? (isSwitch ? "true" : valueAfter(written, words));
-    if (treatment === undefined) own.push(ownFlag(name, text));
-    else flags.set(name, { text, source: `--${written}` });
-  }
-  return { flags, own: parseFlags("holdfast serve", SERVE_FLAGS, own) };
-}
-
-/** The switches of Holdfast take no value. */
-function ownFlag(name: string, text: string): string {
-  return OWN_SWITCHES.includes(name) && text === "true" ? `--${name}` : `--${name}=${text}`;
-}
-
-function valueAfter(flag: string, words: string[]): string {
-  const value = words.shift();
-  // Go would take the next flag for the value, as in `--name $UNSET --data-dir=x`.
-  if (value !== undefined && !value.startsWith("--")) return value;
-  throw new UsageError(`Flag --${flag} needs a value`);
-}
-
-function unexpected(word: string): UsageError {
-  const hint = /^(true|false)$/.test(word) ? `: write --flag=${word}` : "";
-  return new UsageError(`Unexpected argument ${shown(word)}${hint}`);
-}
-
-function unknownFlag(name: string): UsageError {
-  const isOwn = SERVE_FLAGS.some((flag) => flag.name === name);
-  const problem = isOwn
-    ? `Flag --${name} can't be combined with the settings of etcd`
-    : `Unknown flag ${shown(`--${name}`)}`;
-  return new UsageError(`${problem}; see docs/reference/etcd.md`);
-}
-
 /** The variables that have a value, without those of a service or link named etcd. */
-function deliberateIn(env: Env): readonly (readonly [string, Given])[] {
+function deliberateIn(env: Env): readonly Row[] {
   return variablesIn(env).filter((one) => hasValue(one) && !isServiceVariable(one[1].source, env));
 }
 
-function hasValue([, { text }]: readonly [string, Given]): boolean {
+function hasValue([, { text }]: Row): boolean {
   return trimmed(text) !== "";
 }
 
 /** The `ETCD_*` variables, by the names of their flags. */
-function variablesIn(env: Env): readonly (readonly [string, Given])[] {
+function variablesIn(env: Env): readonly Row[] {
   return Object.entries(env).flatMap(([written, text]) => {
     const source = trimmed(written);
     const rest = /^(?:export\s+)?ETCD_(.*)$/is.exec(source)?.[1];

@@ -65,7 +65,7 @@ const REFUSED: readonly Refusal[] = [
     "remove it; web pages of other origins need a proxy",
     { isHarmless: (all) => all.list("cors").includes("*") },
   ],
-  ["force-new-cluster?", "use holdfast recover"],
+  ["force-new-cluster?", "remove it; if a majority is lost, use holdfast recover"],
   [
     "discovery discovery-srv discovery-token discovery-endpoints",
     "list the members in initial-cluster",

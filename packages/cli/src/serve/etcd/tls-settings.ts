@@ -1,8 +1,10 @@
 /** Turns etcd's settings for TLS into the options `clientTls` and `tls`. */
 
+import { accessSync, constants } from "node:fs";
 import type { TlsOptions, TlsRules } from "@holdfast/node";
 import { protocolFault } from "@holdfast/node";
 import type { ServerOptions } from "@holdfast/server";
+import { readAll, readEach } from "../../program/refusals.ts";
 import type { EtcdSettings } from "./etcd-settings.ts";
 
 type ClientTls = NonNullable<ServerOptions["clientTls"]>;
@@ -28,35 +30,53 @@ const PROTOCOL = {
 
 /** Throws `UsageError`. */
 export function clientTlsIn(settings: EtcdSettings): ClientTls {
-  return { ...filesIn(settings, "client"), ...rulesIn(settings, "client") };
+  const [files, rules] = readAll(
+    () => filesIn(settings, "client"),
+    () => rulesIn(settings, "client"),
+  );
+  return { ...files, ...rules };
 }
 
 /** Throws `UsageError`. */
 export function peerTlsIn(settings: EtcdSettings): TlsOptions {
-  const { caFile, ...own } = filesIn(settings, "peer");
-  if (caFile === undefined) {
-    throw settings.error("peer-trusted-ca-file", "is missing: peers always verify each other");
-  }
-  const [certificate, key] = ["peer-client-cert-file", "peer-client-key-file"] as const;
-  const [clientCertificateFile, clientKeyFile] = [settings.path(certificate), settings.path(key)];
-  if (clientCertificateFile && !clientKeyFile) throw settings.error(certificate, `needs ${key}`);
-  if (clientKeyFile && !clientCertificateFile) throw settings.error(key, `needs ${certificate}`);
-  return {
-    ...own,
-    caFile,
-    ...(clientCertificateFile && { clientCertificateFile, clientKeyFile }),
-    // etcd's default, so that members can be given a maximum of 1.2 one by one.
-    minVersion: "TLSv1.2",
-    ...rulesIn(settings, "peer"),
-  };
+  const [files, caFile, outgoing, rules] = readAll(
+    () => filesIn(settings, "peer"),
+    () => peerCaIn(settings),
+    () => outgoingFilesIn(settings),
+    () => rulesIn(settings, "peer"),
+  );
+  // The minimum is etcd's default, so that members can be given a maximum of 1.2 one by one.
+  return { ...files, caFile, ...outgoing, minVersion: "TLSv1.2", ...rules };
+}
+
+/** Whether that side listens on an https URL. Throws `UsageError`. */
+export function hasHttps(settings: EtcdSettings, side: Side): boolean {
+  const urls =
+    side === "peer" ? ["listen-peer-urls"] : ["listen-client-urls", "listen-metrics-urls"];
+  return urls.some((name) => settings.urls(name).some(({ isSecure }) => isSecure));
 }
 
 /** Whether that side has an https URL, but no certificate. */
 export function lacksCertificate(settings: EtcdSettings, side: Side): boolean {
-  const urls =
-    side === "peer" ? ["listen-peer-urls"] : ["listen-client-urls", "listen-metrics-urls"];
-  const hasTls = urls.flatMap((name) => settings.urls(name)).some(({ isSecure }) => isSecure);
-  return hasTls && settings.text(side === "peer" ? "peer-cert-file" : "cert-file") === undefined;
+  const name = side === "peer" ? "peer-cert-file" : "cert-file";
+  return hasHttps(settings, side) && settings.text(name) === undefined;
+}
+
+/** Throws `UsageError` for the files of that side that can't be read, if it has an https URL. */
+export function checkTlsFiles(settings: EtcdSettings, side: Side): void {
+  if (!hasHttps(settings, side)) return;
+  const names = (TLS_HONORED.match(/\S+-file/g) ?? []).filter(
+    (name) => name.startsWith("peer-") === (side === "peer"),
+  );
+  readEach(names, (name) => {
+    const file = settings.path(name);
+    try {
+      if (file !== undefined) accessSync(file, constants.R_OK);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      throw settings.error(name, `can't be read (${code}): correct the path or its permissions`);
+    }
+  });
 }
 
 /** `note` gets a line for the settings of each port that has no TLS. */
@@ -89,14 +109,40 @@ function filesIn(settings: EtcdSettings, side: Side): ClientTls {
     if (file !== undefined) return file;
     throw settings.error(prefix + name, `is missing, which an https URL for ${side}s needs`);
   };
+  const [caFile, certificateFile, keyFile] = readAll(
+    () => caIn(settings, side),
+    () => needed("cert-file"),
+    () => needed("key-file"),
+  );
+  return { certificateFile, keyFile, caFile };
+}
+
+/** Throws if the CA is missing although another setting needs it. */
+function caIn(settings: EtcdSettings, side: Side): string | undefined {
+  const prefix = side === "peer" ? "peer-" : "";
   const caFile = settings.path(`${prefix}trusted-ca-file`);
   const check = settings.isOn(`${prefix}client-cert-auth`)
     ? `${prefix}client-cert-auth`
     : restrictionsOf(side).find((name) => settings.text(name) !== undefined);
-  if (caFile === undefined && check !== undefined) {
-    throw settings.error(check, `needs ${prefix}trusted-ca-file`);
-  }
-  return { certificateFile: needed("cert-file"), keyFile: needed("key-file"), caFile };
+  if (caFile !== undefined || check === undefined) return caFile;
+  throw settings.error(check, `needs ${prefix}trusted-ca-file`);
+}
+
+function peerCaIn(settings: EtcdSettings): string {
+  const caFile = caIn(settings, "peer");
+  if (caFile !== undefined) return caFile;
+  throw settings.error("peer-trusted-ca-file", "is missing: peers always verify each other");
+}
+
+/** The separate certificate with which a member connects to its peers, if it has one. */
+function outgoingFilesIn(
+  settings: EtcdSettings,
+): Pick<TlsOptions, "clientCertificateFile" | "clientKeyFile"> {
+  const [certificate, key] = ["peer-client-cert-file", "peer-client-key-file"] as const;
+  const [clientCertificateFile, clientKeyFile] = [settings.path(certificate), settings.path(key)];
+  if (clientCertificateFile && !clientKeyFile) throw settings.error(certificate, `needs ${key}`);
+  if (clientKeyFile && !clientCertificateFile) throw settings.error(key, `needs ${certificate}`);
+  return clientCertificateFile ? { clientCertificateFile, clientKeyFile } : {};
 }
 
 function restrictionsOf(side: Side): readonly [crl: string, names: string, hosts: string] {
@@ -104,21 +150,36 @@ function restrictionsOf(side: Side): readonly [crl: string, names: string, hosts
 }
 
 function rulesIn(settings: EtcdSettings, side: Side): TlsRules {
-  const [crl, names, hosts] = restrictionsOf(side);
-  const rules = {
-    crlFile: settings.path(crl),
-    allowedCommonNames: namesIn(settings, names),
-    allowedHosts: namesIn(settings, hosts),
-    cipherSuites: namesIn(settings, PROTOCOL.cipherSuites),
-    minVersion: versionIn(settings, PROTOCOL.minVersion),
-    maxVersion: versionIn(settings, PROTOCOL.maxVersion),
-  };
-  if (rules.allowedCommonNames && rules.allowedHosts) {
-    throw settings.error(names, `can't be combined with ${settings.sourceOf(hosts)}`);
-  }
-  const fault = protocolFault(rules);
-  if (fault !== undefined) throw settings.error(PROTOCOL[fault[0]], fault[1]);
+  const [crlFile, allowed, protocol] = readAll(
+    () => settings.path(restrictionsOf(side)[0]),
+    () => allowedIn(settings, side),
+    () => protocolIn(settings),
+  );
+  const rules = { crlFile, ...allowed, ...protocol };
   return Object.fromEntries(Object.entries(rules).filter(([, value]) => value !== undefined));
+}
+
+function allowedIn(settings: EtcdSettings, side: Side): TlsRules {
+  const [, names, hosts] = restrictionsOf(side);
+  const [allowedCommonNames, allowedHosts] = readEach([names, hosts], (one) =>
+    namesIn(settings, one),
+  );
+  if (!(allowedCommonNames && allowedHosts)) return { allowedCommonNames, allowedHosts };
+  throw settings.error(names, `can't be combined with ${settings.sourceOf(hosts)}`);
+}
+
+function protocolIn(settings: EtcdSettings): TlsRules {
+  const checked = (rules: TlsRules): TlsRules => {
+    const fault = protocolFault(rules);
+    if (fault === undefined) return rules;
+    throw settings.error(PROTOCOL[fault[0]], fault[1]);
+  };
+  const [suites, minVersion, maxVersion] = readAll(
+    () => checked({ cipherSuites: namesIn(settings, PROTOCOL.cipherSuites) }),
+    () => versionIn(settings, PROTOCOL.minVersion),
+    () => versionIn(settings, PROTOCOL.maxVersion),
+  );
+  return checked({ ...suites, minVersion, maxVersion });
 }
 
 /** A template that yields only commas must not lift a restriction. */

@@ -2,6 +2,7 @@
 
 import { escaped, shown } from "@holdfast/node";
 import { UsageError } from "../../program/cli-error.ts";
+import { refusalOf } from "../../program/refusals.ts";
 import { readConfigText } from "../config-file.ts";
 import type { Given } from "./etcd-settings.ts";
 import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
@@ -14,13 +15,17 @@ const SECTIONS = new Map([
   ["peer-transport-security", ["peer-", "peer-cert-"]],
 ]);
 
-/** By the names of the flags, also those that are unknown. Rejects with `CliError`. */
+/**
+ * The settings by the names of their flags, also those that are unknown. A key that can't be read
+ * has a row with a `refusal`. Rejects with `CliError` if the file as a whole is wrong.
+ */
 export async function readYamlFile(file: string): Promise<readonly Row[]> {
-  const rows = entriesOf(await parse(file), `Config file ${file}`).flatMap(([key, value]) => {
+  const rows = rowsIn(await parse(file), `Config file ${file}`, (key, value) => {
     const prefixes = SECTIONS.get(key);
-    if (prefixes === undefined)
+    if (prefixes === undefined) {
       return [rowOf(plainName(key), value, `${shownKey(key)} in ${file}`)];
-    return entriesOf(value ?? new Map(), `${key} in ${file}`).map(([inner, item]) => {
+    }
+    return rowsIn(value ?? new Map(), `${key} in ${file}`, (inner, item) => {
       const source = `${key}.${shownKey(inner)} in ${file}`;
       const names = prefixes.map(
         (prefix) => prefix + inner.replace(/^skip-client-san.*/, "skip-client-san-verification"),
@@ -28,13 +33,15 @@ export async function readYamlFile(file: string): Promise<readonly Row[]> {
       const name = names.find(
         (one) => ETCD_SETTINGS.has(one) && /cert|key|tls|ca-|crl|san/.test(one),
       );
-      if (name === undefined) throw new UsageError(`${source} is not a setting for TLS`);
-      return rowOf(name, item, source);
+      if (name !== undefined) return [rowOf(name, item, source)];
+      return [refusedRow("", source, "is not a setting for TLS: correct its name, or remove it")];
     });
   });
   // In etcd 3.5, this setting has its default only as a flag.
   const noMode = rowOf("auto-compaction-mode", "", file);
   if (rows.some(([name]) => ETCD_SETTINGS.has(name))) return [noMode, ...rows];
+  const refused = rows.flatMap(([, { refusal }]) => refusal ?? []);
+  if (refused.length > 0) throw refusalOf(refused);
   throw new UsageError(`Config file ${file} has no setting of etcd, such as "name: db1"`);
 }
 
@@ -58,18 +65,19 @@ async function parse(file: string): Promise<unknown> {
   }
 }
 
-/** As for etcd, the case of a key doesn't matter. */
-function entriesOf(value: unknown, what: string): readonly (readonly [string, unknown])[] {
-  if (!(value instanceof Map)) throw new UsageError(`${what} must have lines like "name: value"`);
-  return Array.from(value, ([key, item]) => {
+/** Calls `read` for each key of the file or of a section. As for etcd, its case doesn't matter. */
+function rowsIn(
+  value: unknown,
+  what: string,
+  read: (key: string, item: unknown) => readonly Row[],
+): readonly Row[] {
+  if (!(value instanceof Map)) return [refusedRow("", what, 'must have lines like "name: value"')];
+  return [...value].flatMap(([key, item]) => {
     const name = String(key);
     // YAML takes a no-break space for a part of the key, so the setting would be ignored.
-    if (/[\s\p{C}]/u.test(name)) {
-      throw new UsageError(
-        `${what} has a space or an invisible character in the key ${shownKey(name)}`,
-      );
-    }
-    return [name.toLowerCase().replaceAll("_", "-"), item];
+    if (!/[\s\p{C}]/u.test(name)) return read(name.toLowerCase().replaceAll("_", "-"), item);
+    const problem = `has a space or an invisible character in the key ${shownKey(name)}`;
+    return [refusedRow("", what, problem)];
   });
 }
 
@@ -83,7 +91,12 @@ function rowOf(name: string, value: unknown, source: string): Row {
   const items: unknown[] = Array.isArray(value) ? value : [value ?? ""];
   const isText = items.every((item) => typeof item === "string");
   if (!isText && ETCD_SETTINGS.get(name)?.kind === "honored") {
-    throw new UsageError(`${source} must be a value or a list of values`);
+    return refusedRow(name, source, "must be a value or a list of values");
   }
   return [name, { text: items.join(","), source }];
+}
+
+/** `name` is empty if the mistake belongs to no setting. */
+function refusedRow(name: string, source: string, problem: string): Row {
+  return [name, { text: "", source, refusal: new UsageError(`${source} ${problem}`) }];
 }
