@@ -60,7 +60,7 @@ async function startProxy(
   { hasTlsFromClients, hasTlsToServers }: Setup,
   servers: Servers,
 ): Promise<Front> {
-  const guide = readFileSync(join(WORKING_TREE, "docs/reference/etcd-proxy.md"), "utf8");
+  const guide = readFileSync(join(WORKING_TREE, "docs/reference/etcd.md"), "utf8");
   const block = new RegExp(`## Behind a proxy.*?\`\`\`${program.language}\n(.*?)\`\`\``, "s");
   let text = block.exec(guide)?.[1] ?? assert.fail("The guide has no such configuration");
   if (!hasTlsToServers) text = text.replace(...program.plainToServers);
