@@ -18,7 +18,6 @@ const monitoring = new Guide("monitoring.md");
 const upgrade = new Guide("changing-code.md");
 const backups = new Guide("backups.md");
 const trouble = new Guide("trouble.md");
-const reference = new Guide("../reference/backups.md");
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const ALL = [1, 2, 3];
 
@@ -41,7 +40,15 @@ test("an application gets three members with backups, and outlives all their dis
   machines.start();
   await machines.until(backups.section("Restore the cluster")("holdfast ask"));
 
-  assert.deepEqual(backups.unfollowed(), []);
+  assert.deepEqual(backups.unfollowed(), [
+    // guides.test.ts follows these on servers.
+    "Take a backup by hand: holdfast snapshot save /var/lib/app/data monday.snap",
+    "Begin with one member",
+    "Revisions and tokens",
+    // These describe symptoms.
+    "Restored on several members",
+    "The old cluster is still running",
+  ]);
   // The tests of the guide's programs and recipes compare the output of node and curl.
   const left = [deploy, monitoring, upgrade, trouble].flatMap((page) => page.uncompared());
   assert.deepEqual(
@@ -85,6 +92,7 @@ async function backUpByHand(machines: GuideMachines): Promise<void> {
   const byHand = backups.section("Take a backup by hand");
   await machines.run(byHand("holdfast snapshot save"));
   await machines.run(byHand("holdfast snapshot verify"));
+  await machines.run(byHand("holdfast snapshot inspect"));
   const says = backups.section("Test a backup");
   await machines.run(says("holdfast snapshot restore"));
   assert.equal(await runProgram(machines, says("const restored").text, 1), "42\n");
@@ -117,7 +125,7 @@ async function restoreByHand(machines: GuideMachines): Promise<void> {
   await machines.runOnAll(says("mv "));
   says("Collect the backups");
   for (const on of [2, 3]) cpSync(machines.local("/backups/app", on), folder, { recursive: true });
-  const asks = reference.section("The command asks which cluster you want");
+  const asks = backups.section("The command asks which cluster you want");
   const restore = asks("holdfast snapshot restore");
   await machines.run(restore, { code: 1 });
   const chosen = asks("--cluster").text.replace(/\d+/, cluster);

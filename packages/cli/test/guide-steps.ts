@@ -11,8 +11,6 @@ import { everything, type Write } from "./writers.ts";
 export const members: Guide = new Guide("members.md");
 export const recovery: Guide = new Guide("recovery.md");
 export const backups: Guide = new Guide("backups.md");
-export const membersReference: Guide = new Guide("../reference/membership.md");
-export const backupsReference: Guide = new Guide("../reference/backups.md");
 
 /** "Add", which is written for a member 4. With `known`, its list has only one other member. */
 export async function add(
@@ -26,10 +24,7 @@ export async function add(
   const command = says("holdfast member add");
   const isAsShown = id === 4 && flags.length === 0;
   await cluster.run(isAsShown ? command : [renumbered(command.text), ...flags].join(" "));
-  const list =
-    known === undefined
-      ? valueIn(says("HOLDFAST_MEMBERS=").text)
-      : membersReference.section("Adding a member")("4=").text;
+  const list = known === undefined ? valueIn(says("HOLDFAST_MEMBERS=").text) : says("4=").text;
   const given = valueIn(renumbered(says("HOLDFAST_ID=").text));
   cluster.start(Number(given), { list: cluster.local(renumbered(list)) });
 }
@@ -78,7 +73,7 @@ export async function beginAlone(
   output: string,
   { hasMachine = false } = {},
 ): Promise<void> {
-  const says = backupsReference.section("Begin with one member");
+  const says = backups.section("Begin with one member");
   const { servers } = cluster;
   const { id, dir } = announcedIn(output);
   cluster.becomes(output);

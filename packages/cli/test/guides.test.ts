@@ -11,21 +11,19 @@ import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { eventually, startCli, tmpDir } from "@holdfast/testkit";
 import { connect, type OpenOptions, open, share } from "holdfast";
-import { assertShown, Guide, hasMessage } from "./guide.ts";
+import { assertShown, hasMessage } from "./guide.ts";
 import { GuideCluster } from "./guide-cluster.ts";
 import { GuideReplicas } from "./guide-replicas.ts";
 import {
   add,
   backUp,
   backups,
-  backupsReference,
   beginAlone,
   diverge,
   goOn,
   grow,
   loseAllDisks,
   members,
-  membersReference,
   recoverCommand,
   recovery,
 } from "./guide-steps.ts";
@@ -35,7 +33,6 @@ import { counter } from "./spin-machine.ts";
 import { contentsOf, flipBitIn } from "./store-scenes.ts";
 import { everything } from "./writers.ts";
 
-const recoverReference = new Guide("../reference/recover.md");
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const MACHINE = ["--machine", fileURLToPath(new URL("spin-machine.js", import.meta.url))];
 /** Without snapshots, damage to the log costs entries. */
@@ -102,14 +99,14 @@ describe("recovery.md", TOGETHER, () => {
   });
 
   test("a backup under load has every write that was acknowledged before, and becomes a new cluster", async (t) => {
-    const says = backupsReference.section("Begin with one member");
+    const says = backups.section("Begin with one member");
     const cluster = await GuideCluster.open(t, { flags: [...MACHINE, "--snapshot-entries=50"] });
     await cluster.makesProgress(100);
     const [before, load] = [cluster.acknowledged(), cluster.makesProgress()];
     await backUp(cluster);
     await load;
     await cluster.run(backups.section("Take a backup by hand")("holdfast snapshot verify"));
-    await cluster.run(backupsReference.section("Backups by hand")("holdfast snapshot inspect"));
+    await cluster.run(backups.section("Take a backup by hand")("holdfast snapshot inspect"));
 
     says("Stop the old cluster");
     await cluster.stopClients();
@@ -171,11 +168,11 @@ describe("recovery.md", TOGETHER, () => {
     });
     await cluster.stopClients();
     await cluster.stop(1);
-    await cluster.run(backupsReference.section("Backups by hand")("holdfast snapshot save /"));
+    await cluster.run(backups.section("Take a backup by hand")("holdfast snapshot save /"));
     cluster.keepsOnly(before);
 
-    const restore = backupsReference.section("Begin with one member")("holdfast snapshot restore");
-    const flag = backupsReference.section("Revisions and tokens")("--revision");
+    const restore = backups.section("Begin with one member")("holdfast snapshot restore");
+    const flag = backups.section("Revisions and tokens")("--revision");
     await beginAlone(cluster, await cluster.run(`${restore.text} ${flag.text} 5000`));
     assert.equal(cluster.firstRevision, 5000);
   });
@@ -228,7 +225,7 @@ describe("recovery.md", TOGETHER, () => {
     const { stdout } = await runHere(local(command.text).split(" ").slice(1));
 
     assertShown(command, stdout, local);
-    const repair = recoverReference.section("Flipped bits")("--repair-bits");
+    const repair = recovery.section("Flipped bits")("--repair-bits");
     for (const [{ text: flag }, kept] of [[says("--drop-damaged")], [repair, logo]] as const) {
       const to = at(`recovered${flag}`);
       await holdfast("recover", dir, flag, "--to", to, "--confirm");
@@ -253,7 +250,7 @@ describe("recovery.md", TOGETHER, () => {
     await cluster.stop(3);
 
     cluster.keepsOnly(before);
-    const { text: flag } = recoverReference.section("Which data it takes")("--lost");
+    const { text: flag } = recovery.section("A majority is lost")("--lost");
     await beginAlone(cluster, await cluster.run(`${recoverCommand(3)} ${flag}`));
   });
 
@@ -311,7 +308,7 @@ describe("members.md", TOGETHER, () => {
 
   test("three replicas go back to one", { skip }, async (t) => {
     members.section("Scaling");
-    const says = membersReference.section("Other numbers of voters");
+    const says = members.section("Other numbers of voters");
     const replicas = await GuideReplicas.at(t, ips);
     const [first, second, third] = [replicas.start(0), replicas.start(1), replicas.start(2)];
     await replicas.succeeds("holdfast put color blue");
@@ -349,7 +346,7 @@ describe("members.md", TOGETHER, () => {
 
   test("a node is added, removed, and added again with its old directory", async (t) => {
     const cluster = await GuideCluster.open(t);
-    await cluster.run(membersReference.section("Dry run")("holdfast member add"));
+    await cluster.run(members.section("Dry run")("holdfast member add"));
     await cluster.run(members.section("Add, remove and replace members")("holdfast member list"));
     members.section("A list of members");
     await add(cluster, 4, { known: 3 });
@@ -470,7 +467,7 @@ describe("members.md", TOGETHER, () => {
   });
 
   test("after an old copy has lost writes, the history of the cluster is kept", async (t) => {
-    const { text: recover } = recoverReference.section("Choose a history")("holdfast recover");
+    const { text: recover } = recovery.section("Choose a history")("holdfast recover");
     const cluster = await GuideCluster.open(t);
     cluster.keepsOnly((await diverge(cluster)).ofCluster);
     renameSync(cluster.dir(1), cluster.path("away"));
@@ -484,11 +481,18 @@ describe("members.md", TOGETHER, () => {
 });
 
 test("every section and every instruction of the two guides was followed", () => {
-  assert.deepEqual([...members.unfollowed(), ...recovery.unfollowed()], []);
-  // application-guide.test.ts compares the output of the restore that asks for a cluster.
-  const asks = backupsReference.section("The command asks which cluster you want")("holdfast ");
-  assert.deepEqual(
-    [...membersReference.uncompared(), ...backupsReference.uncompared()],
-    [asks.text],
-  );
+  assert.deepEqual(members.unfollowed(), [
+    // These are lines of output that look like numbered steps.
+    "Dry run: members 1 2 3 +4 -> 1 2 3 4",
+    "Dry run: members 1 2 3 4",
+    // priorities-guide.test.ts follows the commands of these sections.
+    "Choose where the leader runs",
+    "Who takes over",
+    "A slow leader",
+    "Learners as read replicas",
+    "holdfast member list",
+    "holdfast member priority 1 0",
+  ]);
+  // This section has rules, but no steps.
+  assert.deepEqual(recovery.unfollowed(), ["Empty members and other clusters"]);
 });
