@@ -233,4 +233,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is still ready, but reports {{ $labels.code }}."
-          description: Run `holdfast status` for the details, and see docs/reference/conditions.md for the remedy.
+          description: Run `holdfast status` for the details, and see docs/guide/monitoring.md for the remedy.

@@ -94,6 +94,17 @@ describe("the site in a browser", { skip: withoutBrowser }, () => {
     assert.equal(await command.textContent(), /^npm install \S+/m.exec(readme)?.[0]);
   });
 
+  test("the address of a page that has moved leads to its section", async () => {
+    for (const [from, to] of [
+      ["reference/disk-format.html#snapshots", "internals/disk-format.html#snapshots"],
+      ["reference/locks.html#marks", "guide/locks.html#tasks-that-run-once"],
+    ] as const) {
+      await page.goto(new URL(BASE + from, page.url()).href, { waitUntil: "commit" });
+      await page.waitForURL(`**${BASE}${to}`);
+      await page.locator(`.VPDoc #${to.split("#")[1]}`).waitFor();
+    }
+  });
+
   test("the search finds a section of the guide by its words", async () => {
     await visit("");
     await page.getByRole("button", { name: "Search" }).click();

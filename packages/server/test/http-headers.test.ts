@@ -1,6 +1,6 @@
 /**
  * Status and headers of each kind of response. They are those of etcd 3.5.30, except for the
- * differences in docs/reference/http-api.md.
+ * differences in docs/reference/etcd.md.
  */
 
 import assert from "node:assert/strict";

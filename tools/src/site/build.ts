@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import { readProject } from "../project.ts";
 import type { Repository } from "../repository.ts";
 import { faultsOfBuiltSite } from "./built-links.ts";
+import { forwardingPages } from "./moved-pages.ts";
 import { type SiteInput, siteInput } from "./pages.ts";
 import { sourcePage } from "./source-page.ts";
 
@@ -55,6 +56,7 @@ function writeInput(input: SiteInput, srcDir: string, { root, base }: SiteOption
   cpSync(path.join(GENERATOR, "public"), path.join(srcDir, "public"), { recursive: true });
   for (const [route, text] of input.pages) write(route, text);
   for (const [route, file] of input.sources) write(`public/${route}`, sourcePage(file, base));
+  for (const [route, html] of forwardingPages(base)) write(`public/${route}`, html);
   for (const [route, name] of input.images) {
     write(`public/${route}`, readFileSync(path.join(root, name)));
   }

@@ -120,7 +120,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
   {
     name: "quota-refuses-locks",
     title: "A full store refuses the keys of locks",
-    cites: ["docs/guide/limits.md"],
+    cites: ["docs/reference/limits.md"],
     changes: [
       {
         file: "member/state/growth.js",

@@ -16,7 +16,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
   {
     name: "lease-lost-in-silence",
     title: "A holder loses its lease, and nothing is logged",
-    cites: ["docs/reference/locks.md"],
+    cites: ["docs/guide/locks.md"],
     changes: [{ file: "cluster/recipes/lease.js", find: "if (this.isLost ||", put: "if (true ||" }],
     ...inLibrary("clocks", ["log:"]),
   },

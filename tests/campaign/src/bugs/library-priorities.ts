@@ -54,6 +54,6 @@ function bug(name: string, title: string, { change, expect }: Mistake): PlantedB
   const [file, find, put] = change;
   const path = file.includes("/") ? file : `leadership/${file}`;
   const changes: Change[] = [{ file: `member/${path}.js`, find, put }];
-  const cites = ["docs/reference/priorities.md"];
+  const cites = ["docs/guide/members.md"];
   return { name, title, cites, changes, ...inLibrary("priorities", expect) };
 }

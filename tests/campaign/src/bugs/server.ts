@@ -158,7 +158,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
   {
     name: "any-size-is-a-lock",
     title: "Keys that look like those of locks pass the quota, whatever their size",
-    cites: ["docs/guide/limits.md"],
+    cites: ["docs/reference/limits.md"],
     changes: [
       {
         file: "member/state/growth.js",
@@ -206,7 +206,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
   {
     name: "waiting-commands-shuffled",
     title: "A client's commands that wait for an upgrade run in the order of their retries",
-    cites: ["docs/guide/promises.md"],
+    cites: ["docs/guide/how-it-works.md"],
     changes: [
       {
         file: "member/peer-port/client-answers.js",

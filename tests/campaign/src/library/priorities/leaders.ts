@@ -11,7 +11,7 @@ import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { DRIFT } from "../world/world.ts";
 
-/** As in docs/reference/priorities.md. */
+/** As in docs/guide/members.md. */
 const STABLE_MS = 10_000;
 const DOUBLINGS_MAX = 6;
 /** For the calls between members, a transfer, and a second one if the first missed the best. */
