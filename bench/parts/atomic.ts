@@ -11,7 +11,7 @@ import {
   encodeCall,
   encodeChunks,
   Refused,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";

@@ -6,7 +6,7 @@
 import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ApplicationMachine, decodeValue, encodeCall, encodeValue } from "@holdfast/cluster";
+import { ApplicationMachine, decodeValue, encodeCall, encodeValue } from "@holdfast/library";
 import { freeAddresses } from "@holdfast/testkit";
 import type { Machine } from "holdfast";
 import { openNode } from "holdfast/replica";

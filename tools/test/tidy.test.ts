@@ -35,8 +35,8 @@ const CLEAN: Readonly<Record<string, string>> = {
     "replicaFloors": [["ports.ts", "store"], ["driver"]],
     "replicaUpwardImports": { "ports.ts -> store/wal.ts": "A reason." },
     "replicaUpwardLinks": { "wal.onFull -> driver/driver.ts": "A reason." },
-    "clusterFloors": [["waiting"], ["client", "handle"]],
-    "clusterUpwardImports": { "client/calls.ts -> handle/kv.ts": "A reason." },
+    "libraryFloors": [["waiting"], ["client", "handle"]],
+    "libraryUpwardImports": { "client/calls.ts -> handle/kv.ts": "A reason." },
     "nodeFloors": [["disk.ts", "system"], ["host"], ["sharing"]],
     "nodeUpwardImports": { "host/notices.ts -> sharing/worker.ts": "A reason." },
     "memberUpwardLinks": { "health.backups -> a.ts": "A reason.", "machine.attach.wake -> b.ts": "A reason." },
@@ -55,7 +55,7 @@ const CLEAN: Readonly<Record<string, string>> = {
   "packages/replica/src/ports.ts": `${HEADER}import type { A } from "./store/wal.ts";\n`,
   "packages/replica/src/store/wal.ts": HEADER + WAL,
   [DRIVER]: `${HEADER}wal.onFull = () => stop();\n`,
-  "packages/cluster/src/client/calls.ts": `${HEADER}import { a } from "../handle/kv.ts";\n`,
+  "packages/library/src/client/calls.ts": `${HEADER}import { a } from "../handle/kv.ts";\n`,
   "packages/node/src/host/notices.ts": `${HEADER}import { a } from "../sharing/worker.ts";\n`,
   [ASSEMBLY]: HEADER + ATTACH + LINK,
   "packages/node/test/disk.test.ts": HEADER,
@@ -181,10 +181,10 @@ describe("tidy", () => {
 
   test("cluster-floors, node-floors: an import points down or to the left, except as listed", () => {
     const importing = (path: string) => `${HEADER}import type { A } from "${path}";\n`;
-    breaks("cluster-floors", "packages/cluster/src/waiting/a.ts", importing("../client/a.ts"));
-    breaks("cluster-floors", "packages/cluster/src/client/a.ts", importing("../handle/kv.ts"));
-    breaks("cluster-floors", "packages/cluster/src/extra.ts", HEADER, 1);
-    passes("packages/cluster/src/handle/a.ts", importing("../client/a.ts"));
+    breaks("cluster-floors", "packages/library/src/waiting/a.ts", importing("../client/a.ts"));
+    breaks("cluster-floors", "packages/library/src/client/a.ts", importing("../handle/kv.ts"));
+    breaks("cluster-floors", "packages/library/src/extra.ts", HEADER, 1);
+    passes("packages/library/src/handle/a.ts", importing("../client/a.ts"));
     breaks("node-floors", "packages/node/src/host/a.ts", importing("../sharing/worker.ts"));
     breaks("node-floors", NODE, `${HEADER}await import("./host/a.ts");\n`);
     breaks("node-floors", "packages/node/src/extra/a.ts", HEADER, 1);
@@ -193,7 +193,7 @@ describe("tidy", () => {
 
   test("cluster-exceptions, node-exceptions: each has at most four, and each needs a reason", () => {
     for (const [home, importer] of [
-      ["cluster", "client/calls.ts"],
+      ["library", "client/calls.ts"],
       ["node", "host/notices.ts"],
     ]) {
       const gone = check({ [`packages/${home}/src/${importer}`]: HEADER });

@@ -58,7 +58,7 @@ export {
   ValueBytesError,
   type ValueBytesErrorCode,
   ValueError,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 export {
   type BackupOptions,
   type BackupStatus,

@@ -1,6 +1,6 @@
 /** The entry `holdfast/replica`: members whose commands, results and snapshots are bytes. */
 
-export { CallError, decodeChunks, encodeChunks } from "@holdfast/cluster";
+export { CallError, decodeChunks, encodeChunks } from "@holdfast/library";
 export {
   type MemberChange,
   type MemberInfo,

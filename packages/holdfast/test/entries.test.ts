@@ -29,7 +29,7 @@ test("the package exports five entries and its manifest, and depends on nothing"
 });
 
 test("holdfast loads neither the simulator, nor the server, nor the command", () => {
-  assert.deepEqual(loadedBy("holdfast"), ["cluster", "kv", "member", "node", "raft", "replica"]);
+  assert.deepEqual(loadedBy("holdfast"), ["kv", "library", "member", "node", "raft", "replica"]);
 });
 
 test("holdfast/raft loads only the core, and its checks of types", () => {

@@ -3,7 +3,7 @@
  * `testCluster` and the simulator differ only in the host that they pass.
  */
 
-import { type ClusterPort, FailureCounts, JoinedSignal, ReadMemory } from "@holdfast/cluster";
+import { type ClusterPort, FailureCounts, JoinedSignal, ReadMemory } from "@holdfast/library";
 import type { Clock, ReplayHook, Replica, ReplicaHooks, ReplicaOptions } from "@holdfast/replica";
 import type { Administration } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";

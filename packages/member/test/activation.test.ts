@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Machine, machine, nextVersion } from "@holdfast/cluster";
+import { type Machine, machine, nextVersion } from "@holdfast/library";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const v1 = machine({

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { NotDone } from "@holdfast/cluster";
-import { bytesOf } from "@holdfast/cluster";
+import type { NotDone } from "@holdfast/library";
+import { bytesOf } from "@holdfast/library";
 import { collect, type Handle, type KeysScene, withKeys } from "./keys-scene.ts";
 
 function watched({ kv }: Handle, prefix: string): readonly (string | Error)[] {

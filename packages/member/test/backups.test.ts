@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine } from "@holdfast/cluster";
+import { type At, machine } from "@holdfast/library";
 import { readImage } from "@holdfast/replica";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";

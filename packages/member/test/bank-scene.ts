@@ -1,7 +1,7 @@
 /** Three members with a small bank, for tests of members that differ. */
 
 import assert from "node:assert/strict";
-import { type At, machine } from "@holdfast/cluster";
+import { type At, machine } from "@holdfast/library";
 import type { MemberScene } from "./member-scene.ts";
 
 /** `rate` stands for a change of the code. */

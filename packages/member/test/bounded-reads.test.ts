@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { JoinedSignal } from "@holdfast/cluster";
 import type { Command, Operation } from "@holdfast/kv";
 import { isBlank, OWNER } from "@holdfast/kv";
+import { JoinedSignal } from "@holdfast/library";
 import { bytes, KEYS, withCached } from "./cache-scene.ts";
 import { ADDRESSES, withClients } from "./client-scene.ts";
 import { withKeys } from "./keys-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Deadline } from "@holdfast/cluster";
+import { Deadline } from "@holdfast/library";
 import { budgetFor, historyBytesFor, quotaBytesFor } from "../src/basics/budget.ts";
 import { WriteGate } from "../src/space/write-gate.ts";
 import { withMembers } from "./member-scene.ts";

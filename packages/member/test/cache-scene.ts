@@ -1,9 +1,9 @@
 /** Members whose values have all left memory, with ways to damage and slow down their disks. */
 
 import assert from "node:assert/strict";
-import type { Machine } from "@holdfast/cluster";
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
 import type { CommandResponse } from "@holdfast/kv";
+import type { Machine } from "@holdfast/library";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import { foundedBy } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { PeerPort } from "../src/peer-port/peer-port.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, CLIENT_MIN, encodeInput, JoinedSignal } from "@holdfast/cluster";
+import { bytesOf, CLIENT_MIN, encodeInput, JoinedSignal } from "@holdfast/library";
 import { ADDRESSES, withClients } from "./client-scene.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { startThree, zeros } from "./three-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClusterHandle, machine, NotDone, nextVersion, Unknown } from "@holdfast/cluster";
+import { type ClusterHandle, machine, NotDone, nextVersion, Unknown } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClusterPort, machine, readAnswer } from "@holdfast/cluster";
+import { type ClusterPort, machine, readAnswer } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const before = machine({

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeRelease, encodeRelease } from "@holdfast/cluster";
 import { type Command, encodeCommand, encodeSpaceReport, Store } from "@holdfast/kv";
+import { decodeRelease, encodeRelease } from "@holdfast/library";
 import {
   type Capabilities,
   decodeCapabilities,

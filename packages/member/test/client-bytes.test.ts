@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CLIENT_MIN, encodeCall, encodeCallAround, encodeInput, inputIn } from "@holdfast/cluster";
 import { encodeCommand, OWNER, withCaller } from "@holdfast/kv";
+import { CLIENT_MIN, encodeCall, encodeCallAround, encodeInput, inputIn } from "@holdfast/library";
 import { ClientAnswers } from "../src/peer-port/client-answers.ts";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { OpenCall } from "../src/peer-port/open-call.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CLIENT_MIN, encodeInput } from "@holdfast/cluster";
+import { CLIENT_MIN, encodeInput } from "@holdfast/library";
 import { ClientAnswers } from "../src/peer-port/client-answers.ts";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { OpenCall } from "../src/peer-port/open-call.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientPort, readAnswer, Unknown } from "@holdfast/cluster";
+import { type ClientPort, readAnswer, Unknown } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 import { add, atFollower, KEY, strand, stream, upTo } from "./move-scene.ts";
 

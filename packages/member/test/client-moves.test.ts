@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket, machine, readAnswer } from "@holdfast/cluster";
+import { decodePacket, machine, readAnswer } from "@holdfast/library";
 import { ADDRESSES, withClients } from "./client-scene.ts";
 import { add, atFollower, counter, KEY, strand, stream, upTo } from "./move-scene.ts";
 

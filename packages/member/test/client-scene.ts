@@ -1,14 +1,14 @@
 /** Clients of simulated members, over connections that break, stall and can't be made. */
 
 import assert from "node:assert/strict";
-import type { Machine, MachineEvent } from "@holdfast/cluster";
+import type { Machine, MachineEvent } from "@holdfast/library";
 import {
   ClientPort,
   ClusterHandle,
   type Line,
   type LineEvents,
   type LinkEvent,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { hostPump, Random, Scheduler } from "@holdfast/virtual";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 

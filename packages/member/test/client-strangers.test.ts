@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket, encodePacket, machine, type Packet } from "@holdfast/cluster";
+import { decodePacket, encodePacket, machine, type Packet } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

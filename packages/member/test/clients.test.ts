@@ -10,7 +10,7 @@ import {
   Recipes,
   readAnswer,
   Unknown,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, decodeCall, machine } from "@holdfast/cluster";
 import { streamOf } from "@holdfast/kv";
+import { type At, decodeCall, machine } from "@holdfast/library";
 import {
   type ExaminedStore,
   examineStore,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine, nextVersion } from "@holdfast/cluster";
+import { type At, machine, nextVersion } from "@holdfast/library";
 import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { afterPlaceholder } from "./old-entries.ts";

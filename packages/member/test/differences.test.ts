@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeState, encodeValue, machine, STATE } from "@holdfast/cluster";
+import { decodeState, encodeValue, machine, STATE } from "@holdfast/library";
 import { digestSlice } from "../src/consistency/state-digest.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { afterPlaceholder } from "./old-entries.ts";

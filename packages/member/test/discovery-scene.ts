@@ -1,7 +1,7 @@
 /** Replicas that find each other by a name, on a simulated network whose addresses are places. */
 
 import assert from "node:assert/strict";
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import { makeConfig, membersOf } from "@holdfast/raft";
 import { type Network, openReplica, type Receiver } from "@holdfast/replica";
 import { hostPump, Random, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";

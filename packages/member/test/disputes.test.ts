@@ -11,7 +11,7 @@ import {
   nextVersion,
   Refused,
   type Unknown,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import {
   type Bank,
   bankAt,

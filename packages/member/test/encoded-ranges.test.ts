@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { JoinedSignal } from "@holdfast/cluster";
 import { type Operation, pairBytes, RANGE_RESPONSE, type RangeRequest, Store } from "@holdfast/kv";
+import { JoinedSignal } from "@holdfast/library";
 import { Random } from "@holdfast/virtual";
 import type { MemberStore } from "../src/store/member-store.ts";
 import { bytes, withCached } from "./cache-scene.ts";

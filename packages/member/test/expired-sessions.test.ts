@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import { ADDRESSES, withClients } from "./client-scene.ts";
 
 const state = () => ({ items: [] as number[] });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners, once } from "node:events";
 import { test } from "node:test";
-import { ClusterHandle, machine } from "@holdfast/cluster";
+import { ClusterHandle, machine } from "@holdfast/library";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

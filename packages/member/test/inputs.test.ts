@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, Refused, readAnswer } from "@holdfast/cluster";
+import { machine, Refused, readAnswer } from "@holdfast/library";
 import { type } from "arktype";
 import * as v from "valibot";
 import { z } from "zod";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf } from "@holdfast/cluster";
+import { bytesOf } from "@holdfast/library";
 import { collect, type Handle, type KeysScene, keysOf, withKeys } from "./keys-scene.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 /** Handles on real members and clients, and the store as other programs see it. */
 
-import { bytesOf, type ClientPort, ClusterHandle } from "@holdfast/cluster";
 import type { Command, KeyValue, Store } from "@holdfast/kv";
+import { bytesOf, type ClientPort, ClusterHandle } from "@holdfast/library";
 import type { MemberReplica } from "../src/basics/member-replica.ts";
 import { type ClientScene, withClients } from "./client-scene.ts";
 

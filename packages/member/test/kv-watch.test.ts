@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import { bytesOf } from "@holdfast/cluster";
+import { bytesOf } from "@holdfast/library";
 import { collect, withKeys } from "./keys-scene.ts";
 import { withMembers } from "./member-scene.ts";
 

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { KeyValue } from "@holdfast/kv";
 import {
   bytesOf,
   ClusterHandle,
@@ -9,8 +10,7 @@ import {
   machine,
   type SharedMap,
   type StorePort,
-} from "@holdfast/cluster";
-import type { KeyValue } from "@holdfast/kv";
+} from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 /** More than are changed in place. */

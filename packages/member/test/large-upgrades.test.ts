@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Machine, machine, nextVersion, type UpgradeAt } from "@holdfast/cluster";
+import { type Machine, machine, nextVersion, type UpgradeAt } from "@holdfast/library";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 import type { PeerAccess } from "../src/peers/peer-calls.ts";
 import { type MemberScene, type SimulatedMember, withMembers } from "./member-scene.ts";

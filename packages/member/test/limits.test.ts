@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, nextVersion } from "@holdfast/cluster";
+import { bytesOf, nextVersion } from "@holdfast/library";
 import { budgetFor } from "../src/index.ts";
 import { KEYS, withCached } from "./cache-scene.ts";
 import { withClients } from "./client-scene.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Turns } from "@holdfast/cluster";
 import { Store } from "@holdfast/kv";
+import { Turns } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import { readRange } from "../src/store/ranges/whole-range.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Recipes } from "@holdfast/cluster";
+import { Recipes } from "@holdfast/library";
 import { linksOf } from "@holdfast/virtual";
 import { freeFormerLeases } from "../src/store/former-leases.ts";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";

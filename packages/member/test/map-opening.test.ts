@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf } from "@holdfast/cluster";
+import { bytesOf } from "@holdfast/library";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 /** All members are down, and member 1 has missed the last change of `flags`. */

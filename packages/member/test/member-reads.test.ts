@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { JoinedSignal, machine, readAnswer } from "@holdfast/cluster";
+import { JoinedSignal, machine, readAnswer } from "@holdfast/library";
 import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
 import { MemberApplication } from "../src/application/member-application.ts";
 import type { Releases } from "../src/application/releases.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { HeldLease } from "@holdfast/cluster";
-import { machine, NotDone, Refused } from "@holdfast/cluster";
+import type { HeldLease } from "@holdfast/library";
+import { machine, NotDone, Refused } from "@holdfast/library";
 import { withMembers } from "./member-scene.ts";
 
 const bank = machine({

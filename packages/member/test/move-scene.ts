@@ -1,7 +1,7 @@
 /** A client at a follower, for the tests of its moves. */
 
 import assert from "node:assert/strict";
-import { type ClientPort, machine, readAnswer } from "@holdfast/cluster";
+import { type ClientPort, machine, readAnswer } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, type SimulatedConnection } from "./client-scene.ts";
 
 export const counter = machine({

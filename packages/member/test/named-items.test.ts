@@ -8,7 +8,7 @@ import {
   encodeValue,
   machine,
   STATE,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { ByteReader, ByteWriter } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { keysIn, NamedItems } from "../src/consistency/named-items.ts";

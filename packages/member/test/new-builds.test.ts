@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, Refused } from "@holdfast/cluster";
+import { machine, Refused } from "@holdfast/library";
 import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 import { withoutLedgerFormat } from "./old-entries.ts";

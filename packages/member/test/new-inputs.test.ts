@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket, machine, NotDone, nextVersion } from "@holdfast/cluster";
+import { decodePacket, machine, NotDone, nextVersion } from "@holdfast/library";
 import { z } from "zod";
 import { ClientAnswers } from "../src/peer-port/client-answers.ts";
 import type { OpenCall } from "../src/peer-port/open-call.ts";

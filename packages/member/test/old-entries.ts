@@ -1,8 +1,8 @@
 /** Makes members write the entries of a cluster before format 6, until the result is called. */
 
 import type { TestContext } from "node:test";
-import { type Machine, nextVersion } from "@holdfast/cluster";
 import { withoutExtras } from "@holdfast/kv";
+import { type Machine, nextVersion } from "@holdfast/library";
 import { Releases } from "../src/application/releases.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 

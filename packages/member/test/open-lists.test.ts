@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Cluster, ScheduledRun, ScheduleRecord } from "@holdfast/cluster";
+import { MARK_LEASE_MIN } from "@holdfast/kv";
+import type { Cluster, ScheduledRun, ScheduleRecord } from "@holdfast/library";
 import {
   findBacklog,
   historyKeys,
@@ -11,8 +12,7 @@ import {
   RECORD_KEYS,
   readRecord,
   retryAll,
-} from "@holdfast/cluster";
-import { MARK_LEASE_MIN } from "@holdfast/kv";
+} from "@holdfast/library";
 import type { Member } from "../src/create-member.ts";
 import { bytesByKind } from "../src/state/growth.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";

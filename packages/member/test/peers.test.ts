@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Release } from "@holdfast/cluster";
+import type { Release } from "@holdfast/library";
 import {
   type Answer,
   isClosing,

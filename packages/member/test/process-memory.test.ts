@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CallMemory, ClusterHandle, type Lease, machine, WorkMemory } from "@holdfast/cluster";
+import { CallMemory, ClusterHandle, type Lease, machine, WorkMemory } from "@holdfast/library";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const sink = machine({ state: () => ({}), commands: { take(_, _text: string) {} } });

@@ -1,7 +1,7 @@
 /** Members with priorities and with ports for peers, whose calls bypass the network. */
 
 import assert from "node:assert/strict";
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MachineEvent } from "@holdfast/cluster";
-import { machine, nextVersion } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/library";
+import { machine, nextVersion } from "@holdfast/library";
 import { withMembers } from "./member-scene.ts";
 
 const faulty = machine({

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ScheduledRun } from "@holdfast/cluster";
-import { type Backlog, findBacklog, type RetryProgress, retryAll } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
+import { type Backlog, findBacklog, type RetryProgress, retryAll } from "@holdfast/library";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const PERIOD_MS = 100_000;

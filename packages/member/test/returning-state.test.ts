@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import { SimDisk } from "@holdfast/virtual";
 import { BackupFolder } from "../src/backups/backup-folder.ts";
 import { withMembers } from "./member-scene.ts";

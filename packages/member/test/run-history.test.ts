@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { ClusterHandle, NotDone, RECORD_KEYS, type ScheduledRun } from "@holdfast/cluster";
+import { ClusterHandle, NotDone, RECORD_KEYS, type ScheduledRun } from "@holdfast/library";
 import type { Member } from "../src/create-member.ts";
 import { bytesByKind } from "../src/state/growth.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ScheduledRun } from "@holdfast/cluster";
-import { ClusterHandle } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
+import { ClusterHandle } from "@holdfast/library";
 import type { Member } from "../src/create-member.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { RANGE_REQUEST } from "@holdfast/kv";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
   encodeInput,
   encodePacket,
   type Line,
-} from "@holdfast/cluster";
-import { RANGE_REQUEST } from "@holdfast/kv";
+} from "@holdfast/library";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { ServedClient } from "../src/peer-port/served-client.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientPort, machine, readAnswer } from "@holdfast/cluster";
+import { type ClientPort, machine, readAnswer } from "@holdfast/library";
 import { type ClientScene, withClients } from "./client-scene.ts";
 
 const counter = machine({

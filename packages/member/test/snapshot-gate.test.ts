@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import { type Reason, ruleOn, type Situations } from "../src/state/snapshot-gate.ts";
 import { withMembers } from "./member-scene.ts";
 import { afterPlaceholder } from "./old-entries.ts";

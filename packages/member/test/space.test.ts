@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
+import { machine } from "@holdfast/library";
 import { HistoryLimit } from "../src/space/history-limit.ts";
 import { DataLogLimit, LOG_BYTES_MIN, PACKED_LOG_BYTES } from "../src/state/log-limit.ts";
 import { collect, withKeys } from "./keys-scene.ts";

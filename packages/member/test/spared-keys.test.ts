@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, MARK_LEASE_MIN, type NotDone } from "@holdfast/cluster";
+import { bytesOf, MARK_LEASE_MIN, type NotDone } from "@holdfast/library";
 import { withClients } from "./client-scene.ts";
 import { type KeysScene, keysOf, withKeys } from "./keys-scene.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import type { Raft } from "@holdfast/raft";
 import { budgetFor } from "../src/index.ts";
 import { bytes, withCached } from "./cache-scene.ts";

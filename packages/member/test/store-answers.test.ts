@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { answerOf, encodeValue } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
+import { answerOf, encodeValue } from "@holdfast/library";
 import { storeAnswers } from "../src/state/store-answers.ts";
 
 const OVERSIZED = { kind: "oversized", bytesMax: 9, hasWritten: true, revision: 2 } as const;

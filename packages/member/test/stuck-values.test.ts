@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import { DiskError } from "@holdfast/replica";
 import { type Budget, budgetFor } from "../src/index.ts";
 import { Cached } from "./cache-scene.ts";

@@ -1,7 +1,7 @@
 /** The set-up of the README: three members with a machine, which make the calls themselves. */
 
 import assert from "node:assert/strict";
-import { type At, machine } from "@holdfast/cluster";
+import { type At, machine } from "@holdfast/library";
 import type { MemberScene } from "./member-scene.ts";
 
 export const nested = (levels: number): unknown => (levels === 0 ? 0 : [nested(levels - 1)]);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeInput, machine, nextVersion, Refused } from "@holdfast/cluster";
+import { encodeInput, machine, nextVersion, Refused } from "@holdfast/library";
 import type { LedgerEntry } from "../src/consistency/ledger-entries.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, nextVersion } from "@holdfast/cluster";
+import { machine, nextVersion } from "@holdfast/library";
 import { type ChainedRelease, commonVersion } from "../src/basics/version-chain.ts";
 import { withMembers } from "./member-scene.ts";
 

@@ -10,7 +10,7 @@ import {
   type Lease,
   type MachineEvent,
   NotDone,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { type ClientScene, withClients } from "./client-scene.ts";
 import { startThree } from "./three-scene.ts";
 

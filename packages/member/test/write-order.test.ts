@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf } from "@holdfast/cluster";
+import { bytesOf } from "@holdfast/library";
 import { collect, withKeys } from "./keys-scene.ts";
 
 const LONG = { ttlMs: 600_000 };

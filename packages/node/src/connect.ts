@@ -2,7 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { resolve } from "node:path";
-import type { Cluster, Machine, NoCalls } from "@holdfast/cluster";
+import type { Cluster, Machine, NoCalls } from "@holdfast/library";
 import {
   type CallsOptions,
   ClientPort,
@@ -14,7 +14,7 @@ import {
   type QueriesOf,
   type StandIn,
   type StorePort,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { addressFlaw } from "./basics/address.ts";
 import {
   type AnyLogger,

@@ -1,7 +1,7 @@
 /** `open`: a member of a cluster, with the application's state machine and the store. */
 
 import { resolve } from "node:path";
-import type { Machine, NoCalls } from "@holdfast/cluster";
+import type { Machine, NoCalls } from "@holdfast/library";
 import type { BackupOptions, MemberSettings } from "@holdfast/member";
 import { onAllInterfaces } from "./basics/address.ts";
 import { type AnyLogger, type Logger, standardErrorLog, writeLog } from "./basics/logger.ts";

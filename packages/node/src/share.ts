@@ -1,8 +1,8 @@
 /** `share`: several processes on one machine use one data directory. */
 
 import { resolve } from "node:path";
-import type { CloseOptions, NoCalls } from "@holdfast/cluster";
-import { Deadline, graceOf, type QueriesOf } from "@holdfast/cluster";
+import type { CloseOptions, NoCalls } from "@holdfast/library";
+import { Deadline, graceOf, type QueriesOf } from "@holdfast/library";
 import { addressFlaw } from "./basics/address.ts";
 import { type AnyLogger, standardErrorLog } from "./basics/logger.ts";
 import { ClientLog } from "./clients/client-log.ts";

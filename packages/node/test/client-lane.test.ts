@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import { encodeValue } from "@holdfast/cluster";
+import { encodeValue } from "@holdfast/library";
 import { type ClientHost, ClientService } from "@holdfast/member";
 import { formatAddress, streamAt } from "@holdfast/node";
 import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica";

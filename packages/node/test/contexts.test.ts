@@ -5,7 +5,7 @@ import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { type TestContext, test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { contextsOf } from "@holdfast/cluster";
+import { contextsOf } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import { type Cluster, connect, machine, nextVersion, open } from "../src/index.ts";

@@ -10,7 +10,7 @@ const wordsIn = (path: string, part: RegExp) =>
   String(part.exec(read(path))).match(/(?<=[`"])[a-z-]+(?=[`"])/g) ?? [];
 
 for (const [field, path, words] of [
-  ["reason", "cluster/src/errors.ts", wordsIn("cluster/src/errors.ts", /REASONS = \[.*?\]/s)],
+  ["reason", "library/src/errors.ts", wordsIn("library/src/errors.ts", /REASONS = \[.*?\]/s)],
   ["code", "member/src/health/health.ts", Object.keys(CONDITIONS)],
   [
     "kind",

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { FailureCounts } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
+import { FailureCounts } from "@holdfast/library";
 import { LockMonitor } from "../src/inspect/lock-monitor.ts";
 import { callMetrics, lockMetrics } from "../src/metrics/work-metrics.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Line } from "@holdfast/cluster";
+import type { Line } from "@holdfast/library";
 import { eventually } from "@holdfast/testkit";
 import { MemoryLine } from "../src/network/memory-line.ts";
 import { nextTurn } from "../src/system/timers.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeChunks, STATE } from "@holdfast/cluster";
+import { encodeChunks, STATE } from "@holdfast/library";
 import { type Outline, outlineOf } from "../src/inspect/outline.ts";
 
 const BYTES_MAX = 64 << 10;

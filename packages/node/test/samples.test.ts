@@ -27,7 +27,7 @@ import * as holdfast from "holdfast";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 const HELPERS = ["sample-scene.js", "sample-scene.d.ts", "sample-runner.js"];
-const SOURCES = ["raft", "cluster", "member", "node"].flatMap((name) =>
+const SOURCES = ["raft", "library", "member", "node"].flatMap((name) =>
   filesIn(`packages/${name}/src`, ".ts"),
 );
 const GUIDES = [...filesIn("docs/guide", ".md"), "docs/reference/api.md"];

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { ScheduleStatus } from "@holdfast/cluster";
+import type { ScheduleStatus } from "@holdfast/library";
 import {
   bytesOf,
   RECORD_KEYS,
   type ScheduleRecord,
   scheduleStatus,
   Turns,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { MemberMachine } from "@holdfast/member";
 import { listSchedules } from "../src/inspect/schedule-list.ts";
 import { SchedulePicker, type SchedulesPage } from "../src/inspect/schedule-page.ts";

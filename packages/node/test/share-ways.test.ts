@@ -6,7 +6,7 @@ import { readdirSync, statSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { JoinedSignal } from "@holdfast/cluster";
+import { JoinedSignal } from "@holdfast/library";
 import {
   CertificateAuthority,
   eventually,

@@ -5,7 +5,7 @@ import dns from "node:dns";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { latch } from "@holdfast/cluster";
+import { latch } from "@holdfast/library";
 import { callAt, RunningMember, storeOf } from "@holdfast/node";
 import {
   CertificateAuthority,

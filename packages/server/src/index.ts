@@ -1,6 +1,5 @@
 /** What the other packages of this repository use. `packages/holdfast` says what users get. */
 
-export type { BacklogSummary, PastRun, RetryProgress } from "@holdfast/cluster";
 export type {
   KeyRange,
   KeyValue,
@@ -10,6 +9,7 @@ export type {
   WatchResponse,
   WithHeader,
 } from "@holdfast/kv";
+export type { BacklogSummary, PastRun, RetryProgress } from "@holdfast/library";
 export type {
   ChangePage,
   CommitSecond,

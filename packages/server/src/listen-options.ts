@@ -1,6 +1,6 @@
 /** Checks the options of `serve` that say where and how it listens. */
 
-import { shown } from "@holdfast/cluster";
+import { shown } from "@holdfast/library";
 import {
   bareAddresses,
   checkClientTls,

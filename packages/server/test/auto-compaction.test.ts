@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/library";
 import { type AutoCompaction, startAutoCompaction } from "../src/etcd/auto-compaction.ts";
 
 const MINUTE_MS = 60_000;

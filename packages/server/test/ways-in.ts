@@ -1,8 +1,8 @@
 /** The calls of each way in to a member, in one form. */
 
 import type { TestContext } from "node:test";
-import type { Cluster } from "@holdfast/cluster";
 import * as kv from "@holdfast/kv";
+import type { Cluster } from "@holdfast/library";
 import type { HoldfastServer } from "@holdfast/server";
 import { runCli, startCli } from "@holdfast/testkit";
 import { connect, type Member } from "holdfast";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Cluster } from "@holdfast/cluster";
+import type { Cluster } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 
 const MINUTE = 60_000;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { type Lease, NotDone } from "@holdfast/cluster";
+import { type Lease, NotDone } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 
 const MINUTE = 60_000;

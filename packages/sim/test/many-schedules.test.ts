@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { machine, type ScheduledRun } from "@holdfast/cluster";
+import { machine, type ScheduledRun } from "@holdfast/library";
 import { type TestClient, testCluster } from "@holdfast/sim";
 import { Cron } from "croner";
 

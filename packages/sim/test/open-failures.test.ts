@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import type { ScheduledRun } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
 import { type TestClient, testCluster } from "@holdfast/sim";
 
 const MINUTE = 60_000;

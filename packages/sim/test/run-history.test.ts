@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { machine, type ScheduledRun, type ScheduleOptions } from "@holdfast/cluster";
+import { machine, type ScheduledRun, type ScheduleOptions } from "@holdfast/library";
 import { type TestClient, testCluster } from "@holdfast/sim";
 
 const MINUTE = 60_000;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mock, test } from "node:test";
-import { type Lease, machine, NotDone, type ScheduledRun } from "@holdfast/cluster";
+import { type Lease, machine, NotDone, type ScheduledRun } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 import { Cron } from "croner";
 

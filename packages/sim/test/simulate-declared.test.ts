@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { machine, nextVersion, Refused, simulated } from "@holdfast/cluster";
+import { machine, nextVersion, Refused, simulated } from "@holdfast/library";
 import { type EarlierCalls, type SimulationFailedError, simulate } from "@holdfast/sim";
 import type { Random } from "@holdfast/virtual";
 import { encode, FleetingShop, order } from "./user-machines.ts";

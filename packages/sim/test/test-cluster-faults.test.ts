@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, NotDone, nextVersion, Refused, Unknown } from "@holdfast/cluster";
+import { machine, NotDone, nextVersion, Refused, Unknown } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 
 const bank = machine({

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type At, machine, Refused } from "@holdfast/cluster";
+import { type At, machine, Refused } from "@holdfast/library";
 import { testCluster } from "@holdfast/sim";
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, Refused, simulated } from "@holdfast/cluster";
+import { machine, Refused, simulated } from "@holdfast/library";
 import { simulate } from "@holdfast/sim";
 
 interface Account {

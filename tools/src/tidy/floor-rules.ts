@@ -5,7 +5,7 @@ import type { ProjectFile } from "../project.ts";
 import { LAYERS_FILE, layersOf } from "./layers.ts";
 import type { Problem, Rule } from "./rule.ts";
 
-type Package = "replica" | "cluster" | "member" | "node";
+type Package = "replica" | "library" | "member" | "node";
 
 /** A use of a higher floor, named as in the lists of exceptions. */
 interface Upward {
@@ -26,8 +26,8 @@ export const floorRules: readonly Rule[] = [
   floors("replica"),
   exceptions("replica"),
   replicaLinks(),
-  floors("cluster"),
-  exceptions("cluster"),
+  floors("library"),
+  exceptions("library"),
   floors("member"),
   exceptions("member"),
   memberLinks(),

@@ -21,9 +21,9 @@ export interface Layers {
   readonly replicaUpwardImports: Reasons;
   /** The callbacks that a lower floor keeps, named as "receiver -> file that installs it". */
   readonly replicaUpwardLinks: Reasons;
-  readonly clusterFloors: Floors;
+  readonly libraryFloors: Floors;
   /** Named as "importer -> imported". */
-  readonly clusterUpwardImports: Reasons;
+  readonly libraryUpwardImports: Reasons;
   readonly nodeFloors: Floors;
   /** Named as "importer -> imported". */
   readonly nodeUpwardImports: Reasons;

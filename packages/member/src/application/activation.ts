@@ -14,7 +14,7 @@ import {
   type Releases,
   undoAdvice,
   upgradeFailed,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import { listed } from "@holdfast/replica";
 

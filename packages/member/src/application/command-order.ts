@@ -7,7 +7,7 @@
  * member has been upgraded, a3 and all later calls wait until a1 has gone on or given up.
  */
 
-import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/cluster";
+import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica";

@@ -26,7 +26,7 @@ import {
   upgradeFailed,
   type Valid,
   validated,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { Signal } from "@holdfast/replica";
 import { guard } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";

@@ -10,7 +10,7 @@
  * answer differs. That has a share of the time too, beyond which the feed only notes a gap.
  */
 
-import { areEqual, encodeInput, latin1Text } from "@holdfast/cluster";
+import { areEqual, encodeInput, latin1Text } from "@holdfast/library";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";

@@ -7,7 +7,7 @@
  * repeat, so repeats back off.
  */
 
-import { noTimeout } from "@holdfast/cluster";
+import { noTimeout } from "@holdfast/library";
 import type { Signal, Timer } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";

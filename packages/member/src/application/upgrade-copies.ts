@@ -4,7 +4,7 @@
  * large state is switched, each member measures its memory, and reports whether that is enough.
  */
 
-import { heapBytesOf, type Proposal } from "@holdfast/cluster";
+import { heapBytesOf, type Proposal } from "@holdfast/library";
 import { type Clock, listed } from "@holdfast/replica";
 import type { MemberReplica } from "../basics/member-replica.ts";
 import type { Reports } from "../peers/reports.ts";

@@ -1,6 +1,6 @@
 /** The backups that a member writes by itself (recovery-7, recovery-8). */
 
-import { JoinedSignal, settles } from "@holdfast/cluster";
+import { JoinedSignal, settles } from "@holdfast/library";
 import {
   DiskError,
   type DiskErrorCode,

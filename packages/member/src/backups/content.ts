@@ -3,8 +3,8 @@
  * sessions, terms, log time, the deadlines of leases, and compactions.
  */
 
-import { decodeChunks, Hash, type Scheduled, Timers } from "@holdfast/cluster";
 import { EMPTY_FRAME, encodeFrame, framesOf } from "@holdfast/kv";
+import { decodeChunks, Hash, type Scheduled, Timers } from "@holdfast/library";
 import { crc32, readPart, statesIn } from "@holdfast/replica";
 
 export interface Content {

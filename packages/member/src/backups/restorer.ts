@@ -5,7 +5,7 @@
  * creates it, so that programs without backups, such as the playground, don't carry its code.
  */
 
-import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster";
+import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import {
   Backoff,

@@ -1,6 +1,6 @@
 /** Puts a time limit on each call to the directory for backups, which may be a mount that hangs. */
 
-import { settles } from "@holdfast/cluster";
+import { settles } from "@holdfast/library";
 import { type Clock, DiskError, type Signal } from "@holdfast/replica";
 import type { TargetDisk, TargetFile } from "./backup-options.ts";
 

@@ -4,7 +4,7 @@
  * fields travel as more names. Layout: docs/internals/wire-format.md.
  */
 
-import { decodeRelease, encodeRelease } from "@holdfast/cluster";
+import { decodeRelease, encodeRelease } from "@holdfast/library";
 import { ConfigError, isCount } from "@holdfast/raft";
 import { RELEASE_BYTES_MAX } from "@holdfast/replica";
 import { isPriority, PRIORITY_DEFAULT } from "./settings.ts";

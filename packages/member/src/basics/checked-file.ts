@@ -1,6 +1,6 @@
 /** A file in the member's directory that holds one list of values, with a checksum before it. */
 
-import { decodeValue, encodeValue, type Purpose } from "@holdfast/cluster";
+import { decodeValue, encodeValue, type Purpose } from "@holdfast/library";
 import type { Disk } from "@holdfast/replica";
 import { ByteWriter, crc32, u32At } from "@holdfast/replica";
 

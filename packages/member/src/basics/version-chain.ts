@@ -5,7 +5,7 @@
  * lower version, with all their commands in each.
  */
 
-import type { ApplicationMachine, Release } from "@holdfast/cluster";
+import type { ApplicationMachine, Release } from "@holdfast/library";
 
 /** Newest first. */
 export type VersionChain = readonly Release[];

@@ -4,7 +4,7 @@
  * the next one has dropped, as those come first.
  */
 
-import { JoinedSignal } from "@holdfast/cluster";
+import { JoinedSignal } from "@holdfast/library";
 import { NotCommittedError, type Replica } from "@holdfast/replica";
 
 const DEPOSED_MS = 50;

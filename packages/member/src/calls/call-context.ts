@@ -1,7 +1,7 @@
 /** What each way in tells the member about a call: who makes it, and how long it may take. */
 
-import { type CallOptions, Deadline } from "@holdfast/cluster";
 import type { Caller } from "@holdfast/kv";
+import { type CallOptions, Deadline } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 
 /** `caller` is read for each check, as a session may end and auth may be enabled during a call. */

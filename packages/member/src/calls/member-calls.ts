@@ -10,7 +10,7 @@ import {
   NotDone,
   noTimeout,
   type WindowSlot,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import {
   backoffMs,
   type Clock,

@@ -1,8 +1,8 @@
 /** Proposes the commands of a member's callers no faster than they are applied (overload-1). */
 
-import { type CallOptions, CallWindow, NotDone } from "@holdfast/cluster";
 import type { Command } from "@holdfast/kv";
 import { decodeKind } from "@holdfast/kv";
+import { type CallOptions, CallWindow, NotDone } from "@holdfast/library";
 import { NO_NODE } from "@holdfast/raft";
 import { splitCommand } from "@holdfast/replica";
 import { unmarked } from "../state/format-mark.ts";

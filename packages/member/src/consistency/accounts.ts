@@ -1,6 +1,6 @@
 /** What this member tells the others about its answers in a dispute (application-11). */
 
-import { Hash } from "@holdfast/cluster";
+import { Hash } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import { type AnswerCounts, type Counts, NO_COUNTS } from "./answer-counts.ts";
 import type { AnswerRecord } from "./answer-record.ts";

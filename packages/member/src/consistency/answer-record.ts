@@ -8,7 +8,7 @@
  * docs/internals/disk-format.md.
  */
 
-import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster";
+import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica";

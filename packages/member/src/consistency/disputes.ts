@@ -5,7 +5,7 @@
  * one copy. Which disputes are open follows from the log alone, and snapshots keep it.
  */
 
-import { ATOMIC_FORMAT } from "@holdfast/cluster";
+import { ATOMIC_FORMAT } from "@holdfast/library";
 import type { Index, NodeId } from "@holdfast/raft";
 import { type Check, differenceOf, type Report } from "./digests.ts";
 import {

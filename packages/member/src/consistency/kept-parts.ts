@@ -3,7 +3,7 @@
  * it, because it may be the only copy with an acknowledged write (application-16).
  */
 
-import type { Observe } from "@holdfast/cluster";
+import type { Observe } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import type { CopyFiles } from "./copy-files.ts";
 import type { Part } from "./ledger-entries.ts";

@@ -7,7 +7,7 @@
  * format in `sampled-spans.ts`.
  */
 
-import { valueFormat as format, Hash } from "@holdfast/cluster";
+import { valueFormat as format, Hash } from "@holdfast/library";
 
 export type Key = string | number;
 type Values = readonly unknown[];

@@ -1,6 +1,6 @@
 /** Keeps callers away from a state that may be wrong (application-15). */
 
-import { firesWithin, JoinedSignal, NotDone, Unknown } from "@holdfast/cluster";
+import { firesWithin, JoinedSignal, NotDone, Unknown } from "@holdfast/library";
 import type { Clock, Signal } from "@holdfast/replica";
 import type { Part } from "./ledger-entries.ts";
 

@@ -1,6 +1,6 @@
 /** The running hashes of results that checks and the record of answers compare (application-10). */
 
-import { Hash, type Outcome } from "@holdfast/cluster";
+import { Hash, type Outcome } from "@holdfast/library";
 
 /** Adds the outcome of a command to the hash for its name. All releases must do that alike. */
 export function hashOutcome(hashes: Map<string, Hash>, name: string, outcome: Outcome): void {

@@ -7,7 +7,7 @@
  * stored. A replay compares the spans that it has run from their first entry to their last.
  */
 
-import type { ApplicationMachine } from "@holdfast/cluster";
+import type { ApplicationMachine } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import { type ByteReader, type ByteWriter, crc32 } from "@holdfast/replica";
 import { type Key, keysIn, NamedItems } from "./named-items.ts";

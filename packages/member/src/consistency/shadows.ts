@@ -1,7 +1,7 @@
 /** The machines of a member, and second ones beside them in which a copy is prepared. */
 
-import { ApplicationMachine } from "@holdfast/cluster";
 import { StoreMachine } from "@holdfast/kv";
+import { ApplicationMachine } from "@holdfast/library";
 import { EMPTY } from "@holdfast/raft";
 import { type Clock, combineMachines, type Machine } from "@holdfast/replica";
 import type { Part } from "./ledger-entries.ts";

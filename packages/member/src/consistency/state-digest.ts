@@ -11,7 +11,7 @@ import {
   pathOf,
   STATE,
   ValueError,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 
 /** A place in the state: for each object on the way to it, the number of values before. */
 export type Cursor = readonly number[];

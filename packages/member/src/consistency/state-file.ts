@@ -4,7 +4,7 @@
  * docs/internals/disk-format.md.
  */
 
-import { type ApplicationMachine, Hash, STATE } from "@holdfast/cluster";
+import { type ApplicationMachine, Hash, STATE } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft";
 import type { MachineStart } from "@holdfast/replica";

@@ -4,7 +4,7 @@
  * the command names. They can be hashed before each answer, which the whole state can't.
  */
 
-import { valueFormat as format } from "@holdfast/cluster";
+import { valueFormat as format } from "@holdfast/library";
 
 type Key = string | number;
 

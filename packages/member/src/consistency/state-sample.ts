@@ -3,7 +3,7 @@
  * Commands wait while they are computed, so hashing is limited to a share of the time.
  */
 
-import type { ApplicationMachine } from "@holdfast/cluster";
+import type { ApplicationMachine } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { digestSmall, type Marks } from "./state-digest.ts";

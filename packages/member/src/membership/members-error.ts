@@ -1,6 +1,6 @@
 /** The errors of changes of members. Their reasons travel on the port for peers. */
 
-import { CallError } from "@holdfast/cluster";
+import { CallError } from "@holdfast/library";
 import { shareClasses } from "@holdfast/raft";
 
 export const MEMBERS_REASONS = [

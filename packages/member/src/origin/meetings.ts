@@ -4,7 +4,7 @@
  * (restore-3). All its members then stop, and each remembers why (restore-12).
  */
 
-import type { OperatorRequest } from "@holdfast/cluster";
+import type { OperatorRequest } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import type { Disk, Replica } from "@holdfast/replica";
 import { isSameAddress, type RestoredNode, type WatchOrigin } from "@holdfast/replica";

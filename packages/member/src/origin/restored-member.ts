@@ -1,6 +1,6 @@
 /** What a member of a restored cluster says about itself, and how it gives way to another. */
 
-import { JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster";
+import { JoinedSignal, type OperatorRequest, settles } from "@holdfast/library";
 import { NO_NODE } from "@holdfast/raft";
 import type { Clock, Replica, RestoredNode } from "@holdfast/replica";
 import { addressFlaw, isHidden } from "../basics/address.ts";

@@ -1,6 +1,6 @@
 /** The calls of operators and other members on the port for peers, and the access each needs. */
 
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { Restorer } from "../backups/restorer.ts";

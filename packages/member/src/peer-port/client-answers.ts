@@ -1,6 +1,14 @@
 /** What a member does for each call of a client: docs/internals/client-protocol.md. */
 
 import {
+  type Command,
+  decodeCommand,
+  decodeKnownCommand,
+  isOfProgram,
+  RANGE_REQUEST,
+  WATCH_REQUEST,
+} from "@holdfast/kv";
+import {
   CLIENT_MIN,
   EXPIRED,
   encodeUnvalidated,
@@ -17,15 +25,7 @@ import {
   type PortCallOptions,
   SETTLED,
   textOf,
-} from "@holdfast/cluster";
-import {
-  type Command,
-  decodeCommand,
-  decodeKnownCommand,
-  isOfProgram,
-  RANGE_REQUEST,
-  WATCH_REQUEST,
-} from "@holdfast/kv";
+} from "@holdfast/library";
 import {
   type ClientAnswer,
   type ClientCommand,

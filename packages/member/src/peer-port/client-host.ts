@@ -1,6 +1,6 @@
 /** What a member must offer, so that it can serve clients. */
 
-import type { Leader, OperatorRequest } from "@holdfast/cluster";
+import type { Leader, OperatorRequest } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import type { Member } from "../create-member.ts";
 

@@ -1,6 +1,6 @@
 /** All clients of a member. */
 
-import { encodePacket, type Line } from "@holdfast/cluster";
+import { encodePacket, type Line } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Guard } from "../peers/client-guard.ts";

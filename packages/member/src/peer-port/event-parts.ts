@@ -4,7 +4,7 @@
  * docs/internals/client-protocol.md.
  */
 
-import type { StoreEvents } from "@holdfast/cluster";
+import type { StoreEvents } from "@holdfast/library";
 
 const PART_EVENTS = 2000;
 

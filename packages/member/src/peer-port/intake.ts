@@ -13,7 +13,7 @@
  * Their clients send the calls again.
  */
 
-import { type Line, SIGN_OF_LIFE, SMALL_BYTES } from "@holdfast/cluster";
+import { type Line, SIGN_OF_LIFE, SMALL_BYTES } from "@holdfast/library";
 import { Chain, type Clock, Link } from "@holdfast/replica";
 
 /** Shorter calls never wait. Their number bounds them well enough. */

@@ -1,6 +1,6 @@
 /** A call of a client that a member hasn't answered yet. */
 
-import { JoinedSignal } from "@holdfast/cluster";
+import { JoinedSignal } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 
 /** The call is also the signal that fires when it has ended. */

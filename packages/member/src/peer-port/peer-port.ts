@@ -1,6 +1,6 @@
 /** What a node offers on its port for peers: to operators, and to clients if it runs a member. */
 
-import { CallError, type Line, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type Line, type OperatorRequest } from "@holdfast/library";
 import { NO_NODE } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { Administration } from "../administration.ts";

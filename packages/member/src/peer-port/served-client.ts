@@ -1,5 +1,6 @@
 /** One client of a member: its calls and watches, and the answers to them. */
 
+import type { WatchEvent } from "@holdfast/kv";
 import {
   CallError,
   CLIENT_PROTOCOL,
@@ -22,8 +23,7 @@ import {
   textOf,
   WRITE_PROTOCOL,
   withDetail,
-} from "@holdfast/cluster";
-import type { WatchEvent } from "@holdfast/kv";
+} from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { NotCommittedError, SlotMap } from "@holdfast/replica";
 import { stopIfBug } from "../basics/guard.ts";

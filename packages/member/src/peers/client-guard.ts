@@ -1,7 +1,7 @@
 /** Who is served on the port for peers while auth is enabled: members, and root by certificate. */
 
-import type { OperatorRequest } from "@holdfast/cluster";
 import type { StoreMachine } from "@holdfast/kv";
+import type { OperatorRequest } from "@holdfast/library";
 import type { Replica } from "@holdfast/replica";
 import { addressFlaw, parseAddress } from "../basics/address.ts";
 import type { PeerAccess } from "./peer-calls.ts";

@@ -1,6 +1,6 @@
 /** How a member reaches the other members. */
 
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { numberOf } from "@holdfast/replica";

@@ -3,7 +3,7 @@
  * start begins with the option. Members learn it from the hello, and a later change by a call.
  */
 
-import type { Observe } from "@holdfast/cluster";
+import type { Observe } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { decodeCapabilities } from "../basics/capabilities.ts";

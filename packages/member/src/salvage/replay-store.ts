@@ -10,9 +10,9 @@
  * it. Otherwise the commands after it get another `at.index` than they had, and count as doubtful.
  */
 
-import { decodeCall, decodeChunks, encodeCall, encodeChunks, type Holder } from "@holdfast/cluster";
 import type { Command, StoreMachine } from "@holdfast/kv";
 import { decodeCommand, type IncompleteStore, OWNER, streamOf } from "@holdfast/kv";
+import { decodeCall, decodeChunks, encodeCall, encodeChunks, type Holder } from "@holdfast/library";
 import type { Entry, Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";

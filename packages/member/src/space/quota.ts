@@ -7,10 +7,10 @@
  * `upkeep/headroom.ts` steps in if memory or disk space runs out before these limits.
  */
 
-import type { Observe } from "@holdfast/cluster";
-import { markKeys, NotDone, OWNER } from "@holdfast/cluster";
 import type { Command, Store } from "@holdfast/kv";
 import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv";
+import type { Observe } from "@holdfast/library";
+import { markKeys, NotDone, OWNER } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import { assert, isCount } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";

@@ -6,7 +6,7 @@
  * here, but they wait behind earlier writes, because the writes of a caller keep their order.
  */
 
-import { type Deadline, gaveUp, NotDone } from "@holdfast/cluster";
+import { type Deadline, gaveUp, NotDone } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 

@@ -6,9 +6,9 @@
  * command counts, because a cluster without changes gives way to one that has some.
  */
 
-import { isDeclaration } from "@holdfast/cluster";
 import type { Command, Operation, Store, TxnRequest } from "@holdfast/kv";
 import { isOfJob, isSingleKey } from "@holdfast/kv";
+import { isDeclaration } from "@holdfast/library";
 import { isLockKey } from "./growth.ts";
 
 /** `store` has the state before the command. */

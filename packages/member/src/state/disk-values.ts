@@ -1,8 +1,8 @@
 /** What callers and operators see of values that are on disk: waits, errors and warnings. */
 
-import { NotDone, shown } from "@holdfast/cluster";
 import type { StoreMachine } from "@holdfast/kv";
 import { decodeUtf8, keyText, UnreadableValue } from "@holdfast/kv";
+import { NotDone, shown } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { type Condition, raise } from "../health/health.ts";
 

@@ -1,8 +1,8 @@
 /** What a command may add to the memory of a member, as the quota counts it. */
 
-import { isHistoryKey } from "@holdfast/cluster";
 import type { AuthCommand, Command, Operation, PutRequest, Store } from "@holdfast/kv";
 import { accountBytesAddedBy, isOfJob, isOfRecipe, ROOT, versionBytes } from "@holdfast/kv";
+import { isHistoryKey } from "@holdfast/library";
 
 /**
  * `locks` are the keys of holders, waiters and jobs. `access` is users, roles and alarms, which

@@ -1,7 +1,7 @@
 /** What the state machines of a member get from their host, before and after the replay. */
 
-import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/cluster";
 import type { Command, PackSizes } from "@holdfast/kv";
+import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import type { Budget } from "../basics/budget.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";

@@ -1,6 +1,6 @@
 /** Keeps a start from reporting again what the member has reported before it. */
 
-import type { MachineEvent } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 
 /**

@@ -3,8 +3,8 @@
  * Each member encodes each answer, so those that differ only in their revision share that work.
  */
 
-import { decodeValue, encodeUpTo, encodeValue, KEPT_BYTES_MAX } from "@holdfast/cluster";
 import type { CommandResponse, OperationResponse } from "@holdfast/kv";
+import { decodeValue, encodeUpTo, encodeValue, KEPT_BYTES_MAX } from "@holdfast/library";
 import type { ResultCodec } from "@holdfast/replica";
 import { ByteWriter } from "@holdfast/replica";
 

@@ -1,7 +1,7 @@
 /** The store as a machine on a member's log, with the limits on its data, history and log. */
 
-import { compacted, compactedPastDamage, isHistoryKey, type Observe } from "@holdfast/cluster";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
+import { compacted, compactedPastDamage, isHistoryKey, type Observe } from "@holdfast/library";
 import type { EvolvingMachine } from "@holdfast/replica";
 import { historyBytesFor, historyBytesWithin } from "../basics/budget.ts";
 import type { FilledSettings } from "../basics/settings.ts";

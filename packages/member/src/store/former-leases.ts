@@ -1,6 +1,6 @@
 /** Frees what earlier processes of this member held, without waiting for the TTL (locks-14). */
 
-import { type LeaseOwner, leasesOf, retry, settles } from "@holdfast/cluster";
+import { type LeaseOwner, leasesOf, retry, settles } from "@holdfast/library";
 import type { MemberStore } from "./member-store.ts";
 
 /** A start without a majority is delayed by this time. */

@@ -1,6 +1,5 @@
 /** A watch that a caller has open on this member. It checks the permission for each read. */
 
-import type { Turns } from "@holdfast/cluster";
 import type {
   Refusal,
   Store,
@@ -10,6 +9,7 @@ import type {
   WatchEvent,
   WatchRequest,
 } from "@holdfast/kv";
+import type { Turns } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import type { Identity } from "../calls/call-context.ts";

@@ -6,9 +6,9 @@
  * here too, because the writes of a caller must keep their order.
  */
 
-import { gaveUp, NotDone, settles } from "@holdfast/cluster";
 import type { Command, StoreMachine } from "@holdfast/kv";
 import { ExcessiveRead } from "@holdfast/kv";
+import { gaveUp, NotDone, settles } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import type { CallContext } from "../calls/call-context.ts";
 import { rejectUnreadable } from "../state/disk-values.ts";

@@ -4,6 +4,16 @@
  * fill the memory together.
  */
 
+import type {
+  CommandResponse,
+  HistoryHash,
+  RangeRequest,
+  Refusal,
+  Store,
+  TxnRequest,
+  WatchRequest,
+} from "@holdfast/kv";
+import { JOB_PREFIX, memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv";
 import {
   type CallOptions,
   type Deadline,
@@ -16,17 +26,7 @@ import {
   settles,
   type Turns,
   type WatchStarts,
-} from "@holdfast/cluster";
-import type {
-  CommandResponse,
-  HistoryHash,
-  RangeRequest,
-  Refusal,
-  Store,
-  TxnRequest,
-  WatchRequest,
-} from "@holdfast/kv";
-import { JOB_PREFIX, memoryOfPairs, memoryOfResponse, type Waiter } from "@holdfast/kv";
+} from "@holdfast/library";
 import type { Signal } from "@holdfast/replica";
 import type { CallContext, Identity } from "../calls/call-context.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";

@@ -1,6 +1,5 @@
 /** A refusal of the store as an error: `Refused` for the library, a status for etcd's API. */
 
-import { Refused } from "@holdfast/cluster";
 import {
   type Refusal,
   type StoreErrorCode,
@@ -8,6 +7,7 @@ import {
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
+import { Refused } from "@holdfast/library";
 
 export class StoreRefused extends Refused {
   readonly status: StoreErrorStatus;

@@ -3,8 +3,8 @@
  * several batches, and some of them may have no events.
  */
 
-import { pause, type StoreEvents, settles, type Turns } from "@holdfast/cluster";
 import type { Refusal, WatchEvent } from "@holdfast/kv";
+import { pause, type StoreEvents, settles, type Turns } from "@holdfast/library";
 import type { Clock, Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica";
 import type { Barrier } from "../consistency/quarantine.ts";

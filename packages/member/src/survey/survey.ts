@@ -6,7 +6,7 @@
  * inherited it. So replicas act only on neighbors, which have each other in their answers.
  */
 
-import { CallError, JoinedSignal, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, JoinedSignal, type OperatorRequest } from "@holdfast/library";
 import type { Clock, Timer } from "@holdfast/replica";
 import { messageOf } from "@holdfast/replica";
 import { isWho, type Who } from "./who.ts";

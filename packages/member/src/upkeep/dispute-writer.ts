@@ -3,7 +3,7 @@
  * all stores are equal again (application-11). It also reports each dispute to the operator.
  */
 
-import type { JoinedSignal } from "@holdfast/cluster";
+import type { JoinedSignal } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import { backoffMs } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";

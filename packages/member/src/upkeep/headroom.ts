@@ -11,8 +11,8 @@
  * trying to save a snapshot, and catches up afterwards.
  */
 
-import { pause } from "@holdfast/cluster";
 import type { Store } from "@holdfast/kv";
+import { pause } from "@holdfast/library";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica";
 import { type Budget, historyBytesWithin } from "../basics/budget.ts";

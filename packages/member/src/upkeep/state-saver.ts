@@ -3,7 +3,7 @@
  * next start doesn't depend on the code that replays the log (application-20).
  */
 
-import { settles, textOf } from "@holdfast/cluster";
+import { settles, textOf } from "@holdfast/library";
 import type { Index } from "@holdfast/raft";
 import { DiskError } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";

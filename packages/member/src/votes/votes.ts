@@ -4,7 +4,7 @@
  * nothing from the old one.
  */
 
-import type { Observe, OperatorRequest, Release } from "@holdfast/cluster";
+import type { Observe, OperatorRequest, Release } from "@holdfast/library";
 import type { Index, Members, NodeId, NodeRecord, Term } from "@holdfast/raft";
 import { assert, isVoter, receiversOf } from "@holdfast/raft";
 import type { Clock, DiscoveringNode, Replica } from "@holdfast/replica";

@@ -1,6 +1,6 @@
 /** What happens to a client, for its logger and for the readers of its events. */
 
-import type { LinkEvent, MachineEvent } from "@holdfast/cluster";
+import type { LinkEvent, MachineEvent } from "@holdfast/library";
 import { NO_NODE } from "@holdfast/raft";
 import { isError } from "@holdfast/replica";
 import { type AnyLogger, writeLog } from "../basics/logger.ts";

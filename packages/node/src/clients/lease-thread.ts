@@ -5,7 +5,7 @@
  */
 
 import type { Worker } from "node:worker_threads";
-import { BLOCKED_MS, CHECK_MS, type LeaseThread, type Observe } from "@holdfast/cluster";
+import { BLOCKED_MS, CHECK_MS, type LeaseThread, type Observe } from "@holdfast/library";
 import { messageOf } from "@holdfast/replica";
 import type { Access } from "../settings/access.ts";
 import { performance } from "../system/performance.ts";

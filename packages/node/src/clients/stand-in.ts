@@ -1,7 +1,7 @@
 /** The client that keeps the names of tasks which are still working after `close`. */
 
 import { randomInt } from "node:crypto";
-import { ClientPort, type Dialer, type StandIn } from "@holdfast/cluster";
+import { ClientPort, type Dialer, type StandIn } from "@holdfast/library";
 import { ClientDialer } from "../network/client-lane.ts";
 import { openTransport } from "../network/open-transport.ts";
 import type { Transport } from "../network/transport.ts";

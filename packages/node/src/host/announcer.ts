@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { latch, RunOffers, settles } from "@holdfast/cluster";
+import { latch, RunOffers, settles } from "@holdfast/library";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backgroundClock } from "../system/clock.ts";
 import type { FailureReport } from "./failures.ts";

@@ -1,6 +1,6 @@
 /** Brings a worker's failed calls and lost leases to its member, which has the metrics. */
 
-import { FailureCounts } from "@holdfast/cluster";
+import { FailureCounts } from "@holdfast/library";
 
 /** What has gone wrong in a worker since its last report. */
 export interface FailureReport {

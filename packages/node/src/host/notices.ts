@@ -6,7 +6,7 @@
 
 import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
-import type { RunOffer, WorkerReply } from "@holdfast/cluster";
+import type { RunOffer, WorkerReply } from "@holdfast/library";
 import type { Condition } from "@holdfast/member";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { NO_SECRET } from "../settings/access.ts";

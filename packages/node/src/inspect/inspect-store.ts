@@ -1,6 +1,6 @@
 /** What the live page shows of the store besides its keys. */
 
-import { MARK_LEASE_MIN, mapsOf, OWNER } from "@holdfast/cluster";
+import { MARK_LEASE_MIN, mapsOf, OWNER } from "@holdfast/library";
 import type { MemberStore, OpenWatch } from "@holdfast/member";
 import type { LeasedKey, LeasePage, StorePage, WatcherPage } from "./store-page.ts";
 

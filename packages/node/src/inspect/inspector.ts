@@ -1,6 +1,6 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import { NotDone, type OperatorRequest, OWNER } from "@holdfast/cluster";
+import { NotDone, type OperatorRequest, OWNER } from "@holdfast/library";
 import type { MemberCalls, MemberMachine, MemberStore, OpenWatch } from "@holdfast/member";
 import { NotCommittedError, type TermRun } from "@holdfast/replica";
 import type { ApplicationHost } from "../member/application-host.ts";

@@ -1,6 +1,6 @@
 /** `POST /keys`: the first keys of a range, without those of `once` and of schedules. */
 
-import { isOfJob, isOfRecipe } from "@holdfast/cluster";
+import { isOfJob, isOfRecipe } from "@holdfast/library";
 import type { MemberStore } from "@holdfast/member";
 
 /** With the fields of a range's response in etcd's API. */

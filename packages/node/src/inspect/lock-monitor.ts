@@ -8,7 +8,7 @@ import {
   type Turns,
   WorkLog,
   waitedMs,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { MemberStore } from "@holdfast/member";
 import type { Clock } from "@holdfast/replica";
 import { blockedProblem, lostProblem, type WorkProblem } from "./problems.ts";

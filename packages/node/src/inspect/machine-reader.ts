@@ -1,6 +1,6 @@
 /** Answers `holdfast state`, and lists the commands and queries for `holdfast do` and `ask`. */
 
-import { CallError, malformed, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, malformed, type OperatorRequest } from "@holdfast/library";
 import type { MemberCalls, MemberMachine } from "@holdfast/member";
 import { numberOf } from "@holdfast/replica";
 import { nextTurn } from "../system/timers.ts";

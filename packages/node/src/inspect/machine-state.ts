@@ -1,6 +1,6 @@
 /** The response of `GET /machine`: the beginning of the application's state, and its timers. */
 
-import { type ApplicationMachine, decodeCall, type Scheduled } from "@holdfast/cluster";
+import { type ApplicationMachine, decodeCall, type Scheduled } from "@holdfast/library";
 import { type Outline, outlineOf, shortText } from "./outline.ts";
 
 export interface MachineState {

@@ -4,7 +4,7 @@
  */
 
 import { types } from "node:util";
-import { firstNamesOf, noteNames } from "@holdfast/cluster";
+import { firstNamesOf, noteNames } from "@holdfast/library";
 import { UNPRINTABLE } from "../basics/plain-text.ts";
 
 export interface Outline {

@@ -1,7 +1,7 @@
 /** What is wrong with the user's jobs and locks, for `holdfast status` and the live page. */
 
-import type { ScheduleStatus } from "@holdfast/cluster";
-import { type SeenName, shown, waitedMs } from "@holdfast/cluster";
+import type { ScheduleStatus } from "@holdfast/library";
+import { type SeenName, shown, waitedMs } from "@holdfast/library";
 import { duration } from "../observing/sentences.ts";
 import { hasFailedLast, type ShownSchedule } from "../observing/shown-schedule.ts";
 import { shortText } from "./outline.ts";

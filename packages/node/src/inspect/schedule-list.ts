@@ -1,6 +1,6 @@
 /** The live page's table of schedules: a search through all of them, a page at a time. */
 
-import { matchesSearch, RECORD_KEYS, scheduleName, type Turns } from "@holdfast/cluster";
+import { matchesSearch, RECORD_KEYS, scheduleName, type Turns } from "@holdfast/library";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { performance } from "../system/performance.ts";
 import { jobStateOf } from "./problems.ts";

@@ -1,6 +1,6 @@
 /** The schedules that a member shows in its metrics and to `holdfast status`, and their totals. */
 
-import { RECORD_KEYS, type Turns } from "@holdfast/cluster";
+import { RECORD_KEYS, type Turns } from "@holdfast/library";
 import { hasFailedLast, runningMs, type ShownSchedule } from "../observing/shown-schedule.ts";
 import { performance } from "../system/performance.ts";
 import { isFailing } from "./problems.ts";

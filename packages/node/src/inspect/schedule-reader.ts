@@ -1,6 +1,6 @@
 /** Reads schedules from a member's local store, and counts their open failures. */
 
-import type { ScheduleStatus } from "@holdfast/cluster";
+import type { ScheduleStatus } from "@holdfast/library";
 import {
   chunkIn,
   countedOpen,
@@ -15,7 +15,7 @@ import {
   type ScheduleRecord,
   scheduleName,
   scheduleStatus,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { MemberStore } from "@holdfast/member";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
 

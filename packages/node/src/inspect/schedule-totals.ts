@@ -3,7 +3,7 @@
  * what it last found in each range of names, and don't drop while it is on its way.
  */
 
-import { shown } from "@holdfast/cluster";
+import { shown } from "@holdfast/library";
 import type { ShownSchedule } from "../observing/shown-schedule.ts";
 import { shortText } from "./outline.ts";
 import { type JobState, jobStateOf, type WorkNote } from "./problems.ts";

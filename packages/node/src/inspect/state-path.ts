@@ -1,7 +1,7 @@
 /** Finds the part of an application's state that a path such as `users["a.b"].tags[0]` names. */
 
 import { types } from "node:util";
-import { CallError } from "@holdfast/cluster";
+import { CallError } from "@holdfast/library";
 import { ownValue } from "./json-chunks.ts";
 import { outlineOf, shortText } from "./outline.ts";
 

@@ -1,6 +1,6 @@
 /** The response of `GET /store`: what a member has besides keys, for people and the live page. */
 
-import type { HeldName, MapSize } from "@holdfast/cluster";
+import type { HeldName, MapSize } from "@holdfast/library";
 import type { WorkProblem } from "./problems.ts";
 import type { SchedulesPage } from "./schedule-page.ts";
 import type { MachineStatus } from "./status-page.ts";

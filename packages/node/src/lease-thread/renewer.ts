@@ -4,7 +4,7 @@
  */
 
 import { writeSync } from "node:fs";
-import { BlockRenewer, type Sighting, type StandIn } from "@holdfast/cluster";
+import { BlockRenewer, type Sighting, type StandIn } from "@holdfast/library";
 import { oneLine } from "../basics/plain-text.ts";
 import type { WayToCluster } from "../clients/lease-thread.ts";
 import { openStandIn } from "../clients/stand-in.ts";

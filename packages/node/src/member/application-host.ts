@@ -1,6 +1,6 @@
 /** What a node says and does about the application that `open` has given it. */
 
-import type { MachineEvent } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/library";
 import { type Condition, type MemberMachine, raise } from "@holdfast/member";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";

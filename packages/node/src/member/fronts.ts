@@ -1,6 +1,6 @@
 /** The servers in front of a member. They are closed before it, so that requests can finish. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 
 type Close = () => Promise<void>;
 

@@ -1,6 +1,6 @@
 /** `member.members`: the public form of `Membership`, which has the rules. */
 
-import { shown } from "@holdfast/cluster";
+import { shown } from "@holdfast/library";
 import {
   type MemberChange,
   type MemberInfo,

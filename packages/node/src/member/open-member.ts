@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { HandlePlatform, Machine, Observe } from "@holdfast/cluster";
+import type { HandlePlatform, Machine, Observe } from "@holdfast/library";
 import {
   type BackupOptions,
   type Budget,

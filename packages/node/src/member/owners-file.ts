@@ -8,7 +8,7 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LeaseOwner } from "@holdfast/cluster";
+import type { LeaseOwner } from "@holdfast/library";
 import { createForOwner } from "../disk/data-owner.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { FILE_MODE } from "../disk/permissions.ts";

@@ -6,7 +6,7 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { CallError, type OperatorRequest } from "@holdfast/cluster";
+import { CallError, type OperatorRequest } from "@holdfast/library";
 import { type MemberInfo, partOf, recordsOf } from "@holdfast/member";
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";

@@ -1,13 +1,13 @@
 /** A running member, as its program and the servers in front of it see it. */
 
-import type { Cluster, Input, NoCalls, Output } from "@holdfast/cluster";
+import type { Cluster, Input, NoCalls, Output } from "@holdfast/library";
 import {
   ClusterHandle,
   type ClusterHandleOptions,
   checkSignal,
   knownArguments,
   type QueriesOf,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { Member as MemberPort } from "@holdfast/member";
 import type { Logger } from "../basics/logger.ts";
 import type { Announcer } from "../host/announcer.ts";

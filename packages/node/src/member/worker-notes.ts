@@ -28,7 +28,7 @@ import {
 import { createServer, type Server } from "node:net";
 import { uptime } from "node:os";
 import { join } from "node:path";
-import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/cluster";
+import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/library";
 import { freeFormerLeases, type Member } from "@holdfast/member";
 import { createForOwner } from "../disk/data-owner.ts";
 import {

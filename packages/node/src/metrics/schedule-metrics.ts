@@ -1,6 +1,6 @@
 /** The metrics of schedules. `docs/reference/metrics.md` has the same table, as a test checks. */
 
-import { Hash } from "@holdfast/cluster";
+import { Hash } from "@holdfast/library";
 import { shortText } from "../inspect/outline.ts";
 import type { SchedulesPage } from "../inspect/schedule-page.ts";
 import { familyText, type Sample } from "../observing/exposition.ts";

@@ -1,6 +1,6 @@
 /** The metrics of locks and calls. `docs/reference/metrics.md` has the same table. */
 
-import type { FailureCounts } from "@holdfast/cluster";
+import type { FailureCounts } from "@holdfast/library";
 import type { LockCounts } from "../inspect/lock-monitor.ts";
 import { familyText, type Sample } from "../observing/exposition.ts";
 

@@ -1,6 +1,6 @@
 /** Requests of operators to one node: the same on the command line and between nodes. */
 
-import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster";
+import { askMember, callMember, type OperatorRequest } from "@holdfast/library";
 import { type AccessOptions, accessIn } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
 import { ClientDialer } from "./client-lane.ts";

@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/cluster";
+import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/library";
 import type { Certificate, PeerPort } from "@holdfast/member";
 import { EMPTY } from "@holdfast/raft";
 import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32, writeFrame } from "@holdfast/replica";

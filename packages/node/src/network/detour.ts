@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { JoinedSignal, type Line, type LineEvents } from "@holdfast/cluster";
+import { JoinedSignal, type Line, type LineEvents } from "@holdfast/library";
 import type { Signal } from "@holdfast/replica";
 
 /**

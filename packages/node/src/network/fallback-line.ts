@@ -1,6 +1,6 @@
 /** Dials a member by a preferred way, and by a second way if the first fails or is slow. */
 
-import type { Line, LineEvents } from "@holdfast/cluster";
+import type { Line, LineEvents } from "@holdfast/library";
 import { backgroundClock } from "../system/clock.ts";
 
 export interface Ways {

@@ -7,7 +7,7 @@
  * sockets on which all leases depend. The limits below do what the buffers of a socket would do.
  */
 
-import { type Line, type LineEvents, latch } from "@holdfast/cluster";
+import { type Line, type LineEvents, latch } from "@holdfast/library";
 import type { Certificate, PeerPort } from "@holdfast/member";
 import { systemClock } from "../system/clock.ts";
 import { contexts } from "../system/contexts.ts";

@@ -5,7 +5,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { Line, LineEvents, OperatorRequest } from "@holdfast/cluster";
+import type { Line, LineEvents, OperatorRequest } from "@holdfast/library";
 import type { PeerPort } from "@holdfast/member";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";

@@ -1,6 +1,6 @@
 /** The latest events of a node or of a whole cluster, numbered, for any number of readers. */
 
-import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster";
+import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import { oneLine } from "../basics/plain-text.ts";
 import { systemClock } from "../system/clock.ts";

@@ -1,6 +1,6 @@
 /** What the metrics, `holdfast status` and the live page know of a schedule. */
 
-import type { ScheduleStatus } from "@holdfast/cluster";
+import type { ScheduleStatus } from "@holdfast/library";
 
 /** A schedule with more facts from its record, as far as the record has them. */
 export interface ShownSchedule extends ScheduleStatus {

@@ -1,6 +1,6 @@
 /** Checks options by their table before anything is opened. All checks throw `NodeConfigError`. */
 
-import { checkNames, isRecord, shown } from "@holdfast/cluster";
+import { checkNames, isRecord, shown } from "@holdfast/library";
 import type { NumberOption } from "@holdfast/member";
 import { ConfigError, makeConfig, membersOf, type NodeId, type RaftConfig } from "@holdfast/raft";
 import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica";

@@ -5,7 +5,7 @@
  */
 
 import { readdirSync } from "node:fs";
-import type { ClientPort, LinkEvent } from "@holdfast/cluster";
+import type { ClientPort, LinkEvent } from "@holdfast/library";
 import type { Timer } from "@holdfast/replica";
 import { parseAddress } from "../basics/address.ts";
 import { shown } from "../basics/written.ts";

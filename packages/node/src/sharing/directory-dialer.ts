@@ -5,7 +5,7 @@
  * Other members are dialed at their ports. All ports get the secret that the directory has told.
  */
 
-import type { Dialer } from "@holdfast/cluster";
+import type { Dialer } from "@holdfast/library";
 import { dialHost } from "../host/host-socket.ts";
 import { networkId } from "../host/network-id.ts";
 import {

@@ -5,7 +5,7 @@
  */
 
 import type { Socket } from "node:net";
-import { JoinedSignal, pause, type RunOffer } from "@holdfast/cluster";
+import { JoinedSignal, pause, type RunOffer } from "@holdfast/library";
 import type { Clock, Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica";
 import { RELEASE } from "../basics/release.ts";

@@ -1,6 +1,6 @@
 /** Points a client at whichever process runs the member of a directory. */
 
-import type { ClientPort, StandIn } from "@holdfast/cluster";
+import type { ClientPort, StandIn } from "@holdfast/library";
 import { shown } from "../basics/written.ts";
 import type { WayToCluster } from "../clients/lease-thread.ts";
 import { openBackgroundPort } from "../clients/stand-in.ts";

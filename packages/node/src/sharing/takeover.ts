@@ -5,8 +5,8 @@
  * worker is just a head start, so a dead or frozen successor delays the others only briefly.
  */
 
-import type { CloseOptions } from "@holdfast/cluster";
-import { latch } from "@holdfast/cluster";
+import type { CloseOptions } from "@holdfast/library";
+import { latch } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs, isError } from "@holdfast/replica";
 import { isOutOfReach } from "../disk/directory-lock.ts";

@@ -3,8 +3,8 @@
  * the process that runs the member, and it reports what is wrong if there is no usable host.
  */
 
-import type { CloseOptions } from "@holdfast/cluster";
-import { type ClientPort, Coworker, type LinkEvent, latch, settles } from "@holdfast/cluster";
+import type { CloseOptions } from "@holdfast/library";
+import { type ClientPort, Coworker, type LinkEvent, latch, settles } from "@holdfast/library";
 import type { Clock, Timer } from "@holdfast/replica";
 import { shown } from "../basics/written.ts";
 import type { ClientLog } from "../clients/client-log.ts";

@@ -5,7 +5,7 @@
  * both handles first, and gets no warning.
  */
 
-import type { Platform } from "@holdfast/cluster";
+import type { Platform } from "@holdfast/library";
 
 type ShareTasks = NonNullable<Platform["shareTasks"]>;
 /** The schedules that a handle has now, by name. */

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { tracingChannel } from "node:diagnostics_channel";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import { CallMemory, type HandlePlatform, type LeaseOwner, WorkMemory } from "@holdfast/cluster";
+import { CallMemory, type HandlePlatform, type LeaseOwner, WorkMemory } from "@holdfast/library";
 import { systemClock } from "./clock.ts";
 import { contexts } from "./contexts.ts";
 import { oldSpaceBytes, usableBytes } from "./memory.ts";

@@ -1,6 +1,6 @@
 /** etcd's automatic compaction, by age or by a number of revisions. The leader does it. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import { setRepeating } from "../service/host.ts";
 

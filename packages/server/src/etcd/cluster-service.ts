@@ -1,6 +1,6 @@
 /** Carries out etcd's requests about members, with etcd's errors. A member's ID is its number. */
 
-import { settles } from "@holdfast/cluster";
+import { settles } from "@holdfast/library";
 import type { MemberChange, Membership, MembersReason } from "@holdfast/member";
 import {
   addressOfUrl,

@@ -1,6 +1,6 @@
 /** The service grpc.health.v1.Health. As in etcd, it knows only the server as a whole. */
 
-import { pause } from "@holdfast/cluster";
+import { pause } from "@holdfast/library";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { onlyRequest } from "../rpc/only-request.ts";

@@ -1,6 +1,6 @@
 /** What `holdfast import` needs besides etcd's API: to raise the revision above that of etcd. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 import { type Method, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError } from "../service/rpc-error.ts";

@@ -3,7 +3,6 @@
  * etcd's clients and of our library have the same keys, so all of them wait for each other.
  */
 
-import { JoinedSignal, retry, settles, Unknown } from "@holdfast/cluster";
 import type {
   Command,
   CommandResponse,
@@ -11,6 +10,7 @@ import type {
   RangeRequest,
   ResponseHeader,
 } from "@holdfast/kv";
+import { JoinedSignal, retry, settles, Unknown } from "@holdfast/library";
 import type { OpenWatch } from "@holdfast/member";
 import { collect } from "@holdfast/member";
 import { ResultLostError } from "@holdfast/replica";

@@ -1,6 +1,6 @@
 /** One call by gRPC: reads its requests, runs its method, and sends as fast as the client reads. */
 
-import type { Turns } from "@holdfast/cluster";
+import type { Turns } from "@holdfast/library";
 import { performance } from "@holdfast/node";
 import { Link } from "@holdfast/replica";
 import { ENHANCE_YOUR_CALM } from "../http2/frames.ts";

@@ -17,7 +17,7 @@ import {
   setPaused,
   shown,
   shownRuns,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { RpcError } from "../service/rpc-error.ts";
 
 export const JOB_PATHS = [

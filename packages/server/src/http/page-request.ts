@@ -1,6 +1,6 @@
 /** Reads the bodies of the live page's requests about many schedules. */
 
-import { shown } from "@holdfast/cluster";
+import { shown } from "@holdfast/library";
 import type { ScheduleQuery } from "@holdfast/node";
 import { RpcError } from "../service/rpc-error.ts";
 

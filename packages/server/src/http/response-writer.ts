@@ -1,6 +1,6 @@
 /** Sends responses of any size in chunks, as fast as the client reads them, within a time limit. */
 
-import { Turns } from "@holdfast/cluster";
+import { Turns } from "@holdfast/library";
 import { clearTimeout, performance, setTimeout, systemClock } from "@holdfast/node";
 import type { Backlog } from "../rpc/backlog.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";

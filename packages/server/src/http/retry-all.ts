@@ -13,7 +13,7 @@ import {
   Refused,
   retryAll,
   type StorePort,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { systemClock } from "@holdfast/node";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { fieldsOf } from "./page-request.ts";

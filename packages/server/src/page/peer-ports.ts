@@ -1,7 +1,7 @@
 /** Answers the requests of the page over peer ports, for members without an HTTP port. */
 
-import type { OperatorRequest, StorePort } from "@holdfast/cluster";
 import { type CommandResponse, RANGE_REQUEST, repliesOf } from "@holdfast/kv";
+import type { OperatorRequest, StorePort } from "@holdfast/library";
 import {
   type Access,
   CallError,

@@ -1,7 +1,7 @@
 /** One call of a method, whether it came by gRPC or through the JSON gateway. */
 
-import { Deadline, JoinedSignal } from "@holdfast/cluster";
 import type { Caller } from "@holdfast/kv";
+import { Deadline, JoinedSignal } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import type { Session } from "../auth/session.ts";
 import type { RpcError } from "../service/rpc-error.ts";

@@ -1,6 +1,6 @@
 /** Admits and runs the calls of methods, and ends those that would wait in vain on this member. */
 
-import { pause } from "@holdfast/cluster";
+import { pause } from "@holdfast/library";
 import type { Timer } from "@holdfast/replica";
 import type { Gate } from "../auth/gate.ts";
 import { setRepeating } from "../service/host.ts";

@@ -1,6 +1,5 @@
 /** Turns the requests of etcd's API into calls on a member's store, and its errors into etcd's. */
 
-import { NotDone } from "@holdfast/cluster";
 import {
   type Command,
   type CommandResponse,
@@ -13,6 +12,7 @@ import {
   type TxnRequest,
   type WatchRequest,
 } from "@holdfast/kv";
+import { NotDone } from "@holdfast/library";
 import type {
   CallContext,
   MemberStore,

@@ -1,6 +1,5 @@
 /** Errors that clients see, with gRPC's codes and etcd's messages. */
 
-import { NotDone, oversizedError, Unknown } from "@holdfast/cluster";
 import {
   ExcessiveRead,
   type OversizedResponse,
@@ -8,6 +7,7 @@ import {
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
+import { NotDone, oversizedError, Unknown } from "@holdfast/library";
 import { DIFFERS, StoreRefused, UNREADABLE } from "@holdfast/member";
 import { oneLine } from "@holdfast/node";
 import { ResultLostError } from "@holdfast/replica";

@@ -10,7 +10,7 @@ import {
   NO_CONTEXTS,
   type Platform,
   type ResourceClass,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 
 type Controller = ReturnType<Platform["createController"]>;
 

@@ -1,6 +1,6 @@
 /** The calls that a test has told to fail, and the places where a test cluster makes them fail. */
 
-import { type AnyMachine, type Cluster, NotDone, shown, Unknown } from "@holdfast/cluster";
+import { type AnyMachine, type Cluster, NotDone, shown, Unknown } from "@holdfast/library";
 import { ConfigError } from "@holdfast/raft";
 
 /**

@@ -8,8 +8,8 @@ import type {
   NoCalls,
   Output,
   QueriesOf,
-} from "@holdfast/cluster";
-import { checkMachine, checkNames, knownArguments } from "@holdfast/cluster";
+} from "@holdfast/library";
+import { checkMachine, checkNames, knownArguments } from "@holdfast/library";
 import { ConfigError } from "@holdfast/raft";
 import type { CallFailure, RepeatableCall, WriteCall } from "./planned-failures.ts";
 import type { TestMember } from "./test-member.ts";

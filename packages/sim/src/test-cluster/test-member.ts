@@ -14,7 +14,7 @@ import {
   type Observe,
   Refused,
   type StoreEvents,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { createMember, type Member, type MemberHost } from "@holdfast/member";
 import { makeConfig, membersOf } from "@holdfast/raft";
 import { type Clock, openReplica, type ReplicaOptions, type Signal } from "@holdfast/replica";

@@ -1,7 +1,7 @@
 /** What one process sees of a test cluster, until it is closed or killed. */
 
-import type { ClusterPort, Observe, Platform } from "@holdfast/cluster";
-import { NotDone } from "@holdfast/cluster";
+import type { ClusterPort, Observe, Platform } from "@holdfast/library";
+import { NotDone } from "@holdfast/library";
 import type { Clock } from "@holdfast/replica";
 import type { ManualClock } from "./manual-clock.ts";
 

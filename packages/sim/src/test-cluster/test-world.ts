@@ -8,7 +8,7 @@ import {
   type ClusterStatus,
   type HandlePlatform,
   type Observe,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { troubleIn } from "@holdfast/member";
 import { Random } from "@holdfast/virtual";
 import { contexts, createController, tracingChannel } from "./host-controller.ts";

@@ -1,6 +1,6 @@
 /** The outcomes of a run's calls: the results that a workload sees, and what never succeeded. */
 
-import type { AnyMachine, Input, Output } from "@holdfast/cluster";
+import type { AnyMachine, Input, Output } from "@holdfast/library";
 
 /** A call that has succeeded. `F` is its command. */
 export interface EarlierCall<F> {

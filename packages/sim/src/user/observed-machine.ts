@@ -3,7 +3,7 @@
  * machine modifies, and promises that can't settle in a simulation.
  */
 
-import { SWITCH_VERSION } from "@holdfast/cluster";
+import { SWITCH_VERSION } from "@holdfast/library";
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Machine, Moment, ResultCodec } from "@holdfast/replica";
 import type { Run } from "../application.ts";

@@ -6,7 +6,7 @@
  * and must agree. After the last upgrade, the newest version runs calls and timers on that state.
  */
 
-import { type AnyMachine, SWITCH_VERSION, simulated } from "@holdfast/cluster";
+import { type AnyMachine, SWITCH_VERSION, simulated } from "@holdfast/library";
 import type { Moment } from "@holdfast/replica";
 import { Random } from "@holdfast/virtual";
 import type { Failure } from "../outcome.ts";

@@ -1,6 +1,6 @@
 /** Checks the user's machine and functions among the options of `simulate`, and joins them. */
 
-import { type AnyMachine, type ApplicationMachine, simulated } from "@holdfast/cluster";
+import { type AnyMachine, type ApplicationMachine, simulated } from "@holdfast/library";
 import { ConfigError } from "@holdfast/raft";
 import type { Pump } from "@holdfast/virtual";
 import { SimulateOptionError } from "../simulate-errors.ts";

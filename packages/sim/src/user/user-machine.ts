@@ -6,7 +6,7 @@ import {
   type Probe,
   probeOf,
   type SimulatedMachine,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { Machine, Moment } from "@holdfast/replica";
 import { concatBytes } from "@holdfast/replica";
 import type { EarlierCalls } from "./calls.ts";

@@ -1,6 +1,6 @@
 /** Runs a user's machine on a simulated cluster once, and then on to its pending timers. */
 
-import type { AnyMachine } from "@holdfast/cluster";
+import type { AnyMachine } from "@holdfast/library";
 import { type Pump, Random } from "@holdfast/virtual";
 import type { Application } from "../application.ts";
 import type { Operation } from "../clients/clients.ts";

@@ -3,7 +3,7 @@
 import type { PlantedBug } from "./bug.ts";
 
 const RELEASES = "member/application/releases.js";
-const MACHINE = "cluster/machine/application-machine.js";
+const MACHINE = "library/machine/application-machine.js";
 const UNASKED = "activation: no switch without a call";
 const STOPS = "library: unexpected error";
 
@@ -47,7 +47,7 @@ export const ACTIVATION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     ["skipped-version-not-converted", "An activation of two versions runs only the last upgrade"],
-    ["cluster/machine/upgrade.js", "target.for(version.number + 1)", "target"],
+    ["library/machine/upgrade.js", "target.for(version.number + 1)", "target"],
     "activation: the data is whole",
   ),
   bug(

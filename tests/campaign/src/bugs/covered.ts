@@ -9,7 +9,7 @@ import { inLibrary, STORE, STUCK, WRONG } from "./checks.ts";
 const CHANGES = "raft/member-changes.js";
 const ELECTION = "raft/election.js";
 const READS = "raft/reads.js";
-const LEASE = "cluster/recipes/lease.js";
+const LEASE = "library/recipes/lease.js";
 
 const IN_SIMULATOR = { expect: [...WRONG, ...STORE, ...STUCK], seedsMax: 2000 };
 
@@ -278,14 +278,14 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     cites: ["locks-2"],
     changes: [
       {
-        file: "cluster/recipes/lease-terms.js",
+        file: "library/recipes/lease-terms.js",
         find: "SPEED_RATIO = 1.25",
         put: "SPEED_RATIO = 0.9",
       },
     ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
     coveredBy: {
-      file: "packages/cluster/test/locks.test.ts",
+      file: "packages/library/test/locks.test.ts",
       name: "locks-1 locks-2 a lease of 10 s is relied on for 7.2 s from when its renewal was sent",
     },
   },
@@ -302,7 +302,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
     coveredBy: {
-      file: "packages/cluster/test/locks.test.ts",
+      file: "packages/library/test/locks.test.ts",
       name: "locks-1 locks-2 a lease of 10 s is relied on for 7.2 s from when its renewal was sent",
     },
   },
@@ -328,7 +328,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     title: "A process that still has a removed schedule never starts it again",
     cites: ["schedules-3"],
     changes: [
-      { file: "cluster/schedules/schedule.js", find: "planner.firstAt - now", put: "NEVER" },
+      { file: "library/schedules/schedule.js", find: "planner.firstAt - now", put: "NEVER" },
     ],
     ...inLibrary("schedules", ["schedule:"]),
     coveredBy: {
@@ -341,7 +341,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     title: "The renewals of a client wait behind its other calls",
     cites: ["overload-3"],
     changes: [
-      { file: "cluster/client/pacing.js", find: "deadline.hedgeMs !== undefined", put: "false" },
+      { file: "library/client/pacing.js", find: "deadline.hedgeMs !== undefined", put: "false" },
     ],
     ...inLibrary("overload", ["overload:"]),
     coveredBy: {
@@ -366,14 +366,14 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     cites: ["locks-15"],
     changes: [
       {
-        file: "cluster/keyspace/grants.js",
+        file: "library/keyspace/grants.js",
         find: "await settles(clock, this.#lastJoined, options);",
         put: "",
       },
     ],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
-      file: "packages/cluster/test/shared-entries.test.ts",
+      file: "packages/library/test/shared-entries.test.ts",
       name: "locks-15 calls keep their order while a handle finds out that its member is old",
     },
   },
@@ -381,10 +381,10 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "once-overlooks-late-mark",
     title: "A job runs although a late run of its handle has just marked it",
     cites: ["locks-16"],
-    changes: [{ file: "cluster/recipes/jobs.js", find: "this.#lateMarks++;", put: "" }],
+    changes: [{ file: "library/recipes/jobs.js", find: "this.#lateMarks++;", put: "" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
-      file: "packages/cluster/test/shared-entries.test.ts",
+      file: "packages/library/test/shared-entries.test.ts",
       name: "locks-16 a call reads the mark if a late run of its handle may have passed it",
     },
   },
@@ -392,10 +392,10 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "mark-frees-before-signal",
     title: "The mark of a job frees the name before the signal has fired",
     cites: ["locks-17"],
-    changes: [{ file: "cluster/recipes/jobs.js", find: 'lease.fire("was released");', put: "" }],
+    changes: [{ file: "library/recipes/jobs.js", find: 'lease.fire("was released");', put: "" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
-      file: "packages/cluster/test/shared-entries.test.ts",
+      file: "packages/library/test/shared-entries.test.ts",
       name: "locks-17 the signal of a job fires before its mark frees the name",
     },
   },
@@ -403,10 +403,10 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "own-mark-unrecognized",
     title: "After a lost answer, a job takes its own mark for that of another process",
     cites: ["locks-17"],
-    changes: [{ file: "cluster/recipes/jobs.js", find: "tries > 1", put: "false" }],
+    changes: [{ file: "library/recipes/jobs.js", find: "tries > 1", put: "false" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
-      file: "packages/cluster/test/shared-entries.test.ts",
+      file: "packages/library/test/shared-entries.test.ts",
       name: "locks-17 a job is done here although the answer to its mark is lost",
     },
   },

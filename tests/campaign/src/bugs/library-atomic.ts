@@ -11,7 +11,7 @@ function bug(
   [file, find, put]: readonly [string, string, string],
   ...checks: string[]
 ): PlantedBug {
-  const changes = [{ file: `cluster/machine/${file}.js`, find, put }];
+  const changes = [{ file: `library/machine/${file}.js`, find, put }];
   return { name, title, cites: [rule], changes, ...inLibrary("halfway", checks) };
 }
 

@@ -10,7 +10,7 @@ function bug(
   [file, find, put]: readonly [file: string, find: string, put: string],
   ...checks: string[]
 ): PlantedBug {
-  const changes = [{ file: `cluster/${file}.js`, find, put }];
+  const changes = [{ file: `library/${file}.js`, find, put }];
   const expect = checks.map((check) => `blocks: ${check}`);
   return { name, title, cites: ["locks-19"], changes, ...inLibrary("blocks", expect) };
 }

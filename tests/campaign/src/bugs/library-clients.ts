@@ -10,7 +10,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/client-session.js",
+        file: "library/client/client-session.js",
         find: "place ??= this.#take(",
         put: "place = this.#take(",
       },
@@ -23,7 +23,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/client-session.js",
+        file: "library/client/client-session.js",
         find: "if (tries === 0) {",
         put: "if (tries >= 0) {",
       },
@@ -36,7 +36,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["sessions-9"],
     changes: [
       {
-        file: "cluster/client/client-session.js",
+        file: "library/client/client-session.js",
         find: 'this.#calls\n            .call(() => this.#packetOf(["settle"], place), FOREVER, true)',
         put: "Promise.reject({ reason: SETTLED })",
       },
@@ -49,7 +49,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/client-session.js",
+        file: "library/client/client-session.js",
         find: "seq, floorOf(session, seq), ...args]",
         put: "seq, seq, ...args]",
       },
@@ -62,7 +62,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/calls.js",
+        file: "library/client/calls.js",
         find: "connected: () => this.#sendAll(),",
         put: "connected: () => this.sendNew(),",
       },
@@ -75,7 +75,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.3"],
     changes: [
       {
-        file: "cluster/client/failure-detector.js",
+        file: "library/client/failure-detector.js",
         find: "(this.#unansweredChecks ?? 0) > LOST_CHECKS",
         put: "false",
       },
@@ -88,7 +88,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.2"],
     changes: [
       {
-        file: "cluster/client/member-link.js",
+        file: "library/client/member-link.js",
         find: "this.#events.offered(isUrgent(attempt));",
         put: "this.stay();",
       },
@@ -101,7 +101,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     cites: ["thesis §6.2"],
     changes: [
       {
-        file: "cluster/client/calls.js",
+        file: "library/client/calls.js",
         find: "this.#move === undefined && now",
         put: "now",
       },

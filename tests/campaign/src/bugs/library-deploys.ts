@@ -19,7 +19,7 @@ function bug(
 function versionBug(
   ...[[name, title, rule], [file, find, put], check, ...others]: Parameters<typeof bug>
 ): PlantedBug {
-  const changes = [{ file: `cluster/machine/${file}.js`, find, put }];
+  const changes = [{ file: `library/machine/${file}.js`, find, put }];
   return {
     name,
     title,

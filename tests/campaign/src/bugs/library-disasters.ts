@@ -80,7 +80,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     cites: ["recovery-5"],
     changes: [
       {
-        file: "cluster/machine/command-context.js",
+        file: "library/machine/command-context.js",
         find: "index + occasion.indexOffset",
         put: "index",
       },

@@ -8,7 +8,7 @@ function bug(name: string, title: string, check: string, ...changes: Change[]): 
   return { name, title, cites, changes, ...inLibrary("careless", [check]) };
 }
 
-const STARTS = "cluster/client/watch-starts.js";
+const STARTS = "library/client/watch-starts.js";
 const WRITES = "kv.write: commands, keys and maps";
 
 export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
@@ -33,7 +33,7 @@ export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
     put: "this.#proposals.propose(",
   }),
   bug("command-passes-watch-start", "A command overtakes a write that waits for a watch", WRITES, {
-    file: "cluster/client/client-port.js",
+    file: "library/client/client-port.js",
     find: "this.#starts.after(options, send)",
     put: "send(options)",
   }),
@@ -59,7 +59,7 @@ export const LIBRARY_ORDER_BUGS: readonly PlantedBug[] = [
     "A command whose session has ended is sent again after newer ones",
     WRITES,
     {
-      file: "cluster/client/calls.js",
+      file: "library/client/calls.js",
       find: "waiting.onRestart?.();",
       put: "this.#waiting.set(id, this.#waiting.take(id)); waiting.onRestart?.();",
     },

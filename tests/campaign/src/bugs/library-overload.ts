@@ -13,7 +13,7 @@ function bug(
   return { name, title, cites: [rule], changes, ...inLibrary("overload", ["overload:"]) };
 }
 
-const WINDOW = "cluster/waiting/call-window";
+const WINDOW = "library/waiting/call-window";
 
 export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
   bug("resend-appended", "Each resend of a command becomes an entry", "sessions-14", [

@@ -10,7 +10,7 @@ function bug(
   [file, find, put]: readonly [file: string, find: string, put: string],
   ...expect: string[]
 ): PlantedBug {
-  const changes = [{ file: `cluster/${file}.js`, find, put }];
+  const changes = [{ file: `library/${file}.js`, find, put }];
   const cites = [/^(schedules|coworkers)/.test(file) ? "schedules-1" : "locks-6"];
   return { name, title, cites, changes, ...inLibrary("schedules", expect) };
 }

@@ -43,7 +43,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["§7"],
     changes: [
       {
-        file: "cluster/machine/ledger.js",
+        file: "library/machine/ledger.js",
         find: "agreed, timers.all(),",
         put: "agreed, [],",
       },
@@ -56,7 +56,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["application-13"],
     changes: [
       {
-        file: "cluster/machine/command-context.js",
+        file: "library/machine/command-context.js",
         find: "return changeTimer(occasion, key, undefined);",
         put: "return occasion.timers.has(key);",
       },
@@ -69,7 +69,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["application-9"],
     changes: [
       {
-        file: "cluster/machine/application-machine.js",
+        file: "library/machine/application-machine.js",
         find: "this.timers = upgraded.timers;",
         put: "",
       },
@@ -134,7 +134,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/keys.md"],
     changes: [
       {
-        file: "cluster/keyspace/hidden-keys.js",
+        file: "library/keyspace/hidden-keys.js",
         find: "isSingleKey(keys) ?",
         put: "true ?",
       },
@@ -148,7 +148,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/keys.md"],
     changes: [
       {
-        file: "cluster/maps/map-layout.js",
+        file: "library/maps/map-layout.js",
         find: 'return this.#isNested || key.includes("/");',
         put: "return false;",
       },
@@ -161,14 +161,14 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["log-time-4"],
     changes: [
       {
-        file: "cluster/keyspace/ttl-leases.js",
+        file: "library/keyspace/ttl-leases.js",
         find: "ageMs * SPEED_RATIO + neededMs <= ttlS * 1000",
         put: "ageMs <= ttlS * 1000",
       },
     ],
     ...inLibrary("jobs", ["once: a job that is done"]),
     coveredBy: {
-      file: "packages/cluster/test/terms-and-jobs.test.ts",
+      file: "packages/library/test/terms-and-jobs.test.ts",
       name: "a mark that shares the lease of an earlier one is remembered for its whole time",
     },
   },

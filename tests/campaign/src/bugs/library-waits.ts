@@ -31,7 +31,7 @@ export const LIBRARY_WAIT_BUGS: readonly PlantedBug[] = [
     "false",
   ]),
   bug("next-member-repeats-nothing", "A client drops the equal answer of its next member", WAKES, [
-    "cluster/client/query-watch",
+    "library/client/query-watch",
     "!isNew && isBusy && wasResent",
     "false",
   ]),

@@ -10,7 +10,7 @@ function bug(
   [file, find, put]: readonly [file: string, find: string, put: string],
   check: string,
 ): PlantedBug {
-  const changes = [{ file: `cluster/${file}.js`, find, put }];
+  const changes = [{ file: `library/${file}.js`, find, put }];
   const found = inLibrary("workers", [`workers: ${check}`]);
   return { name, title, cites: ["schedules-8"], changes, ...found };
 }

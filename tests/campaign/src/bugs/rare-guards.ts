@@ -88,7 +88,7 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     name: "run-starts-after-its-lease",
     title: "The task of a schedule starts although its lease may have ended",
     cites: ["schedules-1"],
-    changes: [{ file: "cluster/schedules/runner.js", find: " && !lease.fired.aborted", put: "" }],
+    changes: [{ file: "library/schedules/runner.js", find: " && !lease.fired.aborted", put: "" }],
     ...inLibrary("schedules", ["schedule:"]),
     coveredBy: {
       file: "packages/member/test/schedules.test.ts",

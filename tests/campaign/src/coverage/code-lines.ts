@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 
 /** The packages whose coverage is measured. */
-export const COVERED: readonly string[] = ["raft", "replica", "kv", "cluster", "member"];
+export const COVERED: readonly string[] = ["raft", "replica", "kv", "library", "member"];
 
 /** For the URL of each file: the offsets of lines that have run. */
 export type ReachedLines = Readonly<Record<string, readonly number[]>>;

@@ -1,6 +1,6 @@
 /** A deployment releases versions with manual activation, and takes some back (application-21). */
 
-import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/cluster";
+import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/library";
 import { BackupVolume } from "./backup-volume.ts";
 import { isComplete } from "./episodes.ts";
 import {

@@ -1,6 +1,6 @@
 /** What happens to two deployments, and what their operators must see. */
 
-import { CallError } from "@holdfast/cluster";
+import { CallError } from "@holdfast/library";
 import { MembersError } from "@holdfast/member";
 import { votersOf } from "@holdfast/raft";
 import { numberOf } from "@holdfast/replica";

@@ -1,7 +1,7 @@
 /** The application of the recipe `activation`: a journal that shows which code wrote each line. */
 
-import type { ClusterHandle } from "@holdfast/cluster";
-import { type At, type Machine, nextVersion } from "@holdfast/cluster";
+import type { ClusterHandle } from "@holdfast/library";
+import { type At, type Machine, nextVersion } from "@holdfast/library";
 
 /** The version that the cluster ran, and the version in which the command was written. */
 export type Line = readonly [running: number, logic: number];

@@ -7,7 +7,7 @@ import {
   type Dialer,
   type Observe,
   type OperatorRequest,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import {
   type Discovery,
   type HostedBackups,

@@ -3,8 +3,8 @@
  * learner, all other members restart with a changed command (application-20).
  */
 
-import type { ClusterHandle } from "@holdfast/cluster";
-import { type Machine, machine } from "@holdfast/cluster";
+import type { ClusterHandle } from "@holdfast/library";
+import { type Machine, machine } from "@holdfast/library";
 import { troubleIn } from "@holdfast/member";
 import { SimDisk } from "@holdfast/virtual";
 import type { Departure } from "./plan.ts";

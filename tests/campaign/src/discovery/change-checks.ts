@@ -1,6 +1,6 @@
 /** Checks each automatic change of members against what the replicas really do. */
 
-import type { Release } from "@holdfast/cluster";
+import type { Release } from "@holdfast/library";
 import { DRAWN_MIN } from "@holdfast/member";
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority, membersOf, receiversOf } from "@holdfast/raft";

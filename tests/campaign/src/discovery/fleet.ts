@@ -1,6 +1,6 @@
 /** One deployment of identical replicas, as its platform runs it. */
 
-import type { MachineEvent } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/library";
 import { Discovery, drawNumber, type HostedBackups } from "@holdfast/member";
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority, membersOf } from "@holdfast/raft";

@@ -1,6 +1,6 @@
 /** Founds a deployment, writes to it, disturbs it, and checks that it heals. */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/library";
 import { MembersError } from "@holdfast/member";
 import { receiversOf } from "@holdfast/raft";
 import { numberOf, numbersOf } from "@holdfast/replica";

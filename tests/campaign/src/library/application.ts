@@ -7,7 +7,7 @@ import {
   nextVersion,
   Refused,
   type UpgradeAt,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { hasDisasters, type LibraryPlan } from "./plan.ts";
 import { newStock, restock, type Stock } from "./stock.ts";
 

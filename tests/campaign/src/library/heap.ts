@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { CommandFailed, NotDone, Refused, Unknown } from "@holdfast/cluster";
+import { CommandFailed, NotDone, Refused, Unknown } from "@holdfast/library";
 import { hostPump, Scheduler } from "@holdfast/virtual";
 import { grouped } from "../number-text.ts";
 import { drawLibraryPlan } from "./plan.ts";

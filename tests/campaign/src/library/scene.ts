@@ -1,6 +1,6 @@
 /** What the callers, the faults and the checks of one era share. */
 
-import type { LeaseOwner } from "@holdfast/cluster";
+import type { LeaseOwner } from "@holdfast/library";
 import type { Scheduler } from "@holdfast/virtual";
 import { ScheduledBackups } from "./backups/scheduled-backups.ts";
 import { Calls } from "./checks/calls.ts";

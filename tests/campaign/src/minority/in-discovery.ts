@@ -1,6 +1,6 @@
 /** The recipe `minority` for replicas that find each other by DNS. */
 
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import type { PodNetwork } from "../deployments/pod-network.ts";
 import type { Fleet } from "../discovery/fleet.ts";
 import type { Operator } from "../discovery/operator.ts";

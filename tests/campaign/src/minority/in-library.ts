@@ -1,6 +1,6 @@
 /** The recipe `minority` for members that have a list of their peers, and a client. */
 
-import { ClientPort, ClusterHandle, type Dialer } from "@holdfast/cluster";
+import { ClientPort, ClusterHandle, type Dialer } from "@holdfast/library";
 import type { Link, SimDisk } from "@holdfast/virtual";
 import { type LargePacketFate, MTU_BYTES } from "../deployments/pod-network.ts";
 import { applicationOf } from "../library/application.ts";

@@ -1,6 +1,6 @@
 /** Commands whose results are too large for a session, so that a resend can't fetch them. */
 
-import { Unknown } from "@holdfast/cluster";
+import { Unknown } from "@holdfast/library";
 import { reportOf } from "../library/application.ts";
 import type { Checker } from "../library/checks/checker.ts";
 

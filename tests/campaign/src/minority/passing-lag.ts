@@ -3,7 +3,7 @@
  * move must cost no large result, and a client that only watches must come back.
  */
 
-import { Unknown } from "@holdfast/cluster";
+import { Unknown } from "@holdfast/library";
 import { MTU_BYTES } from "../deployments/pod-network.ts";
 import { PATIENT } from "../library/checks/checker.ts";
 import type { Expect } from "./ill-members-clients.ts";

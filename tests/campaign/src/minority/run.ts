@@ -3,7 +3,7 @@
  * election. Callers on the others must be served as well as they were while it was switched off.
  */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import { troubleIn } from "@holdfast/member";
 import { assert } from "@holdfast/raft";
 import { type Checker, PATIENT } from "../library/checks/checker.ts";

@@ -10,7 +10,7 @@
  * responses have been sent. Otherwise the server would break those off to make space.
  */
 
-import { type CallOptions, gaveUp, pause, settles } from "@holdfast/cluster";
+import { type CallOptions, gaveUp, pause, settles } from "@holdfast/library";
 import type { Clock, Signal } from "@holdfast/replica";
 
 /** A response that needs the disk may have this size without taking a turn. */

@@ -3,7 +3,7 @@
  * copy. Only time tells an outage from an election, so they wait for a leader first.
  */
 
-import { type Deadline, JoinedSignal, settles } from "@holdfast/cluster";
+import { type Deadline, JoinedSignal, settles } from "@holdfast/library";
 import type { MemberCalls } from "../../calls/member-calls.ts";
 
 /** In election timeouts: enough for a start and two elections. */

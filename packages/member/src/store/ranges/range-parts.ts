@@ -3,8 +3,6 @@
  * `streamed-range.ts` and `whole-range.ts` make answers of the parts.
  */
 
-import type { KeysRequest } from "@holdfast/cluster";
-import { NotDone } from "@holdfast/cluster";
 import type {
   Caller,
   KeyValue,
@@ -15,6 +13,8 @@ import type {
   Store,
   Waiter,
 } from "@holdfast/kv";
+import type { KeysRequest } from "@holdfast/library";
+import { NotDone } from "@holdfast/library";
 import { rejectUnreadable } from "../../state/disk-values.ts";
 import { accepted, StoreRefused } from "../store-refused.ts";
 import { SMALL_READ_BYTES } from "./large-reads.ts";

@@ -1,8 +1,8 @@
 /** Sends a range of any size while only a part of it is in memory, for etcd's API. */
 
-import type { Turns } from "@holdfast/cluster";
 import type { KeyValue, Store } from "@holdfast/kv";
 import { memoryOfPairs, pairBytes, type Waiter } from "@holdfast/kv";
+import type { Turns } from "@holdfast/library";
 import { type Paced, waitFor } from "../../state/disk-values.ts";
 import { accepted } from "../store-refused.ts";
 import { EncodedRange } from "./encoded-range.ts";

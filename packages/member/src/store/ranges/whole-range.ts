@@ -1,9 +1,9 @@
 /** Collects a range, or one page of it, in memory, for the handle and for clients. */
 
-import type { KeysRequest, RangeAnswer, Turns } from "@holdfast/cluster";
-import { NotDone } from "@holdfast/cluster";
 import type { KeyValue, Store } from "@holdfast/kv";
 import { OWNER, type Waiter } from "@holdfast/kv";
+import type { KeysRequest, RangeAnswer, Turns } from "@holdfast/library";
+import { NotDone } from "@holdfast/library";
 import { waitFor } from "../../state/disk-values.ts";
 import { accepted } from "../store-refused.ts";
 import {

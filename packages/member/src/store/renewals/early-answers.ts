@@ -7,9 +7,9 @@
  * answers without it, and promises only the time that is left if its entries get lost (links-6).
  */
 
-import type { RangeAnswer } from "@holdfast/cluster";
 import type { Caller, Command, RangeRequest, Store } from "@holdfast/kv";
 import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv";
+import type { RangeAnswer } from "@holdfast/library";
 import type { Entry, Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { decodeServiceCommand, splitCommand } from "@holdfast/replica";

@@ -12,7 +12,6 @@
  * after the call has begun.
  */
 
-import { type KeysRequest, LinePool, type RangeAnswer } from "@holdfast/cluster";
 import type { Caller, Command, RangeRequest } from "@holdfast/kv";
 import {
   decodeCaller,
@@ -22,6 +21,7 @@ import {
   RANGE_REQUEST,
   withCaller,
 } from "@holdfast/kv";
+import { type KeysRequest, LinePool, type RangeAnswer } from "@holdfast/library";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica";

@@ -1,6 +1,6 @@
 /** What the parts of the replicas' program share, and the names of their checks. */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/library";
 import type { Member } from "@holdfast/member";
 import type { Dice } from "@holdfast/sim";
 import type { Judge } from "../../library/checks/judge.ts";

@@ -1,6 +1,6 @@
 /** What happens to the program of the replicas. Each episode begins with a healthy cluster. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 import { FORMATS } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim";
 import type { Instance } from "../instance.ts";

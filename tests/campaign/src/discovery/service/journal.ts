@@ -3,7 +3,7 @@
  * applies an entry first. The other members and all answers are compared with that.
  */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/library";
 import type { MemberMachine } from "@holdfast/member";
 import type { Instance } from "../instance.ts";
 import { type Caller, outcomeOf, type ServiceJudge } from "./context.ts";

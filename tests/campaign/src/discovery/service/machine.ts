@@ -1,7 +1,7 @@
 /** The state machine of the replicas, in its first release and in the next one. */
 
-import type { ClusterHandle } from "@holdfast/cluster";
-import { type Machine, machine, nextVersion } from "@holdfast/cluster";
+import type { ClusterHandle } from "@holdfast/library";
+import { type Machine, machine, nextVersion } from "@holdfast/library";
 import type { ServicePlan } from "./plan.ts";
 
 export interface State {

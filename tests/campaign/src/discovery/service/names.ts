@@ -1,6 +1,6 @@
 /** The locks and the schedule of the replicas, and the checks of their holders. */
 
-import type { Lease, ScheduledRun } from "@holdfast/cluster";
+import type { Lease, ScheduledRun } from "@holdfast/library";
 import type { Fleet } from "../fleet.ts";
 import { type Caller, outcomeOf, type ServiceCheck, type ServiceJudge } from "./context.ts";
 import type { ServicePlan } from "./plan.ts";

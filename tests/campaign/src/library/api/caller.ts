@@ -3,7 +3,7 @@
  * time. A majority is always left, so every call has one right result.
  */
 
-import type { ClusterHandle, StorePort } from "@holdfast/cluster";
+import type { ClusterHandle, StorePort } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import type { Member } from "../world/member.ts";

@@ -1,6 +1,6 @@
 /** Maps with more items than one step handles, and with more bytes than a process can spare. */
 
-import { mapsOf, Turns } from "@holdfast/cluster";
+import { mapsOf, Turns } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import { type Caller, LIST_BYTES_MAX } from "./caller.ts";
 import { listOf } from "./samples.ts";

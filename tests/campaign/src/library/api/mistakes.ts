@@ -1,6 +1,6 @@
 /** Bad input to each call of the library. It must fail that call only, and change nothing. */
 
-import { simulated } from "@holdfast/cluster";
+import { simulated } from "@holdfast/library";
 import { errorOf, PATIENT } from "../checks/checker.ts";
 import type { Caller } from "./caller.ts";
 import { BAD_VALUES, cycle } from "./samples.ts";

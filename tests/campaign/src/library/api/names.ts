@@ -1,7 +1,7 @@
 /** What operators, tracers and logs show of locks, leaders, jobs and schedules. */
 
-import type { Lease } from "@holdfast/cluster";
-import { LockCensus, readHeldNames } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
+import { LockCensus, readHeldNames } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Caller } from "./caller.ts";
 import { listOf } from "./samples.ts";

@@ -1,6 +1,6 @@
 /** Releases of the application that have mistakes. None may cost data, and the next one repairs. */
 
-import { nextVersion } from "@holdfast/cluster";
+import { nextVersion } from "@holdfast/library";
 import { errorOf } from "../checks/checker.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Caller, Handle } from "./caller.ts";

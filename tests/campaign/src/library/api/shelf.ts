@@ -1,6 +1,6 @@
 /** The application of the recipe `api`: it keeps any value, and makes any mistake on request. */
 
-import { type At, type Machine, Refused } from "@holdfast/cluster";
+import { type At, type Machine, Refused } from "@holdfast/library";
 import { BAD_VALUES, drawStored, touch } from "./samples.ts";
 
 export interface Shelf {

@@ -1,6 +1,6 @@
 /** Values of all kinds pass through calls, the log, snapshots and a damaged connection. */
 
-import { ClientPort, type Dialer, readAnswer } from "@holdfast/cluster";
+import { ClientPort, type Dialer, readAnswer } from "@holdfast/library";
 import { errorOf, PATIENT } from "../checks/checker.ts";
 import { addressesOf, type Member } from "../world/member.ts";
 import type { Caller } from "./caller.ts";

@@ -3,7 +3,7 @@
  * restart brings another build, and one member returns with code that skips version 2.
  */
 
-import { type Cluster, machine, nextVersion, Refused } from "@holdfast/cluster";
+import { type Cluster, machine, nextVersion, Refused } from "@holdfast/library";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";

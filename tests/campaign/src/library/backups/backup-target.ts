@@ -3,7 +3,7 @@
  * outlasts processes, data directories and clusters.
  */
 
-import { decodeChunks } from "@holdfast/cluster";
+import { decodeChunks } from "@holdfast/library";
 import { readImage, readPart, type Stored, statesIn } from "@holdfast/replica";
 import { type Keep, SimDisk } from "@holdfast/virtual";
 import type { State } from "../application.ts";

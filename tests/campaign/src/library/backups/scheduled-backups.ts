@@ -1,6 +1,6 @@
 /** The backups that members write by themselves: faults of their targets, and what they contain. */
 
-import { encodeChunks, type MachineEvent, STATE } from "@holdfast/cluster";
+import { encodeChunks, type MachineEvent, STATE } from "@holdfast/library";
 import type { HostedBackups } from "@holdfast/member";
 import { crc32, numberOf, type Stored } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim";

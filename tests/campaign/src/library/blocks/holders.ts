@@ -1,6 +1,6 @@
 /** Episodes in which a holder blocks, in or beside its task, while a rival wants its name. */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import { errorOf, PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Program } from "../world/program.ts";

@@ -3,7 +3,7 @@
  * must not be older than the first process that had its rule.
  */
 
-import type { ScheduledRun } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
 import type { Claim } from "../checks/holders.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";

@@ -1,6 +1,6 @@
 /** Jobs that several processes want to run once. */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import type { Ending } from "../checks/calls.ts";
 import type { LedMoment } from "../checks/calm.ts";
 import type { Claim, Holder } from "../checks/holders.ts";

@@ -1,6 +1,6 @@
 /** Reads, writes and watches of the store. */
 
-import type { KvItem, KvOutcome, Lease } from "@holdfast/cluster";
+import type { KvItem, KvOutcome, Lease } from "@holdfast/library";
 import { type Selection, valueFor } from "../checks/key-view.ts";
 import { type Change, textOf } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";

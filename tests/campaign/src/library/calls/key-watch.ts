@@ -1,6 +1,6 @@
 /** A loop over `kv.watch`, compared change by change with the history of the store. */
 
-import type { KvChange, NotDone } from "@holdfast/cluster";
+import type { KvChange, NotDone } from "@holdfast/library";
 import type { Selection } from "../checks/key-view.ts";
 import { type Change, textOf } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";

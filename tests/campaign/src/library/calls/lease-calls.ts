@@ -1,6 +1,6 @@
 /** Locks, semaphores, leaders and plain leases, and the work that is done under them. */
 
-import type { Lease, NotDone } from "@holdfast/cluster";
+import type { Lease, NotDone } from "@holdfast/library";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import { LAG_MS } from "../checks/calm.ts";
 import type { Claim, Holder } from "../checks/holders.ts";

@@ -1,6 +1,6 @@
 /** Commands, queries, watches and peeks of the application's machine. */
 
-import type { NotDone, Refused } from "@holdfast/cluster";
+import type { NotDone, Refused } from "@holdfast/library";
 import { NotCommittedError } from "@holdfast/replica";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import type { Holder } from "../checks/holders.ts";

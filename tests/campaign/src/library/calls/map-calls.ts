@@ -1,6 +1,6 @@
 /** Shared maps: their copies, writes and changes, compared with the history of the store. */
 
-import type { NotDone, SharedMap } from "@holdfast/cluster";
+import type { NotDone, SharedMap } from "@holdfast/library";
 import type { Ending } from "../checks/calls.ts";
 import { type KeyState, type KeyView, mapOf, valueFor } from "../checks/key-view.ts";
 import { type Change, cut } from "../checks/truth.ts";

@@ -1,6 +1,6 @@
 /** Tasks that every process starts once and leaves running: schedules, and that of a leader. */
 
-import type { Lease, ScheduledRun } from "@holdfast/cluster";
+import type { Lease, ScheduledRun } from "@holdfast/library";
 import type { Claim } from "../checks/holders.ts";
 import { FAILURE, ScheduleRuns } from "../checks/schedule-runs.ts";
 import { effectOf, hideReadsOfSome } from "../checks/signal-effect.ts";

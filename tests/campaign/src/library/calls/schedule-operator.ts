@@ -3,7 +3,7 @@
  * agree with a state that the record of the schedule had during the call.
  */
 
-import type { ScheduleRecord } from "@holdfast/cluster";
+import type { ScheduleRecord } from "@holdfast/library";
 import type { Failing } from "../checks/calls.ts";
 import type { Check } from "../checks/checks.ts";
 import type { ScheduleRuns } from "../checks/schedule-runs.ts";

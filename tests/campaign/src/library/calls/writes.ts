@@ -1,6 +1,6 @@
 /** What the writes of `kv` and of maps have in common: they count once, and may expire. */
 
-import type { NotDone } from "@holdfast/cluster";
+import type { NotDone } from "@holdfast/library";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import type { KeyView } from "../checks/key-view.ts";
 import { hasExpired } from "../checks/lease-times.ts";

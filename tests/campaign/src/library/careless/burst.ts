@@ -1,6 +1,6 @@
 /** The calls that one process makes in a round without awaiting them, and the checks on those. */
 
-import { type KvItem, NotDone, Unknown } from "@holdfast/cluster";
+import { type KvItem, NotDone, Unknown } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { PATIENT } from "../checks/checker.ts";
 import { callsOf } from "../waits/office.ts";

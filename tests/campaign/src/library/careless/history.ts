@@ -1,6 +1,6 @@
 /** What has happened to the keys of a round, as a watch with an explicit revision reports it. */
 
-import type { KvChange } from "@holdfast/cluster";
+import type { KvChange } from "@holdfast/library";
 
 /** The value of the last write of a round. */
 export const END = "0";

@@ -1,6 +1,6 @@
 /** One round of careless calls. Either all processes use the same keys, or each has its own. */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";

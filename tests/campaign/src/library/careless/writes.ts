@@ -1,6 +1,6 @@
 /** The writes that a careless program draws, and what each does to a model of its keys. */
 
-import type { KvOperation, KvPutOptions, Lease, SharedMap } from "@holdfast/cluster";
+import type { KvOperation, KvPutOptions, Lease, SharedMap } from "@holdfast/library";
 import type { Dice } from "@holdfast/sim";
 import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";

@@ -1,7 +1,7 @@
 /** Makes a call, and checks what all calls promise: their errors, time limits and listeners. */
 
 import { getEventListeners } from "node:events";
-import { LeaseEnded, NotDone, Refused, Unknown } from "@holdfast/cluster";
+import { LeaseEnded, NotDone, Refused, Unknown } from "@holdfast/library";
 import type { Scheduler } from "@holdfast/virtual";
 import { STARTING_MS } from "../world/member.ts";
 import type { Program } from "../world/program.ts";

@@ -4,7 +4,7 @@
  */
 
 import { inspect, isDeepStrictEqual } from "node:util";
-import { withDetail } from "@holdfast/cluster";
+import { withDetail } from "@holdfast/library";
 import type { RunFigures } from "@holdfast/sim";
 import { type Scheduler, VirtualClock } from "@holdfast/virtual";
 import type { LibraryPlan } from "../plan.ts";

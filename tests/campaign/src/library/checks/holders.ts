@@ -1,6 +1,6 @@
 /** Who believes to hold which name, compared with each other and with the keys in the store. */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Program } from "../world/program.ts";
 import { type Calm, LAG_MS } from "./calm.ts";

@@ -1,7 +1,7 @@
 /** The timers of the application, and what members say and do about differences between them. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type MachineEvent, NotDone, Unknown } from "@holdfast/cluster";
+import { type MachineEvent, NotDone, Unknown } from "@holdfast/library";
 import { describeStock, newStock, restock } from "../stock.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";

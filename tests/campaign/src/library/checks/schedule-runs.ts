@@ -1,6 +1,6 @@
 /** The runs of one schedule: what its tasks saw, against its record in the store. */
 
-import { decodeRecord, OWNER, type ScheduleRecord } from "@holdfast/cluster";
+import { decodeRecord, OWNER, type ScheduleRecord } from "@holdfast/library";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { LAG_MS, TICK_MS } from "./calm.ts";

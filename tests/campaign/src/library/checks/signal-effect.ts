@@ -1,6 +1,6 @@
 /** What the signal of a task that returns means for that task (locks-20). */
 
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 
 /** A lapse interrupts it unless its process has stood still, which the recipe `blocks` checks. */
 export type SignalEffect = "none" | "ignored" | "interrupts" | "lapse";

@@ -6,7 +6,7 @@
  * the changed code if that was running when the command was first applied: then either is right.
  */
 
-import type { MachineEvent } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/library";
 import type { CopyFolder } from "@holdfast/member";
 import { folderIn } from "../world/copy-folder.ts";
 import { CANARY_BYTES, type Member } from "../world/member.ts";

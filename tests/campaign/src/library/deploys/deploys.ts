@@ -3,7 +3,7 @@
  * does what the guide tells an operator to do if members refuse: docs/reference/comparing.md.
  */
 
-import { type At, nextVersion } from "@holdfast/cluster";
+import { type At, nextVersion } from "@holdfast/library";
 import { isDifference, troubleIn } from "@holdfast/member";
 import { NotCommittedError, SnapshotRefusedError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";

@@ -1,7 +1,7 @@
 /** An application whose releases change what its commands do, and what its callers have seen. */
 
-import type { ClusterHandle } from "@holdfast/cluster";
-import { type At, type Machine, machine, NotDone, Unknown } from "@holdfast/cluster";
+import type { ClusterHandle } from "@holdfast/library";
+import { type At, type Machine, machine, NotDone, Unknown } from "@holdfast/library";
 import type { ExemptionName } from "../../exemptions.ts";
 import type { Judge } from "../checks/judge.ts";
 import type { Program } from "../world/program.ts";

@@ -3,7 +3,7 @@
  * all. After each episode every member must have every value: docs/internals/memory.md.
  */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 import type { Replica } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";

@@ -6,7 +6,7 @@ import {
   encodeChunks,
   machine,
   Refused,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { Application } from "../application.ts";
 import type { Program } from "../world/program.ts";
 

@@ -3,7 +3,7 @@
  * and members have faults. Then an operator retries all of those times.
  */
 
-import { findBacklog, retryAll } from "@holdfast/cluster";
+import { findBacklog, retryAll } from "@holdfast/library";
 import { PATIENT, type Setting } from "../checks/checker.ts";
 import { NAME, Schedule, type Task } from "../runs/schedule.ts";
 import { ScriptedCluster } from "../world/scripted-cluster.ts";

@@ -1,6 +1,6 @@
 /** The job of the recipe `history`. It notes what each call of its task has done. */
 
-import type { ScheduledRun } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
 import { type Attempt, NAME, type Schedule } from "../runs/schedule.ts";
 import { programOf } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";

@@ -3,7 +3,7 @@
  * compares that with what the history and the list of schedules say.
  */
 
-import { type PastRun, Refused } from "@holdfast/cluster";
+import { type PastRun, Refused } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Job } from "./job.ts";

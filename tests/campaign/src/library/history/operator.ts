@@ -1,6 +1,6 @@
 /** The operator of the recipe `history`, who checks what each of its calls does to the job. */
 
-import { findBacklog, Refused, retryAll, type Schedules } from "@holdfast/cluster";
+import { findBacklog, Refused, retryAll, type Schedules } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Call, Job } from "./job.ts";

@@ -1,7 +1,7 @@
 /** Collects the rows that `schedules.history` has shown, and checks them against the calls. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { PastRun } from "@holdfast/cluster";
+import type { PastRun } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Schedule } from "../runs/schedule.ts";
 import type { Job } from "./job.ts";

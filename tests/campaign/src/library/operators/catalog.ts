@@ -1,6 +1,6 @@
 /** The application of the recipe `operators`, with each kind of value in its state. */
 
-import { type At, decodeChunks, encodeChunks, type Machine, machine } from "@holdfast/cluster";
+import { type At, decodeChunks, encodeChunks, type Machine, machine } from "@holdfast/library";
 
 export interface Catalog {
   readonly prices: Map<number, number>;

@@ -1,6 +1,6 @@
 /** An operator changes the members by the port for peers, and makes the usual mistakes. */
 
-import type { OperatorRequest } from "@holdfast/cluster";
+import type { OperatorRequest } from "@holdfast/library";
 import { type MemberChange, raise } from "@holdfast/member";
 import type { Host } from "../world/world.ts";
 import { memberOf, type Service } from "./service.ts";

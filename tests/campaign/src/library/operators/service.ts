@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { type ClusterHandle, callMember, type OperatorRequest } from "@holdfast/cluster";
+import { type ClusterHandle, callMember, type OperatorRequest } from "@holdfast/library";
 import { budgetFor, type Member, troubleIn } from "@holdfast/member";
 import { assert } from "@holdfast/raft";
 import type { Application } from "../application.ts";

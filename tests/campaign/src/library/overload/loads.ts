@@ -1,6 +1,6 @@
 /** The kinds of work with which a run overloads a cluster, all through the public API. */
 
-import { LeaseEnded, NotDone, Unknown } from "@holdfast/cluster";
+import { LeaseEnded, NotDone, Unknown } from "@holdfast/library";
 import type { Program } from "../world/program.ts";
 import type { World } from "../world/world.ts";
 import type { LoadName } from "./plan.ts";

@@ -5,7 +5,7 @@
  */
 
 import { setMaxListeners } from "node:events";
-import type { Lease } from "@holdfast/cluster";
+import type { Lease } from "@holdfast/library";
 import type { Entry } from "@holdfast/raft";
 import { decodeServiceCommand, splitCommand } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";

@@ -1,6 +1,6 @@
 /** The operator who sets priorities, and the checks of who leads. */
 
-import { CallError, type MachineEvent } from "@holdfast/cluster";
+import { CallError, type MachineEvent } from "@holdfast/library";
 import { isDifference, MembersError } from "@holdfast/member";
 import type { Dice } from "@holdfast/sim";
 import { write } from "../calls/machine-calls.ts";

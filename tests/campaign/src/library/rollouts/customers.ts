@@ -1,6 +1,6 @@
 /** Calls the till without awaiting each call, and checks what the members make of the calls. */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/library";
 import { errorOf, PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";
 import { programOf, type ScriptedCluster } from "../world/scripted-cluster.ts";

@@ -3,7 +3,7 @@
  * write, and the next one refuse its copy.
  */
 
-import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/cluster";
+import { ClientPort, ClusterHandle, NotDone, Unknown } from "@holdfast/library";
 import type { RaftConfig } from "@holdfast/raft";
 import type { Dice } from "@holdfast/sim";
 import { PATIENT } from "../checks/checker.ts";

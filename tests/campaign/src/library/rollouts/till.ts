@@ -3,7 +3,7 @@
  * through, so a member that has run another version than the others gives other answers.
  */
 
-import { type At, type Cluster, type Machine, machine, nextVersion } from "@holdfast/cluster";
+import { type At, type Cluster, type Machine, machine, nextVersion } from "@holdfast/library";
 import type { Program } from "../world/program.ts";
 
 /** The commands that a version may lack. Only timers call `ring`. */

@@ -1,6 +1,6 @@
 /** Episodes in which a schedule passes from one release to another. */
 
-import { RECORD_KEYS } from "@holdfast/cluster";
+import { RECORD_KEYS } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import { programOf } from "../world/scripted-cluster.ts";
 import type { Host } from "../world/world.ts";

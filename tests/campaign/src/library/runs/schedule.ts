@@ -8,7 +8,7 @@ import type {
   ScheduleOptions,
   ScheduleStatus,
   ScheduleTimes,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";
 import { type Fault, programOf, type ScriptedCluster } from "../world/scripted-cluster.ts";

@@ -3,7 +3,7 @@
  * says which of them is the host. Their messages stand in for the socket in a shared directory.
  */
 
-import { Coworker, RunOffers } from "@holdfast/cluster";
+import { Coworker, RunOffers } from "@holdfast/library";
 import type { Program } from "../world/program.ts";
 
 type Line = ReturnType<RunOffers["connect"]>;

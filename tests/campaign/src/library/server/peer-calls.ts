@@ -1,5 +1,6 @@
 /** Callers on the port for peers, and its rows in security.md. None of them changes anything. */
 
+import { RANGE_REQUEST } from "@holdfast/kv";
 import {
   CallError,
   CLIENT_PROTOCOL,
@@ -7,8 +8,7 @@ import {
   decodePacket,
   encodePacket,
   type OperatorRequest,
-} from "@holdfast/cluster";
-import { RANGE_REQUEST } from "@holdfast/kv";
+} from "@holdfast/library";
 import type { Check } from "../checks/checks.ts";
 import { addressesOf } from "../world/member.ts";
 import type { Caller, Running } from "../world/world.ts";

@@ -4,7 +4,7 @@
  * a volume has. Afterwards the power fails, and all keys are read and deleted (space-9, space-10).
  */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/library";
 import { type Budget, budgetFor } from "@holdfast/member";
 import { DiskError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";

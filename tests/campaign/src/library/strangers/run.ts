@@ -3,7 +3,7 @@
  * of a member. Unless the network proves its peers, only root can give it a place (identity-18).
  */
 
-import { callMember } from "@holdfast/cluster";
+import { callMember } from "@holdfast/library";
 import type { MemberChange } from "@holdfast/member";
 import { WITH_USERS } from "../../store/users.ts";
 import { PATIENT, type Setting } from "../checks/checker.ts";

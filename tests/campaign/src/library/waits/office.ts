@@ -1,7 +1,7 @@
 /** The machine of the recipe `waits`: a queue of jobs for each worker. */
 
-import type { ClusterHandle } from "@holdfast/cluster";
-import { machine } from "@holdfast/cluster";
+import type { ClusterHandle } from "@holdfast/library";
+import { machine } from "@holdfast/library";
 import type { Application } from "../application.ts";
 import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";

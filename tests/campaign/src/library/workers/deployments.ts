@@ -1,6 +1,6 @@
 /** Episodes with what comes and goes beside a healthy service: scripts, and reloads. */
 
-import type { ScheduledRun } from "@holdfast/cluster";
+import type { ScheduledRun } from "@holdfast/library";
 import { programOf } from "../world/scripted-cluster.ts";
 import type { Service } from "./service.ts";
 

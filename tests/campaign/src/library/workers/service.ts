@@ -1,6 +1,6 @@
 /** Three workers that declare one schedule. One of them is the host, which runs the member. */
 
-import type { ScheduledRun, ScheduleOptions } from "@holdfast/cluster";
+import type { ScheduledRun, ScheduleOptions } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import type { Attempt, Schedule } from "../runs/schedule.ts";
 import type { Sharing } from "../runs/sharing.ts";

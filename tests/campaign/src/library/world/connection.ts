@@ -1,6 +1,6 @@
 /** A connection between a client and a member, which can stall and break. */
 
-import type { Line, LineEvents } from "@holdfast/cluster";
+import type { Line, LineEvents } from "@holdfast/library";
 import type { Remote } from "@holdfast/member";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Program } from "./program.ts";

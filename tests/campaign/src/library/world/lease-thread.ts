@@ -1,6 +1,6 @@
 /** The lease thread of a simulated process. It is a process of its own, with the real renewer. */
 
-import { BlockRenewer, ClientPort, type Dialer, type LeaseThread } from "@holdfast/cluster";
+import { BlockRenewer, ClientPort, type Dialer, type LeaseThread } from "@holdfast/library";
 import type { Program } from "./program.ts";
 
 export class SimulatedThread implements LeaseThread {

@@ -1,8 +1,8 @@
 /** A member with a list of its peers, and what the checks need to know about it. */
 
 import { createHash } from "node:crypto";
-import { callMember, type Dialer, type MachineEvent, type Platform } from "@holdfast/cluster";
 import type { KeyValue, PackSizes, Store } from "@holdfast/kv";
+import { callMember, type Dialer, type MachineEvent, type Platform } from "@holdfast/library";
 import {
   type Budget,
   type CopyFolder,

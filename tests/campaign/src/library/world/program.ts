@@ -1,7 +1,7 @@
 /** One process of the application, from its start to its end: a member or a client. */
 
 import { setMaxListeners } from "node:events";
-import type { ClientPort, ClusterHandle, LeaseOwner, Platform } from "@holdfast/cluster";
+import type { ClientPort, ClusterHandle, LeaseOwner, Platform } from "@holdfast/library";
 import type { Dice } from "@holdfast/sim";
 import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtual";
 import type { Commands, Queries, State } from "../application.ts";

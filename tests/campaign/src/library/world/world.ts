@@ -8,7 +8,7 @@ import {
   type LeaseOwner,
   type MachineEvent,
   type StandIn,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import {
   type Budget,
   type CopyFolder,

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { types } from "node:util";
-import { machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/library";
 import { QueryGuard } from "../src/machine/atomic/query-guard.ts";
 import { Member } from "./lone-machine.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ApplicationMachine, machine } from "@holdfast/cluster";
+import { ApplicationMachine, machine } from "@holdfast/library";
 import fc from "fast-check";
 import { STATE } from "../src/machine/version.ts";
 import { type Ahead, encodeAhead, encodeValue } from "../src/values/value-codec.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NotDone, Refused, Unknown } from "@holdfast/cluster";
+import { NotDone, Refused, Unknown } from "@holdfast/library";
 import {
   MachineVersionError,
   NotCommittedError,

@@ -10,7 +10,7 @@ import {
   nextVersion,
   Refused,
   type TimerOptions,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 
 /** Stands for `open`. */
 function open<S, C, Q>(declared: Machine<S, C, Q>): { do: Calls<C>; ask: Calls<Q> } {

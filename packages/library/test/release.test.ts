@@ -9,7 +9,7 @@ import {
   encodeRelease,
   membersWithout,
   type Release,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import fc from "fast-check";
 
 const release = (version: number, ...commands: string[]): Release => ({

@@ -1,13 +1,13 @@
 /** A declared machine without a cluster around it. */
 
-import type { Machine } from "@holdfast/cluster";
+import type { Machine } from "@holdfast/library";
 import {
   ApplicationMachine,
   ATOMIC_FORMAT,
   encodeCall,
   type MachineEvent,
   readAnswer,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import type { Moment } from "@holdfast/replica";
 
 export const DATE = 1_700_000_000_000;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Calls, machine, nextVersion } from "@holdfast/cluster";
+import { type Calls, machine, nextVersion } from "@holdfast/library";
 import { Member } from "./lone-machine.ts";
 
 interface Parser<In, Out> {

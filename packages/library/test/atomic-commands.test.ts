@@ -14,7 +14,7 @@ import {
   machine,
   nextVersion,
   Refused,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { DATE, Member } from "./lone-machine.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: Each test has a state of its own.

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { types } from "node:util";
-import { machine, Refused } from "@holdfast/cluster";
+import { machine, Refused } from "@holdfast/library";
 import { Random } from "@holdfast/virtual";
 import { Member } from "./lone-machine.ts";
 import { describe, randomState, takeSteps } from "./random-commands.ts";

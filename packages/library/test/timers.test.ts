@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, nextVersion, type UpgradeAt } from "@holdfast/cluster";
+import { machine, nextVersion, type UpgradeAt } from "@holdfast/library";
 import { Random } from "@holdfast/virtual";
 import { DATE, Member } from "./lone-machine.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { heapBytesOf } from "@holdfast/cluster";
+import { heapBytesOf } from "@holdfast/library";
 
 test("a map whose first entries are small counts with all its entries", () => {
   const entryAt = (_: unknown, nth: number) => [nth, nth < 300 ? "" : "x".repeat(1000)] as const;

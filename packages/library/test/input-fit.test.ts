@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, nextVersion, validatedNow } from "@holdfast/cluster";
+import { machine, nextVersion, validatedNow } from "@holdfast/library";
 import { z } from "zod";
 import * as mini from "zod/mini";
 import { misfitOf } from "../src/machine/input-fit.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { type At, machine, nextVersion } from "@holdfast/cluster";
+import { type At, machine, nextVersion } from "@holdfast/library";
 import { DATE, Member } from "./lone-machine.ts";
 
 function memberWith(run: (state: { when?: Date }, at: At) => unknown) {

@@ -11,7 +11,7 @@ import {
   nextVersion,
   Refused,
   readAnswer,
-} from "@holdfast/cluster";
+} from "@holdfast/library";
 import { z } from "zod";
 import { fractionOf, wordsAt } from "../src/machine/random.ts";
 import { DATE, Member } from "./lone-machine.ts";
