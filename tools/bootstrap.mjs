@@ -31,7 +31,7 @@ const INSTALL_FLAGS = [
 ];
 
 /** With their references, these projects are all that is published, and the tools that pack it. */
-const PUBLISHED = ["packages/holdfast", "packages/web", "tools"];
+const PUBLISHED = ["packages/holdfast", "packages/dashboard", "tools"];
 
 /**
  * For each command the built file to run, the arguments that go before the user's, the projects to

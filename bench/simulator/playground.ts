@@ -1,7 +1,7 @@
 /** The playground in Chromium: the time from a click to the first frame that shows its move. */
 
+import { DESKTOP, launch } from "@holdfast/dashboard/test/browser";
 import { follow, openPage, settled } from "@holdfast/playground/test/visitor";
-import { DESKTOP, launch } from "@holdfast/web/test/browser";
 import type { Page } from "playwright-core";
 import { grouped, handOver, printTable } from "../harness/report.ts";
 import { median, quantile } from "../harness/statistics.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
-import { launch, PHONE, withoutBrowser } from "@holdfast/web/test/browser";
+import { launch, PHONE, withoutBrowser } from "@holdfast/dashboard/test/browser";
 import type { Browser, Page } from "playwright-core";
 import { VERSION } from "../src/build/page-file.ts";
 import { RULES } from "../src/game/lessons.ts";

@@ -5,7 +5,7 @@
 
 import path from "node:path";
 import process from "node:process";
-import { launch, PHONE } from "@holdfast/web/test/browser";
+import { launch, PHONE } from "@holdfast/dashboard/test/browser";
 import type { Run } from "../src/game/game.ts";
 import { RULES } from "../src/game/lessons.ts";
 import { openQuestion } from "../src/story/prediction.ts";

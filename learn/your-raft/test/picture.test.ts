@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
-import { launch, PHONE, withoutBrowser } from "@holdfast/web/test/browser";
+import { launch, PHONE, withoutBrowser } from "@holdfast/dashboard/test/browser";
 import type { Browser, Page } from "playwright-core";
 import { pictureFile } from "../src/picture/picture-file.ts";
 import { storyOf } from "../src/story/story.ts";

@@ -4,7 +4,7 @@
  */
 
 import process from "node:process";
-import { launch } from "@holdfast/web/test/browser";
+import { launch } from "@holdfast/dashboard/test/browser";
 import { pictureFile } from "../src/picture/picture-file.ts";
 import { storyOf } from "../src/story/story.ts";
 import { play } from "../src/world/play.ts";

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
+import { launch, withoutBrowser } from "@holdfast/dashboard/test/browser";
 import { INSTALLED, ReaderFolder, stepsOf } from "@holdfast/testkit";
-import { launch, withoutBrowser } from "@holdfast/web/test/browser";
 
 const [program, session] = stepsOf("raft.md", "Three members");
 assert.ok(program?.kind === "file" && session?.kind === "commands");

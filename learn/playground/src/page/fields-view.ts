@@ -1,6 +1,6 @@
 /** Shows the fields of the message that has the pointer or the focus, or that was tapped. */
 
-import { byId, make, setVariable } from "@holdfast/web/dom";
+import { byId, make, setVariable } from "@holdfast/dashboard/dom";
 import type { Flight } from "../stage/history.ts";
 import { cardOf, routeOf } from "../story/messages.ts";
 import type { Scene } from "./scene.ts";

@@ -1,6 +1,6 @@
 /** Shows the logs of a run side by side, at the moments that the paper's Figure 8 shows. */
 
-import { byId, make, setChildren } from "@holdfast/web/dom";
+import { byId, make, setChildren } from "@holdfast/dashboard/dom";
 import { isLeading } from "../story/facts.ts";
 import { type Panel, panelsOf } from "../story/panels.ts";
 import { cellAt, logInWords } from "./logs-view.ts";

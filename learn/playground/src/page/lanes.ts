@@ -1,7 +1,7 @@
 /** Draws the past of each member and its messages. Labels are placed in order of importance. */
 
+import { formatCount } from "@holdfast/dashboard/words";
 import type { NodeId } from "@holdfast/raft";
-import { formatCount } from "@holdfast/web/words";
 import type { Flight, History, Span } from "../stage/history.ts";
 import { endsOf, type Move, USUAL_SIZE } from "../stage/move.ts";
 import { changesOf, endOf, isRunning, lettersIn, statesOf, without } from "../story/facts.ts";

@@ -1,6 +1,6 @@
 /** The lists below the rows: the story of the write, the run as text, and the moves. */
 
-import { byId, make, setAttribute, setChildren, setText } from "@holdfast/web/dom";
+import { byId, make, setAttribute, setChildren, setText } from "@holdfast/dashboard/dom";
 import { RULES } from "../game/lessons.ts";
 import type { Flight } from "../stage/history.ts";
 import { isOnlyStaleAt } from "../story/facts.ts";

@@ -1,8 +1,15 @@
 /** The logs of the members and the promises to the client, in columns of the same index. */
 
-import { termStripes } from "@holdfast/web/canvas";
-import { byId, make, setAttribute, setChildren, setText, setVariable } from "@holdfast/web/dom";
-import { listed } from "@holdfast/web/words";
+import { termStripes } from "@holdfast/dashboard/canvas";
+import {
+  byId,
+  make,
+  setAttribute,
+  setChildren,
+  setText,
+  setVariable,
+} from "@holdfast/dashboard/dom";
+import { listed } from "@holdfast/dashboard/words";
 import type { History, MemberState } from "../stage/history.ts";
 import {
   endOf,

@@ -1,6 +1,6 @@
 /** The program of the page: it connects buttons and keys to the session, and draws its scene. */
 
-import { byId, setAttribute, setText } from "@holdfast/web/dom";
+import { byId, setAttribute, setText } from "@holdfast/dashboard/dom";
 import { Game } from "../game/game.ts";
 import type { Workers } from "../game/workers.ts";
 import { advise, type Command } from "../story/advice.ts";

@@ -1,7 +1,7 @@
 /** The rows of the client and the members, and the links between them, with their buttons. */
 
+import { byId, make, setAttribute, setText, setVariable } from "@holdfast/dashboard/dom";
 import type { NodeId } from "@holdfast/raft";
-import { byId, make, setAttribute, setText, setVariable } from "@holdfast/web/dom";
 import type { MemberState } from "../stage/history.ts";
 import {
   type Action,

@@ -1,6 +1,6 @@
 /** The rules with their switches, and the line that the lesson changes, with its sources. */
 
-import { byId, make, setAttribute, setText } from "@holdfast/web/dom";
+import { byId, make, setAttribute, setText } from "@holdfast/dashboard/dom";
 import type { Setup } from "../game/game.ts";
 import { RULES } from "../game/lessons.ts";
 import type { Rule } from "../game/script.ts";

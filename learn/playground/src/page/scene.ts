@@ -1,6 +1,6 @@
 /** What the views draw: a run, and the moment of it that is shown. */
 
-import { termColor } from "@holdfast/web/canvas";
+import { termColor } from "@holdfast/dashboard/canvas";
 import type { Run } from "../game/game.ts";
 import { USUAL_SIZE } from "../stage/move.ts";
 import { type Story, storyOf } from "../story/story.ts";

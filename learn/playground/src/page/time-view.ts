@@ -1,8 +1,8 @@
 /** Shows the lanes and the slider. A run that is too long for them scrolls with the cursor. */
 
-import { byId, setAttribute, setChildren, setText, setVariable } from "@holdfast/web/dom";
-import { Glides } from "@holdfast/web/glide";
-import { formatCount } from "@holdfast/web/words";
+import { byId, setAttribute, setChildren, setText, setVariable } from "@holdfast/dashboard/dom";
+import { Glides } from "@holdfast/dashboard/glide";
+import { formatCount } from "@holdfast/dashboard/words";
 import { FIGURE_SIZE } from "../stage/move.ts";
 import { AXIS_Y, Lanes, ROWS_Y } from "./lanes.ts";
 import { rowPxOf, type Scene } from "./scene.ts";

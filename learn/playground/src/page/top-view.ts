@@ -1,7 +1,7 @@
 /** The top of the page: the verdict or a question, the main button, and the counts. */
 
-import { byId, make, setChildren, setText } from "@holdfast/web/dom";
-import { showVerdict } from "@holdfast/web/verdict-view";
+import { byId, make, setChildren, setText } from "@holdfast/dashboard/dom";
+import { showVerdict } from "@holdfast/dashboard/verdict-view";
 import type { Question } from "../game/script.ts";
 import { type Advice, advise } from "../story/advice.ts";
 import { isOnlyStaleAt, lossesAt, outcomeAt, writesUpTo } from "../story/facts.ts";

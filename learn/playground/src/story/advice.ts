@@ -1,6 +1,6 @@
 /** The one thing to do next, which the main button does. */
 
-import { capitalized } from "@holdfast/web/words";
+import { capitalized } from "@holdfast/dashboard/words";
 import { departureOf, limitOf, progressOf, type Run } from "../game/game.ts";
 import { CHALLENGE, CHALLENGE_TASK, RULES } from "../game/lessons.ts";
 import type { History, MemberState } from "../stage/history.ts";

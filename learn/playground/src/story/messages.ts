@@ -1,6 +1,6 @@
 /** Packets in the words of the paper's Figure 2: the names of its RPCs and of their fields. */
 
-import { capitalized } from "@holdfast/web/words";
+import { capitalized } from "@holdfast/dashboard/words";
 import type { Flight } from "../stage/history.ts";
 import { timeInWords } from "./phrases.ts";
 

@@ -1,7 +1,7 @@
 /** Says why a move can't be made, or why it has not done what the visitor must have expected. */
 
+import { capitalized, members } from "@holdfast/dashboard/words";
 import type { NodeId } from "@holdfast/raft";
-import { capitalized, members } from "@holdfast/web/words";
 import type { Ballot, Call, History } from "../stage/history.ts";
 import { type Action, cutsAfter, endsOf, LINKS, type Move } from "../stage/move.ts";
 import {

@@ -1,7 +1,7 @@
 /** Moves, copies and times in words. */
 
+import { capitalized, formatCount, listed, members, numberWord } from "@holdfast/dashboard/words";
 import type { NodeId } from "@holdfast/raft";
-import { capitalized, formatCount, listed, members, numberWord } from "@holdfast/web/words";
 import type { Call, History, MemberState } from "../stage/history.ts";
 import { type Action, endsOf, LETTERS, type MoveKind } from "../stage/move.ts";
 import { endOf, has, hasOnDisk, isLeading, isRunning, stateAt } from "./facts.ts";

@@ -1,6 +1,6 @@
 /** Tells in a few sentences what became of a write. Each is made from the history of the run. */
 
-import { capitalized, members } from "@holdfast/web/words";
+import { capitalized, members } from "@holdfast/dashboard/words";
 import type { Run } from "../game/game.ts";
 import { RULES } from "../game/lessons.ts";
 import type { Call, Flight, History } from "../stage/history.ts";

@@ -1,6 +1,6 @@
 /** A run as text: what the lanes and the logs show, for screen readers and small screens. */
 
-import { capitalized, listed } from "@holdfast/web/words";
+import { capitalized, listed } from "@holdfast/dashboard/words";
 import type { Call, History, MemberState } from "../stage/history.ts";
 import { type Change, changesOf, lettersIn, missedBy, without } from "./facts.ts";
 import { flightInWords } from "./messages.ts";

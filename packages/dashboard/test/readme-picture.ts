@@ -1,6 +1,6 @@
 /**
  * Takes the README's picture of a job's history, from made-up runs:
- * `node packages/web/dist/test/readme-picture.js docs`.
+ * `node packages/dashboard/dist/test/readme-picture.js docs`.
  */
 
 import assert from "node:assert/strict";

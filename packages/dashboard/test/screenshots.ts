@@ -1,6 +1,6 @@
 /**
  * Takes pictures of the page in all states:
- * `node packages/web/dist/test/screenshots.js DIR [WORD]`.
+ * `node packages/dashboard/dist/test/screenshots.js DIR [WORD]`.
  * WORD selects pictures by a part of their name, such as `healthy` or `-390`.
  */
 
