@@ -77,6 +77,16 @@ export { type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { ReadMemory, SMALL_BYTES } from "./keyspace/read-memory.ts";
 export { answerOf, oversizedError } from "./keyspace/store-answer.ts";
 export { checkNames, checkSignal, isRecord, knownArguments, shown } from "./known-options.ts";
+export { BlockRenewer, type Sighting } from "./locks/block-renewer.ts";
+export { type HeldName, type NameClaim, readHeldNames } from "./locks/held-names.ts";
+export { HeldLease, type Lease, type LeaseOptions } from "./locks/lease.ts";
+export { LeaseEnded } from "./locks/lease-ended.ts";
+export { isLeaseOf, type LeaseOwner, leasesOf } from "./locks/lease-ids.ts";
+export type { LeadOptions, LockOptions, OnceOptions } from "./locks/lease-options.ts";
+export { BLOCKED_MS, CHECK_MS } from "./locks/lease-terms.ts";
+export { LockCensus, type SeenName, waitedMs } from "./locks/lock-census.ts";
+export { type DoneTask, forgetMarks, markKeys, readMarks } from "./locks/mark-list.ts";
+export { WorkLog } from "./locks/work-log.ts";
 export {
   encodeAnswer,
   encodeRefusal,
@@ -146,16 +156,6 @@ export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
 export type { LeaseThread, Platform, StandIn } from "./platform.ts";
 export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
-export { BlockRenewer, type Sighting } from "./recipes/block-renewer.ts";
-export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
-export { HeldLease, type Lease, type LeaseOptions } from "./recipes/lease.ts";
-export { LeaseEnded } from "./recipes/lease-ended.ts";
-export { isLeaseOf, type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
-export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
-export { BLOCKED_MS, CHECK_MS } from "./recipes/lease-terms.ts";
-export { LockCensus, type SeenName, waitedMs } from "./recipes/lock-census.ts";
-export { type DoneTask, forgetMarks, markKeys, readMarks } from "./recipes/mark-list.ts";
-export { WorkLog } from "./recipes/work-log.ts";
 export {
   type Backlog,
   type BacklogSummary,

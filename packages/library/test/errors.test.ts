@@ -10,7 +10,7 @@ import {
   ResultLostError,
 } from "@holdfast/replica";
 import { callError } from "../src/errors.ts";
-import { errorText } from "../src/recipes/task-errors.ts";
+import { errorText } from "../src/locks/task-errors.ts";
 
 const never = () => assert.fail("There is nothing to find out");
 

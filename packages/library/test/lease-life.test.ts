@@ -5,7 +5,7 @@ import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { NotDone } from "../src/errors.ts";
 import type { Recipes } from "../src/handle/recipes.ts";
-import type { Lease } from "../src/recipes/lease.ts";
+import type { Lease } from "../src/locks/lease.ts";
 import { fired, play } from "./recipes-scene.ts";
 
 const LONG = { ttlMs: 600_000 };

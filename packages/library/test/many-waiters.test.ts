@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeCommand, Versions } from "@holdfast/kv";
 import { NotDone } from "../src/errors.ts";
-import { HeldLease, type Lease } from "../src/recipes/lease.ts";
+import { HeldLease, type Lease } from "../src/locks/lease.ts";
 import { type Member, play, type Scene } from "./recipes-scene.ts";
 
 /** Between two renewals, with the default TTL. */

@@ -6,7 +6,7 @@ import { type Command, Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import { bytesOf, isTermLease, leaseIdFor } from "../src/keyspace/keys.ts";
 import { mapsOf } from "../src/keyspace/overview.ts";
-import { LockCensus } from "../src/recipes/lock-census.ts";
+import { LockCensus } from "../src/locks/lock-census.ts";
 import { Turns } from "../src/waiting/turns.ts";
 
 const turns = new Turns({ now: () => 0, soon: (go: () => void) => go() } as unknown as Clock);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NotDone } from "../src/errors.ts";
 import type { Recipes } from "../src/handle/recipes.ts";
-import type { LockOptions } from "../src/recipes/lease-options.ts";
+import type { LockOptions } from "../src/locks/lease-options.ts";
 import { type Member, play, type Scene } from "./recipes-scene.ts";
 
 const LONG = { ttlMs: 600_000 };

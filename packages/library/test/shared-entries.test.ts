@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutExtras } from "@holdfast/kv";
 import { NotDone, Unknown } from "../src/errors.ts";
-import type { Lease } from "../src/recipes/lease.ts";
+import type { Lease } from "../src/locks/lease.ts";
 import { play } from "./recipes-scene.ts";
 
 test("locks-15 calls keep their order while a handle finds out that its member is old", () =>

@@ -1,10 +1,10 @@
 /** What a program gets from `open` and `connect`: the same on members and clients. */
 
 import type { Signal } from "@holdfast/replica";
+import type { Lease, LeaseOptions } from "../locks/lease.ts";
+import type { LeadOptions, LockOptions, OnceOptions } from "../locks/lease-options.ts";
 import type { Calls, Input, NoCalls, Output } from "../machine/machine.ts";
 import type { SharedMap } from "../maps/shared-map.ts";
-import type { Lease, LeaseOptions } from "../recipes/lease.ts";
-import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import type { ScheduledRun, ScheduleOptions } from "../schedules/schedule-options.ts";
 import type { ScheduleTimes } from "../schedules/timetable.ts";
 import type { Kv } from "./kv.ts";

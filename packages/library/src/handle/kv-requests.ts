@@ -11,7 +11,7 @@ import { NO_KEY } from "../keyspace/hidden-keys.ts";
 import type { Write } from "../keyspace/key-space.ts";
 import { bytesOf, pooledBytesOf } from "../keyspace/keys.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
-import { HeldLease, type Lease } from "../recipes/lease.ts";
+import { HeldLease, type Lease } from "../locks/lease.ts";
 import {
   type Keys,
   type KvCondition,

@@ -4,7 +4,7 @@ import type { KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
 import { textOf } from "../keyspace/keys.ts";
-import type { Lease } from "../recipes/lease.ts";
+import type { Lease } from "../locks/lease.ts";
 import { showAs } from "../show-as.ts";
 
 /** Text is stored in UTF-8. */

@@ -6,8 +6,8 @@
 
 import type { FailedCalls } from "../failed-calls.ts";
 import { textOf } from "../keyspace/keys.ts";
+import type { Lease } from "../locks/lease.ts";
 import type { Caller } from "../port.ts";
-import type { Lease } from "../recipes/lease.ts";
 import { latch } from "../waiting/signals.ts";
 import { type Contexts, detachSteps, NO_CONTEXTS } from "./contexts.ts";
 

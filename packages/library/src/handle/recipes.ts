@@ -6,11 +6,9 @@ import { keySpaceOf } from "../keyspace/key-space.ts";
 import { readHolder } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";
 import { shown } from "../known-options.ts";
-import { LiveMap, type SharedMap } from "../maps/shared-map.ts";
-import type { Platform } from "../platform.ts";
-import { Jobs } from "../recipes/jobs.ts";
-import { runTerms } from "../recipes/lead-task.ts";
-import type { HeldLease, Lease, LeaseOptions } from "../recipes/lease.ts";
+import { Jobs } from "../locks/jobs.ts";
+import { runTerms } from "../locks/lead-task.ts";
+import type { HeldLease, Lease, LeaseOptions } from "../locks/lease.ts";
 import {
   checkName,
   checkOptions,
@@ -20,11 +18,13 @@ import {
   type LockOptions,
   type OnceOptions,
   REMEMBER_MS,
-} from "../recipes/lease-options.ts";
-import { type Claim, OwnedLeases } from "../recipes/owned-leases.ts";
-import { QueueDeadline } from "../recipes/queue-deadline.ts";
-import { StandInSwitch } from "../recipes/stand-in.ts";
-import { WorkLog } from "../recipes/work-log.ts";
+} from "../locks/lease-options.ts";
+import { type Claim, OwnedLeases } from "../locks/owned-leases.ts";
+import { QueueDeadline } from "../locks/queue-deadline.ts";
+import { StandInSwitch } from "../locks/stand-in.ts";
+import { WorkLog } from "../locks/work-log.ts";
+import { LiveMap, type SharedMap } from "../maps/shared-map.ts";
+import type { Platform } from "../platform.ts";
 import { Scheduler } from "../schedules/scheduler.ts";
 import { retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";

@@ -4,8 +4,8 @@
  */
 
 import { MARK_LEASE_MIN, TTL_MAX_S } from "@holdfast/kv";
+import { JUMP_MS, SPEED_RATIO } from "../locks/lease-terms.ts";
 import type { Platform } from "../platform.ts";
-import { JUMP_MS, SPEED_RATIO } from "../recipes/lease-terms.ts";
 
 /** A lease that may not be in the store yet. */
 export interface TtlLease {

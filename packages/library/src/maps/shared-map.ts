@@ -16,9 +16,9 @@ import {
 import { isTooLarge, readKeys } from "../keyspace/read-keys.ts";
 import { SMALL_BYTES } from "../keyspace/read-memory.ts";
 import { knownArguments, shown } from "../known-options.ts";
+import { errorText } from "../locks/task-errors.ts";
+import type { WorkLog } from "../locks/work-log.ts";
 import { detached, type Platform } from "../platform.ts";
-import { errorText } from "../recipes/task-errors.ts";
-import type { WorkLog } from "../recipes/work-log.ts";
 import { showAs } from "../show-as.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { retryMs } from "../waiting/retry.ts";

@@ -1,7 +1,7 @@
 /** How the record of a schedule changes when an attempt begins or ends. */
 
 import { pauseInRange } from "@holdfast/replica";
-import type { TextLimit } from "../recipes/excerpt.ts";
+import type { TextLimit } from "../locks/excerpt.ts";
 import { lastRunIn, type PastRun, pastRunOf, runWrite, stretchWrite } from "./history.ts";
 import { isAttemptWanted, type Run, type RunStop, type ScheduleRecord } from "./record.ts";
 import { jsonLimit, type Update } from "./record-swap.ts";

@@ -8,7 +8,7 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { RunOffers, Takers } from "../coworkers/run-offers.ts";
-import { TTL_MS } from "../recipes/lease.ts";
+import { TTL_MS } from "../locks/lease.ts";
 import type { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, type ScheduleRecord } from "./record.ts";
 import type { Runner } from "./runner.ts";

@@ -7,7 +7,7 @@ import { startsWith } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { bytesOf } from "../keyspace/keys.ts";
 import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
-import { excerpt, type TextLimit } from "../recipes/excerpt.ts";
+import { excerpt, type TextLimit } from "../locks/excerpt.ts";
 import type { StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { decodeRecord, type ScheduleRecord, type Stored, storedIn } from "./record.ts";

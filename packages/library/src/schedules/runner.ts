@@ -5,11 +5,11 @@
  */
 
 import type { Signal } from "@holdfast/replica";
+import type { HeldLease } from "../locks/lease.ts";
+import type { OwnedLeases } from "../locks/owned-leases.ts";
+import { QueueDeadline } from "../locks/queue-deadline.ts";
+import { errorText, isAbort } from "../locks/task-errors.ts";
 import type { Platform } from "../platform.ts";
-import type { HeldLease } from "../recipes/lease.ts";
-import type { OwnedLeases } from "../recipes/owned-leases.ts";
-import { QueueDeadline } from "../recipes/queue-deadline.ts";
-import { errorText, isAbort } from "../recipes/task-errors.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import {
   begun,

@@ -1,10 +1,10 @@
 /** What the schedules of a process report. They have no caller left to throw to, so they log. */
 
 import { shown } from "../known-options.ts";
+import { errorText } from "../locks/task-errors.ts";
+import { isPassing, type WorkLog } from "../locks/work-log.ts";
 import { textOf } from "../machine/answer-bytes.ts";
 import type { Platform } from "../platform.ts";
-import { errorText } from "../recipes/task-errors.ts";
-import { isPassing, type WorkLog } from "../recipes/work-log.ts";
 import { INTERRUPTIONS_MAX, interruptionsOf } from "./attempts.ts";
 import { utc } from "./dates.ts";
 import type { Run, Stretch } from "./record.ts";

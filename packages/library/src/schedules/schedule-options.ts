@@ -2,9 +2,9 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { checkNames, shown } from "../known-options.ts";
-import type { Lease, LeaseOptions } from "../recipes/lease.ts";
-import { TTL_MS } from "../recipes/lease.ts";
-import { checkOptions, checkRange } from "../recipes/lease-options.ts";
+import type { Lease, LeaseOptions } from "../locks/lease.ts";
+import { TTL_MS } from "../locks/lease.ts";
+import { checkOptions, checkRange } from "../locks/lease-options.ts";
 import type { CalendarDate } from "./dates.ts";
 
 /** Options of `schedule`. Its `signal` ends the schedule in this process. */

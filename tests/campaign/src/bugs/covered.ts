@@ -9,7 +9,7 @@ import { inLibrary, STORE, STUCK, WRONG } from "./checks.ts";
 const CHANGES = "raft/member-changes.js";
 const ELECTION = "raft/election.js";
 const READS = "raft/reads.js";
-const LEASE = "library/recipes/lease.js";
+const LEASE = "library/locks/lease.js";
 
 const IN_SIMULATOR = { expect: [...WRONG, ...STORE, ...STUCK], seedsMax: 2000 };
 
@@ -278,7 +278,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     cites: ["locks-2"],
     changes: [
       {
-        file: "library/recipes/lease-terms.js",
+        file: "library/locks/lease-terms.js",
         find: "SPEED_RATIO = 1.25",
         put: "SPEED_RATIO = 0.9",
       },
@@ -381,7 +381,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "once-overlooks-late-mark",
     title: "A job runs although a late run of its handle has just marked it",
     cites: ["locks-16"],
-    changes: [{ file: "library/recipes/jobs.js", find: "this.#lateMarks++;", put: "" }],
+    changes: [{ file: "library/locks/jobs.js", find: "this.#lateMarks++;", put: "" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
       file: "packages/library/test/shared-entries.test.ts",
@@ -392,7 +392,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "mark-frees-before-signal",
     title: "The mark of a job frees the name before the signal has fired",
     cites: ["locks-17"],
-    changes: [{ file: "library/recipes/jobs.js", find: 'lease.fire("was released");', put: "" }],
+    changes: [{ file: "library/locks/jobs.js", find: 'lease.fire("was released");', put: "" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
       file: "packages/library/test/shared-entries.test.ts",
@@ -403,7 +403,7 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     name: "own-mark-unrecognized",
     title: "After a lost answer, a job takes its own mark for that of another process",
     cites: ["locks-17"],
-    changes: [{ file: "library/recipes/jobs.js", find: "tries > 1", put: "false" }],
+    changes: [{ file: "library/locks/jobs.js", find: "tries > 1", put: "false" }],
     ...inLibrary("jobs", ["once:"]),
     coveredBy: {
       file: "packages/library/test/shared-entries.test.ts",

@@ -40,7 +40,7 @@ const OWN: readonly PlantedBug[] = [
     ["lock-permits-two", "locks-8", "The second call in the queue of a lock has its turn too"],
     ["service", "lock: one holder", "schedule:"],
     [
-      "library/recipes/acquire.js",
+      "library/locks/acquire.js",
       "return before.length < permits && before.every((kv) => before.length < permitsIn(kv));",
       "return before.length <= permits;",
     ],
@@ -49,7 +49,7 @@ const OWN: readonly PlantedBug[] = [
     ["renewal-not-counted", "locks-2", "A holder ignores that its lease was renewed"],
     ["service", "lease.signal:", "overload: a lease"],
     [
-      "library/recipes/lease.js",
+      "library/locks/lease.js",
       "this.#confirmedMs = Math.max(this.#confirmedMs, sentMs - lackingMs);",
       "",
     ],

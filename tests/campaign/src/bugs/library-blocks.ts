@@ -22,25 +22,25 @@ export const LIBRARY_BLOCK_BUGS: readonly PlantedBug[] = [
   bug(
     "block-loses-names",
     "No thread renews the leases of a blocked process",
-    ["recipes/owned-leases", "lease.protect();", ";"],
+    ["locks/owned-leases", "lease.protect();", ";"],
     KEEPS,
   ),
   bug(
     "block-fires-signal",
     "A holder ignores the renewals of its thread",
-    ["recipes/lease", "laterMs >= 0", "false"],
+    ["locks/lease", "laterMs >= 0", "false"],
     "no signal fires",
   ),
   bug(
     "block-keeps-leader",
     "The thread also renews the lease of a leader",
-    ["recipes/owned-leases", "!isTermLease(lease.id) && ", ""],
+    ["locks/owned-leases", "!isTermLease(lease.id) && ", ""],
     FREES,
   ),
   bug(
     "block-never-ends",
     "The thread renews for an endless loop forever",
-    ["recipes/block-renewer", " && blockedMs <= BLOCK_MS_MAX", ""],
+    ["locks/block-renewer", " && blockedMs <= BLOCK_MS_MAX", ""],
     FREES,
   ),
   bug(
@@ -53,7 +53,7 @@ export const LIBRARY_BLOCK_BUGS: readonly PlantedBug[] = [
     "block-hides-loss",
     "The thread reports a renewal of a lease whose key was deleted",
     [
-      "recipes/block-renewer",
+      "locks/block-renewer",
       "kv?.createRevision === this.#shared.token && kv.lease === this.id",
       "true",
     ],
@@ -68,13 +68,13 @@ export const LIBRARY_BLOCK_BUGS: readonly PlantedBug[] = [
   bug(
     "blocking-task-is-never-done",
     "A task that has lost its lease by its own block runs again",
-    ["recipes/lease", " && !this.#hasLapsedInBlock", ""],
+    ["locks/lease", " && !this.#hasLapsedInBlock", ""],
     "a task is done after",
   ),
   bug(
     "job-stops-and-is-done",
     "A task of once that returns because of its signal counts as done",
-    ["recipes/jobs", "lease.interruptsTask", "false"],
+    ["locks/jobs", "lease.interruptsTask", "false"],
     "a task is done after",
   ),
 ];

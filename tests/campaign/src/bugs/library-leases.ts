@@ -9,7 +9,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     title: "A holder relies on its lease for the whole time to live",
     cites: ["locks-2"],
     changes: [
-      { file: "library/recipes/lease.js", find: "(ttlMs - JUMP_MS) / SPEED_RATIO", put: "ttlMs" },
+      { file: "library/locks/lease.js", find: "(ttlMs - JUMP_MS) / SPEED_RATIO", put: "ttlMs" },
     ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
   },
@@ -17,14 +17,14 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     name: "lease-lost-in-silence",
     title: "A holder loses its lease, and nothing is logged",
     cites: ["docs/guide/locks.md"],
-    changes: [{ file: "library/recipes/lease.js", find: "if (this.isLost ||", put: "if (true ||" }],
+    changes: [{ file: "library/locks/lease.js", find: "if (this.isLost ||", put: "if (true ||" }],
     ...inLibrary("clocks", ["log:"]),
   },
   {
     name: "lease-never-runs-out",
     title: "Nothing looks at the age of a lease between two answers",
     cites: ["locks-3"],
-    changes: [{ file: "library/recipes/lease.js", find: "restMs <= 0 &&", put: "false &&" }],
+    changes: [{ file: "library/locks/lease.js", find: "restMs <= 0 &&", put: "false &&" }],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
   },
   {
@@ -33,7 +33,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-3"],
     changes: [
       {
-        file: "library/recipes/lease.js",
+        file: "library/locks/lease.js",
         find: "Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs)",
         put: "(steadyMs - look.steadyMs)",
       },
@@ -46,7 +46,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-4"],
     changes: [
       {
-        file: "library/recipes/lease.js",
+        file: "library/locks/lease.js",
         find: "this.#check();\n        if (this.#controller === undefined)",
         put: "if (this.#controller === undefined)",
       },
@@ -68,7 +68,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-8"],
     changes: [
       {
-        file: "library/recipes/acquire.js",
+        file: "library/locks/acquire.js",
         find: "await this.#deletionIn(blockers, lease.name, signal);",
         put: "return await this.#deletionIn(blockers, lease.name, signal);",
       },
@@ -81,7 +81,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-8"],
     changes: [
       {
-        file: "library/recipes/acquire.js",
+        file: "library/locks/acquire.js",
         find: "awaited.has(keyText(kv.key))",
         put: "awaited.has(name)",
       },
@@ -94,7 +94,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-10"],
     changes: [
       {
-        file: "library/recipes/acquire.js",
+        file: "library/locks/acquire.js",
         find: "await settles(clock, place.first.opened, { signal });",
         put: "if (await settles(clock, place.first.opened, { signal })) return;",
       },
@@ -107,7 +107,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-10"],
     changes: [
       {
-        file: "library/recipes/local-queue.js",
+        file: "library/locks/local-queue.js",
         find: "this.#link(before, after);",
         put: "this.#link(before, before ? undefined : after);",
       },
@@ -120,7 +120,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-9"],
     changes: [
       {
-        file: "library/recipes/renewals.js",
+        file: "library/locks/renewals.js",
         find: "runs.push({ id, count: 1 });",
         put: "runs.push({ id, count: Number(leases.length === 1) });",
       },
@@ -133,7 +133,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-5"],
     changes: [
       {
-        file: "library/recipes/owned-leases.js",
+        file: "library/locks/owned-leases.js",
         find: "const failure = failureOf(lease, error);\n        lease.drop();",
         put: "const failure = failureOf(lease, error);",
       },
@@ -146,7 +146,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-8"],
     changes: [
       {
-        file: "library/recipes/acquire.js",
+        file: "library/locks/acquire.js",
         find: "before.length < permits && before.every((kv) => before.length < permitsIn(kv))",
         put: "before.length < permits + Number(permits > 1)",
       },
@@ -159,7 +159,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-6"],
     changes: [
       {
-        file: "library/recipes/lease-shutdown.js",
+        file: "library/locks/lease-shutdown.js",
         find: "lease.keepMs > 0 ?",
         put: "lease.keepMs < 0 ?",
       },
@@ -171,7 +171,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     title: "A holder doesn't watch its key, which an operator may delete",
     cites: ["locks-7"],
     changes: [
-      { file: "library/recipes/owned-leases.js", find: "void this.#watchKey(lease)", put: "{}" },
+      { file: "library/locks/owned-leases.js", find: "void this.#watchKey(lease)", put: "{}" },
     ],
     ...inLibrary("evictions", ["lease.signal: fires if"]),
   },
@@ -179,7 +179,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     name: "once-marks-unguarded",
     title: "`once` marks a job as done although its lease has ended",
     cites: ["locks-5"],
-    changes: [{ file: "library/recipes/marks.js", find: "compare: [guard], ", put: "" }],
+    changes: [{ file: "library/locks/marks.js", find: "compare: [guard], ", put: "" }],
     ...inLibrary("evictions", ["once:"]),
   },
   {
@@ -188,7 +188,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-5"],
     changes: [
       {
-        file: "library/recipes/jobs.js",
+        file: "library/locks/jobs.js",
         find: "!(await this.#leases.read(signal, wasDone))",
         put: "true",
       },
@@ -199,14 +199,14 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     name: "waiter-ends-with-lease",
     title: "A call that only waits fails when its lease has ended",
     cites: ["locks-11"],
-    changes: [{ file: "library/recipes/lease.js", find: "this.hasLapsed = true;", put: "" }],
+    changes: [{ file: "library/locks/lease.js", find: "this.hasLapsed = true;", put: "" }],
     ...inLibrary("clocks", ["lock: a waiter outlives"]),
   },
   {
     name: "former-waiter-never-runs-out",
     title: "A holder that has waited for its name goes on relying on a lease that has run out",
     cites: ["locks-11"],
-    changes: [{ file: "library/recipes/acquire.js", find: "lease.isWaiting = false;", put: "" }],
+    changes: [{ file: "library/locks/acquire.js", find: "lease.isWaiting = false;", put: "" }],
     ...inLibrary("clocks", ["lease.signal:", "lock:"]),
   },
   {
@@ -215,7 +215,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-12"],
     changes: [
       {
-        file: "library/recipes/jobs.js",
+        file: "library/locks/jobs.js",
         find: "await this.#leases.takeBack(lease)",
         put: "undefined",
       },
@@ -228,7 +228,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-12"],
     changes: [
       {
-        file: "library/recipes/successors.js",
+        file: "library/locks/successors.js",
         find: "const { next, ownIds } = gap;",
         put: "const { next, ownIds } = gap; if (next) return false;",
       },
@@ -241,7 +241,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-12"],
     changes: [
       {
-        file: "library/recipes/jobs.js",
+        file: "library/locks/jobs.js",
         find: "if (await findMark(platform, lease.name, options))\n                    return false;",
         put: "",
       },
@@ -265,7 +265,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-14"],
     changes: [
       {
-        file: "library/recipes/lease-ids.js",
+        file: "library/locks/lease-ids.js",
         find: "id - leaseIdFor(firstLeaseId, isTerm)",
         put: "id - firstLeaseId",
       },
@@ -278,7 +278,7 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["locks-14"],
     changes: [
       {
-        file: "library/recipes/lease-ids.js",
+        file: "library/locks/lease-ids.js",
         find: "isInRange && holderOf(store, id) === holder",
         put: "holderOf(store, id) !== undefined",
       },
@@ -289,14 +289,14 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     name: "once-queues-unchecked",
     title: "The entry that queues a job doesn't look for its mark",
     cites: ["locks-16"],
-    changes: [{ file: "library/recipes/jobs.js", find: "withoutMark(claim.name)", put: "[]" }],
+    changes: [{ file: "library/locks/jobs.js", find: "withoutMark(claim.name)", put: "[]" }],
     ...inLibrary("jobs", ["once:"]),
   },
   {
     name: "once-trusts-first-entry",
     title: "A job that has waited relies on what its first entry found",
     cites: ["locks-16"],
-    changes: [{ file: "library/recipes/jobs.js", find: 'arrival === "alone" && ', put: "" }],
+    changes: [{ file: "library/locks/jobs.js", find: 'arrival === "alone" && ', put: "" }],
     ...inLibrary("jobs", ["once:"]),
   },
 ];

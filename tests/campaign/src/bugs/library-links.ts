@@ -84,7 +84,7 @@ export const LIBRARY_LINKS_BUGS: readonly PlantedBug[] = [
     "uncommitted-renewal-counts-whole",
     "A holder relies on a renewal that is lost with the leader",
     "links-6",
-    ["library/recipes/lease", "sentMs - lackingMs", "sentMs"],
+    ["library/locks/lease", "sentMs - lackingMs", "sentMs"],
     "a lock has one holder",
   ),
   bug(

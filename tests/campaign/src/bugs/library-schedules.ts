@@ -344,13 +344,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "lead-pause-stays",
     "The pause of lead doesn't grow with the failures of its task",
-    ["recipes/lead-task", "clock.now() >= beganAt + PAUSE_MS_MAX", "true"],
+    ["locks/lead-task", "clock.now() >= beganAt + PAUSE_MS_MAX", "true"],
     "lead: pauses after a failure",
   ),
   bug(
     "lead-ends-with-term",
     "The error with which a task obeys its signal ends lead",
-    ["recipes/lead-task", "log.interrupted(term, error);", "throw error;"],
+    ["locks/lead-task", "log.interrupted(term, error);", "throw error;"],
     "call: fails only as promised",
   ),
 ];
