@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { untilReleased } from "../src/votes/closing.ts";
+import { untilReleased } from "../src/autopilot/closing.ts";
 import { withMembers } from "./member-scene.ts";
 
 test("votes-5 the permission to leave doesn't count if another leader was elected meanwhile", () =>

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { membersOf } from "@holdfast/raft";
+import { decide, type MemberView } from "../src/autopilot/policy.ts";
 import { raise } from "../src/health/health.ts";
-import { decide, type MemberView } from "../src/votes/policy.ts";
 import { at, type DiscoveryScene, type Pod, withDiscovery } from "./discovery-scene.ts";
 
 function votersAt({ member }: Pod): string {

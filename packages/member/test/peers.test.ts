@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Release } from "@holdfast/library";
+import { viewOf } from "../src/autopilot/views.ts";
 import {
   type Answer,
   isClosing,
@@ -14,7 +15,6 @@ import {
   recentAnswer,
   type Surroundings,
 } from "../src/peers/peer.ts";
-import { viewOf } from "../src/votes/views.ts";
 
 const OLD: Release = { version: 1, commands: new Set(["add"]) };
 const COMMAND: Release = { version: 1, commands: new Set(["add", "reset"]) };

@@ -18,14 +18,14 @@ import {
   withRequest,
 } from "@holdfast/raft";
 import { joinedId, nameOf, numberOf, replacementsIn } from "@holdfast/replica";
-import { DRAWN_MIN } from "../src/survey/numbers.ts";
 import {
   type ClusterView,
   type closesLast,
   type Decision,
   type Health,
   isSeat,
-} from "../src/votes/policy.ts";
+} from "../src/autopilot/policy.ts";
+import { DRAWN_MIN } from "../src/survey/numbers.ts";
 
 export interface Policy {
   decide(cluster: ClusterView): Decision | undefined;

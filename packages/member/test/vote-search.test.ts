@@ -9,7 +9,7 @@ import {
   decide,
   type MemberView,
   mayLeave,
-} from "../src/votes/policy.ts";
+} from "../src/autopilot/policy.ts";
 import { type Policy, type Scenario, search } from "./vote-model.ts";
 
 const POLICY: Policy = { decide, mayLeave, closesLast };

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { membersOf } from "@holdfast/raft";
 import { joinedId } from "@holdfast/replica";
+import { type ClusterView, decide, type MemberView } from "../src/autopilot/policy.ts";
 import { raise } from "../src/health/health.ts";
-import { type ClusterView, decide, type MemberView } from "../src/votes/policy.ts";
 import {
   at,
   type DiscoveryScene,

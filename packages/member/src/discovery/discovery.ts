@@ -14,6 +14,7 @@ import {
   type Neighborhood,
   numberOf,
 } from "@holdfast/replica";
+import { Votes, type VotesParts } from "../autopilot/votes.ts";
 import type { Restorer } from "../backups/restorer.ts";
 import { parseAddress } from "../basics/address.ts";
 import { guardTask } from "../basics/guard.ts";
@@ -22,7 +23,6 @@ import { isClaim } from "../origin/rival-rule.ts";
 import { DRAWN_MIN, numberTaken, SEATS } from "../survey/numbers.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "../survey/survey.ts";
 import type { Who } from "../survey/who.ts";
-import { Votes, type VotesParts } from "../votes/votes.ts";
 import { foundingAdvice, missedVoters } from "./advice.ts";
 import { creationDateOf } from "./created-file.ts";
 import { DnsFinder } from "./dns-finder.ts";

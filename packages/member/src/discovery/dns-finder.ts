@@ -5,10 +5,10 @@
 
 import { receiversOf } from "@holdfast/raft";
 import type { Clock, DiscoveringNode, Finder, Finding } from "@holdfast/replica";
+import { MEMBERS_MAX } from "../autopilot/policy.ts";
 import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Who } from "../survey/who.ts";
-import { MEMBERS_MAX } from "../votes/policy.ts";
 import { ANSWER_MS, type Obstacle, obstacleTo } from "./obstacles.ts";
 
 interface FinderParts {

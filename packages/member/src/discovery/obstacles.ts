@@ -5,10 +5,10 @@
  */
 
 import { unprovenText } from "@holdfast/replica";
+import { MEMBERS_MAX } from "../autopilot/policy.ts";
 import { DRAWN_MIN, SEATS } from "../survey/numbers.ts";
 import type { Survey } from "../survey/survey.ts";
 import type { Who } from "../survey/who.ts";
-import { MEMBERS_MAX } from "../votes/policy.ts";
 
 export interface Obstacle {
   /** The predicate of a sentence about this replica. */

@@ -5,10 +5,10 @@ import type { Change, PlantedBug } from "./bug.ts";
 const FINDER = "member/discovery/dns-finder.js";
 const OBSTACLES = "member/discovery/obstacles.js";
 const SURVEY = "member/survey/survey.js";
-const POLICY = "member/votes/policy.js";
+const POLICY = "member/autopilot/policy.js";
 const PEER = "member/peers/peer.js";
-const VIEWS = "member/votes/views.js";
-const VOTES = "member/votes/votes.js";
+const VIEWS = "member/autopilot/views.js";
+const VOTES = "member/autopilot/votes.js";
 
 type Entry = Pick<PlantedBug, "name" | "title" | "expect" | "recipe"> & {
   readonly changes: readonly (readonly [file: string, find: string, put: string])[];
@@ -168,7 +168,9 @@ const ENTRIES: readonly Entry[] = [
     title: "A closing voter leaves once it has told the leader",
     expect: ["votes: an orderly scale-down"],
     recipe: "scale",
-    changes: [["member/votes/closing.js", "mayLeave === true && term === replica.term", "true"]],
+    changes: [
+      ["member/autopilot/closing.js", "mayLeave === true && term === replica.term", "true"],
+    ],
   },
   {
     name: "closes-while-needed",

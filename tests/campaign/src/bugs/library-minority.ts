@@ -120,7 +120,7 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
     ...bug(
       "slow-member-keeps-others-out",
       "No replica is admitted while one member lags behind",
-      ["member/votes/views", "< LAG_MS_MAX", "< SNAPSHOT_MS_MAX"],
+      ["member/autopilot/views", "< LAG_MS_MAX", "< SNAPSHOT_MS_MAX"],
       "a new replica joins",
     ),
     engine: "discovery-engine.js",

@@ -75,7 +75,7 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     name: "deposed-leader-lets-leave",
     title: "A closing member leaves with the permission of an earlier leader",
     cites: ["votes-5"],
-    changes: [{ file: "member/votes/closing.js", find: " && term === replica.term", put: "" }],
+    changes: [{ file: "member/autopilot/closing.js", find: " && term === replica.term", put: "" }],
     engine: "discovery-engine.js",
     expect: ["votes:"],
     seedsMax: 500,
