@@ -24,12 +24,12 @@ import { ClientGuard } from "./peers/client-guard.ts";
 import { NO_PEERS, type PeerAccess } from "./peers/peer-calls.ts";
 import { createPeerParts, type PeerParts } from "./peers/peer-parts.ts";
 import { Priorities } from "./peers/priorities.ts";
+import { Headroom } from "./self-checks/headroom.ts";
+import type { Repairs } from "./self-checks/repairs.ts";
+import { Upkeep } from "./self-checks/upkeep.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
-import { Headroom } from "./upkeep/headroom.ts";
-import type { Repairs } from "./upkeep/repairs.ts";
-import { Upkeep } from "./upkeep/upkeep.ts";
 
 /** What a member needs of its platform. */
 export interface MemberHost {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Raft } from "@holdfast/raft";
 import { write } from "@holdfast/testkit";
-import { EntryLoader } from "../src/upkeep/entry-loader.ts";
+import { EntryLoader } from "../src/housekeeping/entry-loader.ts";
 import { inCluster } from "./cluster.ts";
 import { fakeCore } from "./fake-core.ts";
 import { tap } from "./interference.ts";

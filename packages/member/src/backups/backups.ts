@@ -13,8 +13,8 @@ import {
 import type { Budget } from "../basics/budget.ts";
 import { stopIfBug } from "../basics/guard.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
+import type { Upkeep } from "../self-checks/upkeep.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import type { Upkeep } from "../upkeep/upkeep.ts";
 import { BackupFiles } from "./backup-files.ts";
 import { backupName, partsOfName, timeOf } from "./backup-names.ts";
 import { BACKUP_DEFAULTS, type BackupStatus, type HostedBackups } from "./backup-options.ts";

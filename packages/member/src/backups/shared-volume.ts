@@ -5,8 +5,8 @@
 
 import { DiskError, type Replica } from "@holdfast/replica";
 import type { Budget } from "../basics/budget.ts";
+import { usableDiskBytes } from "../self-checks/headroom.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { usableDiskBytes } from "../upkeep/headroom.ts";
 import type { BackupFiles } from "./backup-files.ts";
 import type { TargetDisk } from "./backup-options.ts";
 

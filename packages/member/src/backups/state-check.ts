@@ -8,8 +8,8 @@ import type { Signal } from "@holdfast/replica";
 import { Backoff } from "@holdfast/replica";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import { PARTS } from "../consistency/ledger-entries.ts";
+import type { Upkeep } from "../self-checks/upkeep.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import type { Upkeep } from "../upkeep/upkeep.ts";
 
 interface Parts {
   readonly calls: MemberCalls;

@@ -4,7 +4,7 @@
  * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
  *
  * There are two limits: one for all data, and one for the part that never leaves memory.
- * `upkeep/headroom.ts` steps in if memory or disk space runs out before these limits.
+ * `self-checks/headroom.ts` steps in if memory or disk space runs out before these limits.
  */
 
 import type { Command, Store } from "@holdfast/kv";

@@ -7,6 +7,8 @@ import type { Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft";
 import type { Moment, Position } from "../basics/machine.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
+import type { LogRetention } from "../housekeeping/log-retention.ts";
+import type { LogWindow } from "../housekeeping/log-window.ts";
 import { maybe } from "../maybe.ts";
 import type { FilledOptions } from "../options.ts";
 import { DiskError, isFull } from "../ports.ts";
@@ -16,8 +18,6 @@ import { keepDamaged } from "../store/packs/keep-damaged.ts";
 import type { PackFiles, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { Core } from "../turn/core.ts";
-import type { LogRetention } from "../upkeep/log-retention.ts";
-import type { LogWindow } from "../upkeep/log-window.ts";
 import type {
   HookedMachine,
   SnapshotReason,

@@ -108,7 +108,7 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     ["close-saves-nothing", "Only a member that is idle saves its state", "application-20"],
-    ["upkeep/state-saver", "maySave && this.#isDue", "false"],
+    ["self-checks/state-saver", "maySave && this.#isDue", "false"],
     WORKS,
   ),
   bug(

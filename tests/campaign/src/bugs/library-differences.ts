@@ -78,7 +78,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "ready-before-the-check",
     title: "A member is ready before it has compared its replay with the others",
     cites: ["application-14"],
-    changes: [change("upkeep/upkeep", "hasData && view.peers.length > 0", "false")],
+    changes: [change("self-checks/upkeep", "hasData && view.peers.length > 0", "false")],
     ...inLibrary("differences", [READY, STAYS]),
     ...coveredBy(
       "halts",
@@ -113,7 +113,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "halted-member-leads",
     title: "A leader that has stopped alone doesn't hand over",
     cites: ["application-15"],
-    changes: [change("upkeep/quarantine-transfer", "successors.some(", "[].some(")],
+    changes: [change("self-checks/quarantine-transfer", "successors.some(", "[].some(")],
     ...inLibrary("differences", ["members: a halted one stops leading"]),
   },
   {

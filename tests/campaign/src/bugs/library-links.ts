@@ -21,7 +21,7 @@ function bug(
   return { name, title, cites: [rule], changes, ...inLibrary("links", [`links: ${check}`]) };
 }
 
-const SNAPSHOT = "replica/upkeep/outgoing-snapshot";
+const SNAPSHOT = "replica/housekeeping/outgoing-snapshot";
 
 export const LIBRARY_LINKS_BUGS: readonly PlantedBug[] = [
   bug(

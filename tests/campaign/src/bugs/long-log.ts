@@ -4,7 +4,7 @@ import type { PlantedBug } from "./bug.ts";
 import { STORE, STUCK, WRONG } from "./checks.ts";
 
 const LOG = "raft/log.js";
-const LOADER = "replica/upkeep/entry-loader.js";
+const LOADER = "replica/housekeeping/entry-loader.js";
 const TESTS = "packages/replica/test/long-log.test.ts";
 
 export const LONG_LOG_BUGS: readonly PlantedBug[] = [
@@ -12,7 +12,7 @@ export const LONG_LOG_BUGS: readonly PlantedBug[] = [
     name: "log-never-unloaded",
     title: "All entries after the snapshot stay in memory, whatever its limit",
     cites: ["space-7", "G2"],
-    changes: [{ file: "replica/upkeep/log-window.js", find: "log.unload(index);", put: ";" }],
+    changes: [{ file: "replica/housekeeping/log-window.js", find: "log.unload(index);", put: ";" }],
     expect: STUCK,
     seedsMax: 100,
   },

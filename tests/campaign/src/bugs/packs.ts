@@ -87,7 +87,7 @@ export const PACK_BUGS: readonly PlantedBug[] = [
     put: "",
   }),
   bug("patched-pack-kept", "packs-6", "A pack that a start has patched is not written again", {
-    file: "replica/upkeep/snapshot-repair.js",
+    file: "replica/housekeeping/snapshot-repair.js",
     find: "for (const pack of packs)",
     put: "for (const pack of [])",
   }),

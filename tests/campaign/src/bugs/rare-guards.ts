@@ -13,7 +13,7 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     cites: ["space-7"],
     changes: [
       {
-        file: "replica/upkeep/entry-loader.js",
+        file: "replica/housekeeping/entry-loader.js",
         find: " && log.matches(last.index, last.term)",
         put: "",
       },
@@ -129,7 +129,7 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     name: "span-crosses-saved-state",
     title: "The hash of named items begins before the saved state",
     cites: ["application-19"],
-    changes: [{ file: "member/upkeep/state-saver.js", find: "record.spans.cut();", put: "" }],
+    changes: [{ file: "member/self-checks/state-saver.js", find: "record.spans.cut();", put: "" }],
     ...IN_DEPLOYS,
     coveredBy: {
       file: "packages/member/test/named-items.test.ts",

@@ -9,8 +9,8 @@ const PUMP = "replica/machine/apply-pump.js";
 const RECEIVED = "replica/store/snapshots/received-snapshots.js";
 const QUEUE = "replica/store/disk-queue.js";
 const START = "replica/store/open-store.js";
-const HOUSEKEEPER = "replica/upkeep/housekeeper.js";
-const RETENTION = "replica/upkeep/log-retention.js";
+const HOUSEKEEPER = "replica/housekeeping/housekeeper.js";
+const RETENTION = "replica/housekeeping/log-retention.js";
 const SNAPSHOTS = "replica/store/snapshots/snapshot-store.js";
 
 export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
