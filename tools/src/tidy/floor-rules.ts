@@ -17,7 +17,7 @@ const ASSEMBLY = "packages/member/src/create-member.ts";
 /** The most exceptions that each package may list. */
 const UPWARD_IMPORTS_MAX: Readonly<Record<Package, number>> = {
   replica: 10,
-  cluster: 4,
+  library: 4,
   member: 10,
   node: 4,
 };

@@ -3,7 +3,7 @@
 import type { PlantedBug } from "./bug.ts";
 import { inLibrary } from "./checks.ts";
 
-/** Replaces one text in a file of the package `cluster`. */
+/** Replaces one text in a file of the package `library`. */
 function bug(
   name: string,
   title: string,

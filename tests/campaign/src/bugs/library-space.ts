@@ -21,12 +21,12 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     "within(share, fittingBytes,",
   ]),
   bug("space-disk-unwatched", "Writes go on when other files have taken the volume", "space-10", [
-    "../upkeep/headroom",
+    "../self-checks/headroom",
     "diskBytes < gate.wantedBytes",
     "false",
   ]),
   bug("space-memory-assumed", "Values count as on disk as soon as they may go there", "space-10", [
-    "../upkeep/headroom",
+    "../self-checks/headroom",
     "(liveBytes - onDiskBytes)",
     "(dataBytes - movableBytes)",
   ]),
@@ -39,10 +39,10 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     "stuck-disk-stops-all",
     "One member that can't save its values stops all writes",
     "space-10",
-    ["../upkeep/headroom", "&& this.#isDispensable", "&& false"],
+    ["../self-checks/headroom", "&& this.#isDispensable", "&& false"],
   ),
   bug("space-history-kept", "Deleted values keep their space during a shortage", "space-10", [
-    "../upkeep/headroom",
+    "../self-checks/headroom",
     "keepsHistory ||",
     "true ||",
   ]),
