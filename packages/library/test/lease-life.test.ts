@@ -168,7 +168,7 @@ test("locks-5 a grant that arrives after its call has failed is revoked", () =>
     port.link.cutUntil = 0;
     await assert.rejects(call, { name: "NotDone", reason: "no-answer" });
     await scene.sleep(4000);
-    assert.deepEqual(scene.store.machine.store.leaseIds(), []);
+    assert.deepEqual(scene.store.machine.store.leases.leaseIds(), []);
   }));
 
 test("a job that returns is done, although its signal has fired", () =>

@@ -10,16 +10,14 @@ import { Refused } from "../errors.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED, SUPERSEDED } from "../waiting/retry.ts";
 import { latch, settles } from "../waiting/signals.ts";
-import { Arrivals } from "./arrivals.ts";
-import type { Attempt } from "./attempt.ts";
+import { answersTo, type FollowedCall } from "./followed-call.ts";
 import { FormerMembers } from "./former-members.ts";
 import { Hedges } from "./hedges.ts";
 import { HeldWrite, isNoSpace } from "./held-write.ts";
-import type { Line } from "./line.ts";
 import type { MemberLinkOptions } from "./link-events.ts";
 import { MemberLink } from "./member-link.ts";
-import { Move } from "./move.ts";
 import { MovePolicy, ROUND_TRIP_MS_MAX } from "./move-policy.ts";
+import { Mover } from "./mover.ts";
 import {
   EXPIRED,
   encodeLimited,
@@ -57,11 +55,11 @@ export class Calls {
   readonly #formers: FormerMembers;
   readonly #policy: MovePolicy;
   readonly #held: HeldWrite;
+  readonly #mover: Mover;
   /** By number, oldest first. */
   readonly #waiting = new SlotMap<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;
-  #move: Move | undefined;
   #onSettled: () => void = () => {};
   #lastId = 0;
   #hasReportedWatches = false;
@@ -84,12 +82,16 @@ export class Calls {
       },
       isWaiting: () => this.#single > 0,
       isInUse: () => this.#waiting.size > 0,
-      offered: (isUrgent) => this.#onOffer(isUrgent),
-      receivedFromOffer: (packet) => this.#move?.heard(packet),
-      withdrawn: () => this.#move?.giveUp(),
-      retired: (line) => this.#retire(line),
+      offered: (isUrgent) => this.#mover.onOffer(isUrgent),
+      receivedFromOffer: (packet) => this.#mover.move?.heard(packet),
+      withdrawn: () => this.#mover.move?.giveUp(),
+      retired: (line) => this.#mover.retire(line),
     });
     this.#formers = new FormerMembers(options.clock, (packet) => this.#onOtherAnswer(packet));
+    this.#mover = new Mover(this, this.#waiting, this.#policy, this.#formers, {
+      sendAll: () => this.#sendAll(),
+      received: (packet) => this.#onPacket(packet),
+    });
     this.#hedges = new Hedges(options, this.link, {
       copyOf: (id) => this.#copyOf(id),
       answered: (packet) => this.#onOtherAnswer(packet),
@@ -121,7 +123,7 @@ export class Calls {
       waiting.onRestart = onRestart;
       if (signal) this.#listen(id, waiting, signal);
       this.#single++;
-      this.#move?.hold(timeoutMs);
+      this.#mover.move?.hold(timeoutMs);
       this.link.noteCall();
       this.#add(id, waiting);
     });
@@ -132,46 +134,22 @@ export class Calls {
    * After a lost connection, `request` says where to go on. `accept` sees each answer as soon as it
    * arrives, and may drop it. `wasBusy` says whether the reader has taken time for its last answer.
    */
-  async *follow<T>(
+  follow<T>(
     request: Request,
     accept: (value: T) => boolean,
     signal: Signal | undefined,
     wasBusy?: () => boolean,
   ): AsyncGenerator<T, void, undefined> {
-    const arrivals = new Arrivals<T>();
-    const id = ++this.#lastId;
-    const finish = (): void => arrivals.finish();
-    const fail = (error: Error): void => arrivals.end(error);
-    const waiting = new Waiting(request, Number.POSITIVE_INFINITY, finish, fail);
-    waiting.item = (value) => {
-      if (accept(value as T)) arrivals.add(value as T);
-      else this.link.send(encodePacket(id, "more"));
-      waiting.delays = 0;
-      this.#policy.noteItem();
+    const begin = (waiting: Waiting): FollowedCall => {
+      const id = ++this.#lastId;
+      return {
+        start: () => this.#add(id, waiting),
+        noteItem: () => this.#policy.noteItem(),
+        askForMore: (...details) => this.link.send(encodePacket(id, "more", ...details)),
+        drop: () => this.#drop(id),
+      };
     };
-    this.#add(id, waiting);
-    const release = (): void => {
-      signal?.removeEventListener("abort", onAbort);
-      this.#drop(id);
-    };
-    // The reader may never ask for the next answer.
-    const onAbort = (): void => {
-      arrivals.end();
-      release();
-    };
-    signal?.addEventListener("abort", onAbort);
-    if (signal?.aborted === true) onAbort();
-    try {
-      for (;;) {
-        const next = await arrivals.next();
-        if (next === undefined) return;
-        yield next;
-        const details = wasBusy?.() === true ? [1, true] : [];
-        if (arrivals.isEmpty) this.link.send(encodePacket(id, "more", ...details));
-      }
-    } finally {
-      release();
-    }
+    return answersTo(request, begin, { accept, signal, wasBusy });
   }
 
   /** Sends what couldn't be sent before. */
@@ -209,7 +187,7 @@ export class Calls {
     if (this.#isClosed) return;
     if (failure !== undefined) this.#ending = ["failed", failure.message];
     this.#isClosed = true;
-    this.#move?.giveUp();
+    this.#mover.move?.giveUp();
     for (const id of this.#waiting.keys()) this.#giveUp(id, ...this.#ending);
     this.#alarm.stop();
     this.#hedges.close();
@@ -242,7 +220,7 @@ export class Calls {
   #send(id: number, waiting: Waiting): void {
     const now = this.clock.now();
     // The alarm ends a call whose deadline has passed.
-    const maySend = this.#move === undefined && now < waiting.deadline;
+    const maySend = this.#mover.move === undefined && now < waiting.deadline;
     const request = maySend ? waiting.request(waiting.tries) : undefined;
     waiting.isSent = request !== undefined;
     if (request === undefined) return;
@@ -279,49 +257,6 @@ export class Calls {
     this.#onPacket(packet);
   }
 
-  #onOffer(isUrgent: boolean): void {
-    const choice = this.#policy.choose([...this.#waiting.values()], this.link.behindMs, isUrgent);
-    if (choice === "at-once") {
-      this.link.move();
-      this.#sendAll();
-    } else if (choice === "stay") this.link.stay();
-    else this.#beginMove(choice === "resend");
-  }
-
-  #beginMove(isUrgent: boolean): void {
-    const awaited = new Set<number>();
-    for (const [id, { isSent, item, request, tries }] of this.#waiting) {
-      if (!isSent || (isUrgent && item === undefined)) continue;
-      awaited.add(id);
-      const watch = item && request(tries);
-      if (watch !== undefined) this.link.sendToOffer(encodePacket(id, ...watch));
-    }
-    const usualMs = this.#policy.usualAnswerMs;
-    if (awaited.size === 0) this.#endMove(true, []);
-    else this.#move = new Move(this.clock, awaited, usualMs, (...end) => this.#endMove(...end));
-  }
-
-  #endMove(hasMoved: boolean, items: readonly Packet[]): void {
-    this.#move = undefined;
-    if (hasMoved) this.link.move();
-    else this.link.stay();
-    // An urgent move leaves calls behind that the old member hasn't answered.
-    if (hasMoved) for (const one of this.#waiting.values()) one.isSent &&= one.item !== undefined;
-    for (const packet of items) this.#onPacket(packet);
-    this.sendNew();
-  }
-
-  /** Keeps the line to the former member for the answers to open calls, but not for watches. */
-  #retire(line: Line): Attempt["listener"] {
-    const sent = [...this.#waiting].filter(([, { isSent }]) => isSent);
-    const open = sent.filter(([, { item, retryAt }]) => item === undefined && retryAt === 0);
-    if (open.length === 0) return undefined;
-    for (const [id, { item }] of sent) if (item) line.send(encodePacket(id, "cancel"));
-    // The client's own calls have no deadline, and would keep the old connection open forever.
-    const deadlines = open.map(([id, one]) => [id, one.isNeeded ? 0 : one.deadline] as const);
-    return this.#formers.keep(line, new Map(deadlines));
-  }
-
   /** Another member answers now. */
   #sendAll(): void {
     for (const [id, waiting] of this.#waiting) this.#send(id, waiting);
@@ -332,16 +267,16 @@ export class Calls {
     const waiting = this.#waiting.get(id);
     // Late answers to calls that were given up.
     if (waiting === undefined) return;
-    if (this.#move !== undefined && waiting.item !== undefined) {
-      this.#move.keep(packet);
+    if (this.#mover.move !== undefined && waiting.item !== undefined) {
+      this.#mover.move.keep(packet);
       return;
     }
     if (word === "item") waiting.item?.(first);
     else if (word === "later") this.#later(id, waiting, String(first), String(second));
     else if (isNoSpace(packet)) this.#onNoSpace(waiting, packet);
     else this.#finish(waiting, packet);
-    if (word === "later") this.#move?.giveUp();
-    else this.#move?.answered(id);
+    if (word === "later") this.#mover.move?.giveUp();
+    else this.#mover.move?.answered(id);
   }
 
   #onNoSpace(waiting: Waiting, refusal: Packet): void {
@@ -428,14 +363,14 @@ export class Calls {
     this.#remove(id, waiting);
     const cancel = encodePacket(id, "cancel");
     this.link.send(cancel);
-    if (this.#move === undefined || !waiting.isSent) return;
+    if (this.#mover.move === undefined || !waiting.isSent) return;
     if (waiting.item === undefined) {
       // It may still be on its way to the log, and later commands must not overtake it.
-      this.#move.giveUp();
+      this.#mover.move.giveUp();
       return;
     }
     this.link.sendToOffer(cancel);
-    this.#move.answered(id);
+    this.#mover.move.answered(id);
   }
 
   #giveUp(id: number, reason: string, message: string, detail?: string): void {

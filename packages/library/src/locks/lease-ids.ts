@@ -47,15 +47,15 @@ export function leasesOf(store: Store, owners: readonly LeaseOwner[]): readonly 
     if (isInRange && goneMs !== undefined && goneMs < ttlMsOf(store, id)) return false;
     return isInRange && holderOf(store, id) === holder;
   };
-  return store.leaseIds().filter((id) => owners.some((owner) => isOwned(id, owner)));
+  return store.leases.leaseIds().filter((id) => owners.some((owner) => isOwned(id, owner)));
 }
 
 function ttlMsOf(store: Store, lease: bigint): number {
-  return 1000 * (store.lease(lease)?.grantedTtl ?? 0);
+  return 1000 * (store.leases.lease(lease)?.grantedTtl ?? 0);
 }
 
 function holderOf(store: Store, lease: bigint): string | undefined {
-  const key = store.lease(lease)?.keys.find((key) => queueOf({ key, lease }) !== undefined);
+  const key = store.leases.lease(lease)?.keys.find((key) => queueOf({ key, lease }) !== undefined);
   const response = key && store.reads.range({ key }, OWNER);
   const kv = response && "kvs" in response ? response.kvs[0] : undefined;
   return kv && holderIn(kv);

@@ -98,10 +98,10 @@ export class LockCensus {
   *#queues(): Steps<ReadonlyMap<string, KeyValue[]>> {
     const store = this.#store;
     const queues = new Map<string, KeyValue[]>();
-    if (store.lockBytes === 0 && store.leaseCount > IDLE_LEASES_MAX) return queues;
+    if (store.sizes.lockBytes === 0 && store.leases.leaseCount > IDLE_LEASES_MAX) return queues;
     // New leases come last, and a scan that also took those might never end.
-    let left = store.leaseCount;
-    for (const lease of store.eachLeaseId()) {
+    let left = store.leases.leaseCount;
+    for (const lease of store.leases.eachLeaseId()) {
       if (left-- === 0) break;
       for (const kv of queueKeysOn(store, lease)) {
         const id = queueIdOf(kv);
@@ -117,7 +117,7 @@ export class LockCensus {
 
 function queueKeysOn(store: Store, lease: bigint): readonly KeyValue[] {
   if (lease < 0n || lease >= MARK_LEASE_MIN) return [];
-  return store.keysOnLease(lease, KEYS_PER_LEASE_MAX).flatMap((key) => {
+  return store.leases.keysOnLease(lease, KEYS_PER_LEASE_MAX).flatMap((key) => {
     if (!isOfRecipe({ key, lease }) || queueOf({ key, lease }) === undefined) return [];
     // The keys of locks are always in memory, so the answer never waits for the disk.
     const answer = store.reads.range({ key }, OWNER);

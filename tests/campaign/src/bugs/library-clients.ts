@@ -102,7 +102,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "library/client/calls.js",
-        find: "this.#move === undefined && now",
+        find: "this.#mover.move === undefined && now",
         put: "now",
       },
     ],

@@ -80,14 +80,14 @@ export const LIBRARY_MINORITY_BUGS: readonly PlantedBug[] = [
   bug(
     "open-calls-stay-behind",
     "A client that leaves a stuck member doesn't send its open calls again",
-    ["library/client/calls", "one.isSent &&= one.item !== undefined", ""],
+    ["library/client/mover", "one.isSent &&= one.item !== undefined", ""],
     "its clients are served",
     "large results arrive",
   ),
   bug(
     "former-member-unheard",
     "A client that leaves a slow member closes the connection on which its results would come",
-    ["library/client/calls", "open.length === 0", "true"],
+    ["library/client/mover", "open.length === 0", "true"],
     "large results arrive",
   ),
   bug(
