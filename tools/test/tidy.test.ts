@@ -179,11 +179,11 @@ describe("tidy", () => {
     assert.match(check({ [DRIVER]: HEADER }).join(), /replica-links: lists wal.onFull .* is gone$/);
   });
 
-  test("cluster-floors, node-floors: an import points down or to the left, except as listed", () => {
+  test("library-floors, node-floors: an import points down or to the left, except as listed", () => {
     const importing = (path: string) => `${HEADER}import type { A } from "${path}";\n`;
-    breaks("cluster-floors", "packages/library/src/waiting/a.ts", importing("../client/a.ts"));
-    breaks("cluster-floors", "packages/library/src/client/a.ts", importing("../handle/kv.ts"));
-    breaks("cluster-floors", "packages/library/src/extra.ts", HEADER, 1);
+    breaks("library-floors", "packages/library/src/waiting/a.ts", importing("../client/a.ts"));
+    breaks("library-floors", "packages/library/src/client/a.ts", importing("../handle/kv.ts"));
+    breaks("library-floors", "packages/library/src/extra.ts", HEADER, 1);
     passes("packages/library/src/handle/a.ts", importing("../client/a.ts"));
     breaks("node-floors", "packages/node/src/host/a.ts", importing("../sharing/worker.ts"));
     breaks("node-floors", NODE, `${HEADER}await import("./host/a.ts");\n`);
@@ -191,7 +191,7 @@ describe("tidy", () => {
     passes("packages/node/src/sharing/a.ts", importing("../host/a.ts"));
   });
 
-  test("cluster-exceptions, node-exceptions: each has at most four, and each needs a reason", () => {
+  test("library-exceptions, node-exceptions: each has at most four, and each needs a reason", () => {
     for (const [home, importer] of [
       ["library", "client/calls.ts"],
       ["node", "host/notices.ts"],

@@ -1,4 +1,4 @@
-/** Follows the priorities of docs/guide/members.md on servers, with the commands that are written there. */
+/** Follows the priorities of docs/guide/members.md on servers, with the commands on that page. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 
 /** Undefined if there is no such file. `name` must not lead out of a folder. */
 export function pageText(name: string): string | undefined {
-  // Scripts are compiled from `packages/dashboard`. Markup and styles are in `page/` of this package.
+  // Scripts are compiled from `packages/dashboard`. Markup and styles are in our `page/`.
   const file = name.endsWith(".js") ? `../../page/${name}` : `../../../page/${name}`;
   // A CommonJS bundle has no URL.
   if (!URL.canParse(file, import.meta.url)) return undefined;

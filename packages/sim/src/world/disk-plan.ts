@@ -1,6 +1,6 @@
 /**
- * Gives each disk the size that docs/reference/limits.md plans for the data: one snapshot more than are
- * kept, and space for the log. The guide's figure for the log fits the default options, so here it
+ * Gives each disk the size that docs/reference/limits.md plans: one snapshot more than are kept,
+ * and space for the log. That page's figure for the log fits the default options, so here it
  * is twice the log that the drawn options keep. The disks grow with the data, as no plan knows in
  * advance how much there will be.
  */
