@@ -1106,6 +1106,17 @@ class LeaseForecast {
     responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined;
 }
 
+class LeaseReads {
+    #private;
+    constructor(content: Complete, commands: () => Commands, leases: () => Leases, timeMs: () => number);
+    lease(id: bigint): LeaseStatus | undefined;
+    forecast(coming: readonly ComingCommand[]): LeaseForecast;
+    get leaseCount(): number;
+    leaseIds(): readonly bigint[];
+    eachLeaseId(): Iterable<bigint>;
+    keysOnLease(id: bigint, limit?: number): Uint8Array[];
+}
+
 class Link<T> {
     readonly value: T;
     isLinked: boolean;
@@ -1874,24 +1885,14 @@ class Store {
     lackedBytes: number;
     readonly operations: Operations;
     readonly reads: StoreReads;
+    readonly sizes: StoreSizes;
+    readonly leases: LeaseReads;
     awaited: LateValues | undefined;
     onExpire: ((id: bigint) => void) | undefined;
     constructor(options?: StoreOptions);
     get revision(): number;
     get compactedRevision(): number;
-    get heldBytes(): number;
-    get liveBytes(): number;
-    get snapshotBytes(): number;
-    get dataBytes(): number;
-    get keyCount(): number;
-    get movableBytes(): number;
-    get onDiskBytes(): number;
     get spareSlabs(): Versions["spares"];
-    bytesOf(key: Uint8Array): number;
-    get lockBytes(): number;
-    get optionalBytes(): number;
-    lockBytesOf(key: Uint8Array): number;
-    get historyBytes(): number;
     compactionLeaving(bytes: number): number | undefined;
     get alarms(): readonly Alarm[];
     apply(command: Command, timeMs: number, caller?: Caller): CommandResponse | undefined;
@@ -1913,12 +1914,6 @@ class Store {
     } | Refusal;
     watch(request: WatchRequest, onChange: () => void): Watch;
     get isWatched(): boolean;
-    lease(id: bigint): LeaseStatus | undefined;
-    forecast(coming: readonly ComingCommand[]): LeaseForecast;
-    get leaseCount(): number;
-    leaseIds(): readonly bigint[];
-    eachLeaseId(): Iterable<bigint>;
-    keysOnLease(id: bigint, limit?: number): Uint8Array[];
     get auth(): Readonly<Omit<Auth, "apply">>;
     hash(revision?: number): Generator<undefined, HistoryHash | Refusal>;
     snapshot(): Generator<Uint8Array, void>;
@@ -1926,7 +1921,6 @@ class Store {
     snapshotSteps(): Generator<Uint8Array | LateValues, void>;
     save(options?: CheckpointOptions): Pieces;
     get hasPacks(): boolean;
-    get packedBytes(): number;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
     replace(chunks: AsyncIterable<Uint8Array>, pause?: () => Promise<void>): Promise<void>;
     clean(stepsMax: number): boolean;
@@ -2000,6 +1994,26 @@ class StoreReads {
     hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;
     valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]>;
     get lost(): readonly LostValue[];
+}
+
+class StoreSizes {
+    #private;
+    constructor(content: {
+        readonly keys: KeySpace;
+    });
+    get heldBytes(): number;
+    get liveBytes(): number;
+    get snapshotBytes(): number;
+    get dataBytes(): number;
+    get keyCount(): number;
+    get movableBytes(): number;
+    get onDiskBytes(): number;
+    bytesOf(key: Uint8Array): number;
+    get lockBytes(): number;
+    get optionalBytes(): number;
+    lockBytesOf(key: Uint8Array): number;
+    get historyBytes(): number;
+    get packedBytes(): number;
 }
 
 class Survey {

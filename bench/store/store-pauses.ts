@@ -70,7 +70,7 @@ async function compactAll(): Promise<void> {
   // The compacted revision keeps its deletions, so that a watch can start there.
   await apply({ kind: "put", key: keyAt(0) });
   await apply({ kind: "compact", revision: store.revision });
-  while (store.heldBytes > EMPTY_BYTES) await turn();
+  while (store.sizes.heldBytes > EMPTY_BYTES) await turn();
 }
 
 await apply({ kind: "lease-grant", id: LEASE, ttl: 1e6 });

@@ -195,7 +195,7 @@ export class StoreMachine {
     files: PackFiles,
     onShare: (share: number) => void = () => {},
   ): AsyncGenerator<Uint8Array | PackFile, void> {
-    const { snapshotBytes } = this.store;
+    const { snapshotBytes } = this.store.sizes;
     const packing = this.isPacking ? this.#packing : undefined;
     const atEnd: PackFiles["atEnd"] = (work) =>
       files.atEnd((isDurable) => work(isDurable).finally(() => this.#clean()));
@@ -231,7 +231,8 @@ export class StoreMachine {
   get isPacking(): boolean {
     if (this.#packing === undefined) return false;
     const { thresholdBytes, isAllowed } = this.#packing;
-    const { hasPacks, snapshotBytes, onDiskBytes } = this.store;
+    const { hasPacks } = this.store;
+    const { snapshotBytes, onDiskBytes } = this.store.sizes;
     return hasPacks
       ? snapshotBytes >= thresholdBytes / 2 || onDiskBytes > 0
       : snapshotBytes >= thresholdBytes && isAllowed();

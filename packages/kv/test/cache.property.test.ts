@@ -157,15 +157,15 @@ test("current values leave memory only above the cache, and the history before t
   const { store } = machine;
   for (let nth = 0; nth < 300; nth++) put(store, nth % 100, 1000);
   await source.save(machine, () => {}, false);
-  assert.equal(store.onDiskBytes, 0, "cache-1 not before the checkpoint is durable");
+  assert.equal(store.sizes.onDiskBytes, 0, "cache-1 not before the checkpoint is durable");
 
   await source.save(machine);
-  assert.equal(store.onDiskBytes, 200_000);
+  assert.equal(store.sizes.onDiskBytes, 200_000);
   assert.equal(store.reads.range(ALL) instanceof Promise, false);
   for (let nth = 100; nth < 130; nth++) put(store, nth, 1000);
   await source.save(machine);
 
-  assert.equal(store.onDiskBytes, 230_000);
+  assert.equal(store.sizes.onDiskBytes, 230_000);
   const waits = [0, 29, 30, 129].map(
     (nth) => store.reads.range({ key: keyOf(nth) }) instanceof Promise,
   );
@@ -221,7 +221,7 @@ test("cache-6 a start reads no values, except current ones that fit the cache", 
     const opened = cached(source, cacheBytes);
     source.readBytes = 0;
     await opened.restore(streamOf(image, 50_000));
-    return [opened.store.onDiskBytes, Math.floor(source.readBytes / 200_000)];
+    return [opened.store.sizes.onDiskBytes, Math.floor(source.readBytes / 200_000)];
   };
 
   assert.deepEqual(await start(399_000), [4_000_000, 0]);
@@ -244,7 +244,7 @@ test("cache-2 a pack stays for a watch that lags, and no longer", async () => {
   assert.deepEqual(Object(first).kv.value, new Uint8Array(1000).fill(1));
   watch.close();
   while (!store.clean(100));
-  assert.deepEqual([source.kept.size, store.onDiskBytes], [0, 0]);
+  assert.deepEqual([source.kept.size, store.sizes.onDiskBytes], [0, 0]);
 });
 
 test("cache-2 a pack stays for a read that waits for the disk", async () => {
@@ -320,7 +320,7 @@ test("the values that may leave memory are counted right, also while a store get
 
   const { kvs } = Object(store.range(ALL)) as { kvs: { value: Uint8Array }[] };
   assert.equal(
-    store.movableBytes,
+    store.sizes.movableBytes,
     kvs.reduce((sum, { value }) => sum + value.length, 0),
   );
 });
@@ -394,10 +394,10 @@ test("a restore keeps a short history in memory, but none that is long or exceed
     await machine.restore(streamOf(await source.save(saved), 1 << 18));
     return { machine, source };
   };
-  assert((await restored(60, 1e9)).machine.store.onDiskBytes > 3e6);
-  assert((await restored(40, 21e6)).machine.store.onDiskBytes >= 3e6);
+  assert((await restored(60, 1e9)).machine.store.sizes.onDiskBytes > 3e6);
+  assert((await restored(40, 21e6)).machine.store.sizes.onDiskBytes >= 3e6);
   const { machine, source } = await restored(40, 1e9);
-  assert.equal(machine.store.onDiskBytes, 0);
+  assert.equal(machine.store.sizes.onDiskBytes, 0);
   await source.save(machine);
-  assert(machine.store.onDiskBytes > 1e6, "the next checkpoint evicts it");
+  assert(machine.store.sizes.onDiskBytes > 1e6, "the next checkpoint evicts it");
 });

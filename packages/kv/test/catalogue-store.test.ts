@@ -86,13 +86,13 @@ test("J2, J14: values are found wherever they are moved, also in a store that wa
     else send(store, remove(`${at}`));
   }
   send(store, compact(store.revision));
-  const { heldBytes } = store;
+  const { heldBytes } = store.sizes;
   for (let isClean = false; !isClean; ) {
     isClean = store.clean(7);
     assert.deepEqual(readAll(store), expected);
     assert.deepEqual(readAll(await copyOf(store.snapshot())), expected);
   }
-  assert.ok(store.heldBytes < heldBytes / 2, "no space was freed");
+  assert.ok(store.sizes.heldBytes < heldBytes / 2, "no space was freed");
 });
 
 test("J3, J5, J6: a slow watch gets each event once, and promises no revision before its events", () => {

@@ -86,7 +86,7 @@ test("overload-7 a forecast never promises a lease or a key that the store then 
       const read = (key: Uint8Array) => Object(store.range({ key }, OWNER)).kvs;
       const responses = coming.slice(0, begun).map(apply);
 
-      const forecast = store.forecast(coming);
+      const forecast = store.leases.forecast(coming);
       const promised = forecast.responseTo(coming.at(-1) ?? assert.fail());
       const kept = IDS.map(keyOf)
         .flatMap(read)
@@ -126,7 +126,7 @@ test("overload-7 a batch with one lease in doubt is refused, with a list of the 
     isCertain: true,
   }));
 
-  const forecast = storeWithLeases(false).forecast(coming);
+  const forecast = storeWithLeases(false).leases.forecast(coming);
 
   const kinds = coming.map((one) => forecast.responseTo(one)?.kind);
   assert.deepEqual(kinds, [undefined, "refused", "lease-keep-alive", undefined]);
@@ -136,7 +136,7 @@ test("overload-7 a batch with one lease in doubt is refused, with a list of the 
 test("links-6 a renewal that may be lost reports the longest gap, and only to a batch", () => {
   const command: Command = { kind: "lease-renew", runs: [{ id: 1n, count: 1 }] };
   const renewal = { command, caller: OWNER, isCertain: true };
-  const forecast = storeWithLeases(false).forecast([
+  const forecast = storeWithLeases(false).leases.forecast([
     { ...renewal, timeMs: 4000 },
     ...[5000, 8000, 8500].map((timeMs) => ({ ...renewal, timeMs, mayBeLost: true })),
   ]);

@@ -16,9 +16,9 @@ test("a lease says how long it still lives, and which keys it has", async () => 
   store.apply({ kind: "put", key: bytes("c"), lease: -3n }, 1000);
   store.apply({ kind: "put", key: bytes("b") }, 3600);
   const status = { id: 7n, ttl: 6, grantedTtl: 10, deadlineMs: 10_500, keys: [bytes("a")] };
-  assert.deepEqual(store.lease(7n), status);
-  assert.equal(store.lease(8n), undefined);
-  assert.deepEqual(store.leaseIds(), [-3n, 7n]);
+  assert.deepEqual(store.leases.lease(7n), status);
+  assert.equal(store.leases.lease(8n), undefined);
+  assert.deepEqual(store.leases.leaseIds(), [-3n, 7n]);
 
   const copy = new Store();
   await copy.restore(
@@ -26,7 +26,7 @@ test("a lease says how long it still lives, and which keys it has", async () => 
       yield* store.snapshot();
     })(),
   );
-  assert.deepEqual(copy.lease(7n), status);
+  assert.deepEqual(copy.leases.lease(7n), status);
 });
 
 test("a renewal of too many leases is refused, because it would stop all members", () => {
@@ -78,7 +78,7 @@ test("a lease forgets keys that were deleted and compacted, also if their place 
   while (!store.clean(100)) {
     // Until all is free.
   }
-  assert.deepEqual(store.lease(7n)?.keys, []);
+  assert.deepEqual(store.leases.lease(7n)?.keys, []);
   store.apply({ kind: "put", key: bytes("c") }, 0);
 
   const { revision } = store;

@@ -113,5 +113,5 @@ test("the end of many leases without keys pauses, too", () => {
   let pauses = 0;
   for (let done = store.expire(10_000); done === undefined; done = store.resume()) pauses++;
   assert.ok(pauses >= 4, `${pauses} pauses`);
-  assert.deepEqual(store.leaseIds(), []);
+  assert.deepEqual(store.leases.leaseIds(), []);
 });

@@ -56,7 +56,7 @@ test("ten thousand marks are copied in one revision, with pauses", () => {
   for (let nth = 1; nth <= 10_000; nth++) put(store, bytes(`job ${nth}`), '"web 12"', BigInt(nth));
   const { revision } = store;
   assert.ok(convert(store) >= 20);
-  assert.deepEqual([store.keyCount, store.revision], [20_000, revision + 1]);
+  assert.deepEqual([store.sizes.keyCount, store.revision], [20_000, revision + 1]);
 });
 
 test("the short form of a guarded put means the transaction that version 0.5 writes", () => {

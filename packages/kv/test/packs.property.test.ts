@@ -57,7 +57,7 @@ test("overwrites cost the same per byte in a store four times as large, in bound
       compact(store);
       await files.save(machine);
       const space = files.listed.splice(0).reduce((sum, { length }) => sum + length, 0);
-      assert.ok(space < 1.55 * store.dataBytes + 30_000, `${space} bytes for ${keys} keys`);
+      assert.ok(space < 1.55 * store.sizes.dataBytes + 30_000, `${space} bytes for ${keys} keys`);
       if (nth === 2 * keys) files.writtenBytes = 0;
     }
     costs.push(files.writtenBytes / (2 * keys * 1000));

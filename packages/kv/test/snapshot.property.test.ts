@@ -28,7 +28,7 @@ function contentOf(store: Store): unknown {
   const now = store.range(ALL);
   const sizes = "kvs" in now ? now.kvs.map(({ key, value }) => key.length + value.length + 64) : [];
   assert.equal(
-    store.dataBytes,
+    store.sizes.dataBytes,
     sizes.reduce((sum, size) => sum + size, 0),
   );
   return { revision, compactedRevision, states, events };

@@ -17,18 +17,18 @@ test("the store says how far to compact, so that a part of the history is left",
   const store = new Store();
   assert.equal(store.compactionLeaving(0), 1);
   for (let at = 0; at < 100; at++) put(store, MIB / 10);
-  assert.ok(store.historyBytes > 10 * MIB && store.historyBytes < 10.2 * MIB);
+  assert.ok(store.sizes.historyBytes > 10 * MIB && store.sizes.historyBytes < 10.2 * MIB);
   assert.equal(store.compactionLeaving(20 * MIB), 2);
 
   const revision = store.compactionLeaving(4 * MIB);
 
   assert.ok(revision !== undefined && revision > 60 && revision < 80, `revision ${revision}`);
   store.apply({ kind: "compact", revision }, 0);
-  assert.ok(store.historyBytes <= 4 * MIB && store.historyBytes > 2 * MIB);
+  assert.ok(store.sizes.historyBytes <= 4 * MIB && store.sizes.historyBytes > 2 * MIB);
   while (!store.clean(100)) {
     // Until all is free.
   }
-  assert.ok(store.heldBytes < 6 * MIB, "the space of the older versions is free");
+  assert.ok(store.sizes.heldBytes < 6 * MIB, "the space of the older versions is free");
   const range = store.range({ key: KEY, revision });
   assert.ok("kvs" in range && range.kvs[0]?.modRevision === revision);
 });
@@ -66,7 +66,10 @@ test("space is freed again after a snapshot that ended early, as on a full disk"
     while (!store.clean(100)) {
       // Until all is free.
     }
-    assert.ok(store.heldBytes < 3 * MIB, `after ${chunks} chunks, ${store.heldBytes} are held`);
+    assert.ok(
+      store.sizes.heldBytes < 3 * MIB,
+      `after ${chunks} chunks, ${store.sizes.heldBytes} are held`,
+    );
   }
 });
 
@@ -81,6 +84,6 @@ test("space is freed after a compaction during a snapshot, though no command fol
     }
   }
 
-  for (let turns = 0; turns < 100 && store.heldBytes > 3 * MIB; turns++) await turn();
-  assert.ok(store.heldBytes < 3 * MIB, `${store.heldBytes} bytes are held`);
+  for (let turns = 0; turns < 100 && store.sizes.heldBytes > 3 * MIB; turns++) await turn();
+  assert.ok(store.sizes.heldBytes < 3 * MIB, `${store.sizes.heldBytes} bytes are held`);
 });

@@ -22,19 +22,22 @@ test("locks-15 a transaction grants its lease only if that is missing and gets a
   assert.equal(errorOf(store, { ...TAKE, grant: { id: 7n, ttl: 1e10 } }), "lease-ttl-too-large");
   assert.equal(errorOf(store, { ...FREE, grant: { id: 0n, ttl: 10 } }), "malformed");
   assert.equal(errorOf(store, { ...TAKE, revoke: 7n }), "duplicate-key");
-  assert.deepEqual([store.leaseCount, store.revision], [0, 1]);
+  assert.deepEqual([store.leases.leaseCount, store.revision], [0, 1]);
   store.apply(TAKE, 1000);
   store.apply({ ...TAKE, success: [put(2, 7n)] }, 2000);
-  assert.deepEqual([store.lease(7n)?.deadlineMs, store.lease(7n)?.keys.length], [11_000, 2]);
+  assert.deepEqual(
+    [store.leases.lease(7n)?.deadlineMs, store.leases.lease(7n)?.keys.length],
+    [11_000, 2],
+  );
 });
 
 test("locks-17 a transaction revokes in its own revision, and only if its conditions hold", () => {
   const store = new Store();
   store.apply(TAKE, 0);
   assert.equal(store.apply({ ...FREE, compare: NEVER }, 0)?.kind, "txn");
-  assert.equal(store.leaseCount, 1);
+  assert.equal(store.leases.leaseCount, 1);
   assert.deepEqual(store.apply(FREE, 0), { kind: "lease-revoke", revision: 3 });
-  assert.deepEqual([store.leaseCount, store.keyCount], [0, 1]);
+  assert.deepEqual([store.leases.leaseCount, store.sizes.keyCount], [0, 1]);
 });
 
 test("overload-7 a renewal isn't certain after a transaction that may revoke its lease", () => {
@@ -42,8 +45,8 @@ test("overload-7 a renewal isn't certain after a transaction that may revoke its
   store.apply(TAKE, 0);
   const coming = (command: Command) => ({ command, caller: undefined, timeMs: 1, isCertain: true });
   const renewal = coming({ kind: "lease-keep-alive", id: 7n });
-  assert.notEqual(store.forecast([renewal]).responseTo(renewal), undefined);
-  assert.equal(store.forecast([coming(FREE), renewal]).responseTo(renewal), undefined);
+  assert.notEqual(store.leases.forecast([renewal]).responseTo(renewal), undefined);
+  assert.equal(store.leases.forecast([coming(FREE), renewal]).responseTo(renewal), undefined);
 });
 
 test("the kind of a command is known without its request, also after a caller", () => {

@@ -84,7 +84,7 @@ test("large, empty and similar keys and values stay as they were put", async () 
       // Until all is free.
     }
     check(one, 0);
-    assert.ok(one.heldBytes < 15 * SLAB, `${one.heldBytes} bytes`);
+    assert.ok(one.sizes.heldBytes < 15 * SLAB, `${one.sizes.heldBytes} bytes`);
   }
 });
 

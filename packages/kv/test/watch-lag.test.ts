@@ -64,9 +64,12 @@ test("Watch: one that is never read holds at most lagBytesMax, and is overtaken 
     // Also without a further compaction.
     if (nth <= 20 || nth > 50) compact(store);
     while (!store.clean(1000));
-    const heldBytes = store.liveBytes - store.snapshotBytes;
-    assert.ok(store.liveBytes < LAG_BYTES + 2 * VALUE.length || heldBytes === 0, `put ${nth}`);
-    if (nth === 20) assert.ok(heldBytes > 0 && store.snapshotBytes < 1.2e6);
+    const heldBytes = store.sizes.liveBytes - store.sizes.snapshotBytes;
+    assert.ok(
+      store.sizes.liveBytes < LAG_BYTES + 2 * VALUE.length || heldBytes === 0,
+      `put ${nth}`,
+    );
+    if (nth === 20) assert.ok(heldBytes > 0 && store.sizes.snapshotBytes < 1.2e6);
     if (nth % 15 === 0) events += readAll(slow).length;
   }
   assert.equal(events, 60);
@@ -84,7 +87,7 @@ test("Watch: deleted values count toward lagBytesMax", () => {
   const later = store.watch(ALL, () => {});
   for (let nth = 0; nth < 2; nth++) store.apply({ kind: "put", key }, 0);
   compact(store);
-  assert.ok(store.liveBytes < 1000);
+  assert.ok(store.sizes.liveBytes < 1000);
   assert.deepEqual(stalled.read(), COMPACTED);
   assert.equal(readAll(later).length, 2);
 });
@@ -106,9 +109,9 @@ test("StoreMachine: an idle store frees the space once the watch has read or clo
     for (let nth = 0; nth < 5; nth++) await apply({ kind: "put", key, value: VALUE });
     await apply({ kind: "compact", revision: store.revision });
     await setImmediate();
-    assert.ok(store.liveBytes > 5 * VALUE.length);
+    assert.ok(store.sizes.liveBytes > 5 * VALUE.length);
     end(watch);
     await setImmediate();
-    assert.ok(store.liveBytes < 2 * VALUE.length);
+    assert.ok(store.sizes.liveBytes < 2 * VALUE.length);
   }
 });

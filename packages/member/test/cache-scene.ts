@@ -119,7 +119,7 @@ export function withCached(
     for (const key of KEYS) await all.at(1).cluster.kv.put(key, valueAt(key));
     await stage.clock.sleep(3000);
     await all.save();
-    assert.equal(all.at(1).port.store.local.onDiskBytes, 40_000);
+    assert.equal(all.at(1).port.store.local.sizes.onDiskBytes, 40_000);
     await scene(all, stage);
   });
 }

@@ -218,7 +218,10 @@ test("recovery-10 a lost value costs its key, and the machine's commands do what
     const { cluster, port } = await filled(stage);
     const lease = await cluster.lock("lock");
     await cluster.with({ lease }).do.add(10);
-    await port.store.execute({ kind: "lease-revoke", id: port.store.local.leaseIds()[0] ?? 0n });
+    await port.store.execute({
+      kind: "lease-revoke",
+      id: port.store.local.leases.leaseIds()[0] ?? 0n,
+    });
     await assert.rejects(cluster.with({ lease }).do.add(100));
     await cluster.kv.delete("key/6");
     await cluster.do.add(1000);

@@ -19,7 +19,8 @@ function answersOfStalledLeader(hasMajority: boolean): Promise<readonly unknown[
     clock: { now: () => now },
     barrier: { isOpen: true },
   };
-  const machine = { store: { store: { forecast: () => ({ responseTo: () => "renewed" }) } } };
+  const leases = { forecast: () => ({ responseTo: () => "renewed" }) };
+  const machine = { store: { store: { leases } } };
   return new EarlyAnswers(calls as never, machine as never).to([
     { command: { kind: "lease-renew", runs: [] }, caller: undefined, entry: Uint8Array.of(1) },
   ]);

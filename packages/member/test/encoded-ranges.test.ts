@@ -93,7 +93,7 @@ for (const seed of [1, 2, 3]) {
         if (from === KEYS) await all.save();
       }
       level();
-      assert.ok(store.local.onDiskBytes > 100_000);
+      assert.ok(store.local.sizes.onDiskBytes > 100_000);
 
       let compared = 0;
       const signals: JoinedSignal[] = [];

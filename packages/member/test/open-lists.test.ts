@@ -110,7 +110,7 @@ test("schedules-12 list reads no rows, and retry --all and remove reach failures
 
     assert.deepEqual([succeeded, job.billed, await openOf(cluster)], [55, times.slice(5), 5]);
     await cluster.schedules.remove("bill");
-    assert.equal(store.optionalBytes, 0);
+    assert.equal(store.sizes.optionalBytes, 0);
     await cluster.close();
   }));
 
@@ -148,13 +148,16 @@ test("schedules-13 beyond 2 MB a failure is counted and logged, and a dismissal 
     const { openFailures, lostFailures } = (await statusOf(cluster)) ?? {};
     assert.deepEqual([openFailures, lostFailures], [count, 2]);
     assert.match(events.map(({ text }) => text).join(), /no space to keep schedule "bill"/);
-    assert.ok(count > 100_000 && store.optionalBytes < 2e6, `${store.optionalBytes} bytes`);
+    assert.ok(
+      count > 100_000 && store.sizes.optionalBytes < 2e6,
+      `${store.sizes.optionalBytes} bytes`,
+    );
     assert.equal((await cluster.schedules.dismiss("bill")).length, count + 2);
     assert.deepEqual(
       [await openOf(cluster), (await statusOf(cluster))?.lostFailures],
       [undefined, undefined],
     );
-    assert.ok(store.optionalBytes < 1000);
+    assert.ok(store.sizes.optionalBytes < 1000);
     await cluster.close();
   }));
 
@@ -165,7 +168,7 @@ test("schedules-13 the list of a schedule that 0.10 has removed gives way", () =
 
     await fail();
 
-    assert.deepEqual([await openOf(cluster), store.optionalBytes < 1000], [2, true]);
+    assert.deepEqual([await openOf(cluster), store.sizes.optionalBytes < 1000], [2, true]);
     await cluster.close();
   }));
 

@@ -93,7 +93,7 @@ for (const [kind, floods] of Object.entries(FLOODS)) {
 
 test("far from the quota a put needs no look-up, and any number of overwrites are still admitted", (t) => {
   const { store, quota, run, fill } = scene();
-  const lookUps = t.mock.method(store, "bytesOf").mock;
+  const lookUps = t.mock.method(store.sizes, "bytesOf").mock;
   run(put("key", 100));
   assert.equal(lookUps.callCount(), 0);
 
@@ -169,7 +169,7 @@ test("a snapshot and the commands that led to it count the same", async () => {
     })(),
   );
 
-  assert.deepEqual([store.lockBytes, copy.lockBytes], [3 + 7 + 64, 3 + 7 + 64]);
+  assert.deepEqual([store.sizes.lockBytes, copy.sizes.lockBytes], [3 + 7 + 64, 3 + 7 + 64]);
   assert.equal(store.auth.bytes, copy.auth.bytes);
 });
 

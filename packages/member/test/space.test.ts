@@ -46,7 +46,7 @@ test("the log may outweigh four times the state, and a large store with its hist
 
 test("the log of a store with packs doesn't grow with the store, nor with its garbage", () => {
   const store = { dataBytes: 1e9, snapshotBytes: 1e9, packedBytes: 1.5e9 };
-  const limit = new DataLogLimit({ store, isPacking: true });
+  const limit = new DataLogLimit({ store: { sizes: store }, isPacking: true });
 
   assert.equal(limit.bytesMax(1.5e9), PACKED_LOG_BYTES);
   assert.equal(limit.bytesMax(1.5e9 + 1e6), PACKED_LOG_BYTES + 4e6);
@@ -69,7 +69,7 @@ test("defragmenting frees the garbage in packs that a checkpoint would keep", ()
 
     assert.ok(stage.bytesIn(1, ".pack") < 82_000, `${stage.bytesIn(1, ".pack")} bytes`);
     await stage.crash(1);
-    assert.equal((await stage.start(1)).port.store.local.keyCount, 76);
+    assert.equal((await stage.start(1)).port.store.local.sizes.keyCount, 76);
   }));
 
 test("defragmenting removes the packs that only the older snapshot of an emptied store has", () =>
@@ -183,7 +183,8 @@ test("a burst over little data is compacted, yet watches and maps get all of it"
     await sleep(100);
 
     for (const seen of loops) assert.deepEqual(seen, written);
-    for (const { liveBytes } of stores) assert.ok(liveBytes < 8e6, `${liveBytes} bytes are kept`);
+    for (const { liveBytes } of stores.map(({ sizes }) => sizes))
+      assert.ok(liveBytes < 8e6, `${liveBytes} bytes are kept`);
     const fromStart = leader.kv.watch({ prefix: "m/" }, { revision: 3 });
     await assert.rejects(fromStart.next(), { reason: "compacted" });
   }));

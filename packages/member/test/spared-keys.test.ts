@@ -96,7 +96,7 @@ test("once tells a mark of 0.2 from a key that looks like one, before format 7 a
     const late: boolean[] = [];
     for (const name of ["old", "late shorter", "late other", "later"]) late.push(await runs(name));
     assert.deepEqual(late, [false, true, true, true]);
-    assert.equal(new Set(keys.stores.map(({ keyCount }) => keyCount)).size, 1);
+    assert.equal(new Set(keys.stores.map(({ sizes }) => sizes.keyCount)).size, 1);
   }));
 
 test("a copy of a mark that a client of 0.10 writes after the upgrade is spared", () =>

@@ -58,7 +58,7 @@ test("members keep only cacheBytes of values in memory, besides small ones and t
 
     await all.save();
 
-    const onDisk = stage.voters.map((id) => all.at(id).port.store.local.onDiskBytes);
+    const onDisk = stage.voters.map((id) => all.at(id).port.store.local.sizes.onDiskBytes);
     assert.deepEqual(onDisk, [20_000, 10_000, 0]);
     for (const id of stage.voters)
       assert.equal((await all.at(id).cluster.kv.get("0"))?.bytes.length, 1000);

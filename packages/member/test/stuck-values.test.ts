@@ -80,7 +80,7 @@ for (const [name, cause] of Object.entries(CAUSES)) {
         for (let nth = 0; nth < PUTS; nth++) {
           await all.at(1 + (nth % 2)).cluster.kv.put(`key/${nth}`, VALUE);
           for (const { port } of all.running.values()) {
-            const { liveBytes, onDiskBytes } = port.store.local;
+            const { liveBytes, onDiskBytes } = port.store.local.sizes;
             assert.ok(liveBytes - onDiskBytes < bytesMax, `${liveBytes - onDiskBytes} bytes`);
           }
         }
@@ -142,6 +142,9 @@ test("space-10 a first checkpoint that has long been hanging fails no write, and
 
     const { health, store } = all.at(ill).port;
     assert.equal(health.conditions()[0]?.code, "values-stuck");
-    assert.ok(store.local.liveBytes < 30 * VALUE.length, `${store.local.liveBytes} bytes`);
+    assert.ok(
+      store.local.sizes.liveBytes < 30 * VALUE.length,
+      `${store.local.sizes.liveBytes} bytes`,
+    );
     await repaired;
   }));

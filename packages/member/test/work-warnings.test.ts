@@ -469,6 +469,8 @@ scene("rememberMs: Infinity keeps the mark of a job for centuries", async (_, { 
   assert.deepEqual([await once(), await once()], [true, false]);
 
   const { local } = leader.port.store;
-  const years = local.leaseIds().map((id) => Math.floor(Number(local.lease(id)?.ttl) / 31_557_600));
+  const years = local.leases
+    .leaseIds()
+    .map((id) => Math.floor(Number(local.leases.lease(id)?.ttl) / 31_557_600));
   assert.deepEqual(years, [285]);
 });

@@ -68,12 +68,12 @@ test("a response outlasts a compaction, which frees its values once it is sent",
     const { head } = await requestAll(scene);
     fill(node, 50_000, filled(2));
     compactAll(scene);
-    const heldBytes = store.liveBytes;
+    const heldBytes = store.sizes.liveBytes;
 
     const { kvs } = JSON.parse(await textOf(head)) as { kvs: { value: string }[] };
 
     assert.equal(kvs.filter(({ value }) => value.startsWith("AQEB")).length, 50_000);
-    await eventually("the old values are freed", () => store.liveBytes < 0.6 * heldBytes);
+    await eventually("the old values are freed", () => store.sizes.liveBytes < 0.6 * heldBytes);
   });
 });
 
@@ -199,7 +199,7 @@ test("a transaction or deletion with too many keys in its response writes, and s
       assert.equal((await txn(...puts)).status, applied.status);
       assert.equal(node.machine.store.revision, 20);
       assert.deepEqual(await post("/v3/kv/deleterange", { ...ALL, prev_kv: true }), applied);
-      assert.equal(node.machine.store.dataBytes, 0);
+      assert.equal(node.machine.store.sizes.dataBytes, 0);
     },
     { quotaBytes: 1 << 20 },
   );

@@ -41,7 +41,7 @@ function contentOf({ store }: StoreMachine): unknown {
     compacted: store.compactedRevision,
     states: revisions.slice(-20).map((revision) => store.range({ ...ALL, revision })),
     history,
-    leases: store.leaseIds().map((id) => store.lease(id)),
+    leases: store.leases.leaseIds().map((id) => store.leases.lease(id)),
   };
 }
 

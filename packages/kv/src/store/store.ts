@@ -8,7 +8,6 @@ import { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
 import { type LateValues, type Steps, withoutWaits } from "../cache/late-values.ts";
 import type { ValueCache } from "../cache/value-cache.ts";
-import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../old-data/history.ts";
 import { copyOldMarks } from "../old-data/old-marks.ts";
 import type { PackReading, Pieces } from "../packs/pack-files.ts";
@@ -18,24 +17,24 @@ import type {
   CommandResponse,
   HistoryHash,
   KeyValue,
-  LeaseStatus,
   RangeResponse,
   Refusal,
 } from "../response.ts";
 import { readSnapshot } from "../snapshot/read-snapshot.ts";
 import { type Content, writeSnapshot } from "../snapshot/write-snapshot.ts";
-import { KeySpace, type KeySpaceOptions, versionBytes } from "../storage/key-space.ts";
-import { NONE, type Versions } from "../storage/versions.ts";
+import { KeySpace, type KeySpaceOptions } from "../storage/key-space.ts";
+import type { Versions } from "../storage/versions.ts";
 import type { Watch } from "../watch/watch.ts";
 import { Watches, type WatchOptions } from "../watch/watches.ts";
 import { Alarms } from "./alarms.ts";
 import { Commands, type Outcome } from "./commands.ts";
-import { type ComingCommand, LeaseForecast } from "./lease-forecast.ts";
+import { LeaseReads } from "./lease-reads.ts";
 import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
 import { decodeSpaceReport } from "./space-report.ts";
 import { StoreReads } from "./store-reads.ts";
+import { StoreSizes } from "./store-sizes.ts";
 import type { Operations } from "./writer.ts";
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
@@ -65,6 +64,8 @@ export class Store {
   readonly operations: Operations = { puts: 0, deletions: 0, txns: 0, ranges: 0 };
   /** @internal */
   readonly reads: StoreReads;
+  readonly sizes: StoreSizes;
+  readonly leases: LeaseReads;
   /** @internal The values that must arrive before `resume` is called. */
   awaited: LateValues | undefined;
   /** @internal Called for each lease whose time has run out. It must not use the store. */
@@ -89,6 +90,13 @@ export class Store {
     this.#complete = { keys: this.#keys, revision: 1 };
     this.#commands = this.#makeCommands();
     this.#watches = new Watches(this.#complete, options);
+    this.sizes = new StoreSizes(this.#complete);
+    this.leases = new LeaseReads(
+      this.#complete,
+      () => this.#commands,
+      () => this.#leases,
+      () => this.#timeMs,
+    );
     this.reads = new StoreReads(
       this.#complete,
       () => this.#commands,
@@ -107,72 +115,9 @@ export class Store {
     return this.#keys.compactedTo;
   }
 
-  /** Bytes that the keys and values of all versions take up, and those of them that are needed. */
-  get heldBytes(): number {
-    return this.#keys.versions.heldBytes;
-  }
-
-  get liveBytes(): number {
-    return this.#keys.versions.liveBytes;
-  }
-
-  /** @internal About the size of a snapshot, which lacks what is kept only for watches. */
-  get snapshotBytes(): number {
-    const { dataBytes, obsolete, compactedTo } = this.#keys;
-    return Math.min(this.liveBytes, dataBytes + obsolete.bytesFrom(compactedTo));
-  }
-
-  /** Bytes of the keys that exist, with their values and 64 for each, without any history. */
-  get dataBytes(): number {
-    return this.#keys.dataBytes;
-  }
-
-  /** @internal The number of keys that exist. */
-  get keyCount(): number {
-    return this.#keys.keyCount;
-  }
-
-  /** @internal The part of {@link dataBytes} that need not be in memory. */
-  get movableBytes(): number {
-    return this.hasPacks ? this.#keys.movableBytes : 0;
-  }
-
-  /** @internal The size of the values that are only on disk, history included. */
-  get onDiskBytes(): number {
-    return this.#keys.versions.addresses.bytes;
-  }
-
   /** @internal */
   get spareSlabs(): Versions["spares"] {
     return this.#keys.versions.spares;
-  }
-
-  /** What one key adds to {@link dataBytes}; 0 if it doesn't exist. */
-  bytesOf(key: Uint8Array): number {
-    const version = this.#keys.find(key);
-    if (version === NONE) return 0;
-    return versionBytes(key.length, this.#keys.versions.valueLength(version));
-  }
-
-  /** @internal The part of {@link dataBytes} for which the option `isLockKey` is true. */
-  get lockBytes(): number {
-    return this.#keys.lockBytes;
-  }
-
-  /** @internal The part of {@link lockBytes} for which the option `isOptionalKey` is true. */
-  get optionalBytes(): number {
-    return this.#keys.optionalBytes;
-  }
-
-  /** @internal What one key adds to {@link lockBytes}. */
-  lockBytesOf(key: Uint8Array): number {
-    const version = this.lockBytes > 0 ? this.#keys.find(key) : NONE;
-    return version === NONE ? 0 : this.#keys.lockBytesOf(version, key);
-  }
-
-  /** Bytes of the versions that were written since the last compaction, current ones included. */
-  get historyBytes(): number {
-    return this.#keys.history.bytes;
   }
 
   /**
@@ -313,7 +258,10 @@ export class Store {
     request: RangeRequest & { readonly revision: number },
     visit: (kv: KeyValue) => boolean,
   ): { readonly next: Uint8Array | undefined } | Refusal {
-    assert(this.onDiskBytes === 0 || request.keysOnly === true, "rangePart: values are on disk");
+    assert(
+      this.sizes.onDiskBytes === 0 || request.keysOnly === true,
+      "rangePart: values are on disk",
+    );
     const part = this.reads.part(request, (kv) => visit(kv));
     return "error" in part ? part : { next: part.next };
   }
@@ -331,49 +279,6 @@ export class Store {
   /** @internal Whether a watch is open. */
   get isWatched(): boolean {
     return this.#watches.size > 0;
-  }
-
-  /** Undefined if there is no such lease. This doesn't check callers. */
-  lease(id: bigint): LeaseStatus | undefined {
-    const lease = this.#leases.find(id);
-    if (lease === undefined) return undefined;
-    const keys = this.keysOnLease(id);
-    const ttl = Math.floor((lease.deadlineMs - this.#timeMs) / 1000);
-    const { deadlineMs, ttlS: grantedTtl } = lease;
-    return { id, ttl, grantedTtl, deadlineMs, keys: keys.sort(compareBytes) };
-  }
-
-  /** @internal What is certain about the leases after these further commands. */
-  forecast(coming: readonly ComingCommand[]): LeaseForecast {
-    return new LeaseForecast(this.#leases, this.#commands, coming);
-  }
-
-  get leaseCount(): number {
-    return this.#leases.size;
-  }
-
-  /** The ids of all leases, first those that end first. */
-  leaseIds(): readonly bigint[] {
-    const terms = this.#leases.terms().toSorted((a, b) => a.deadlineMs - b.deadlineMs);
-    return terms.map(({ id }) => id);
-  }
-
-  /** @internal Like `leaseIds`, in no order and without a copy. The store may change meanwhile. */
-  eachLeaseId(): Iterable<bigint> {
-    return this.#leases.ids();
-  }
-
-  /** @internal At most `limit` keys, in no order. */
-  keysOnLease(id: bigint, limit: number = Number.POSITIVE_INFINITY): Uint8Array[] {
-    const { versions } = this.#keys;
-    const keys: Uint8Array[] = [];
-    for (const keyNumber of this.#leases.keysOf(id)) {
-      // A command that isn't complete may have changed the key.
-      const version = versions.asOf(this.#keys.newest(keyNumber), this.revision);
-      if (version === NONE || versions.lease(version) !== id) continue;
-      if (keys.push(versions.key(version).slice()) >= limit) break;
-    }
-    return keys;
   }
 
   /** The users and roles, which commands change. A snapshot replaces this object. */
@@ -428,11 +333,6 @@ export class Store {
   /** @internal Whether the store was last saved in packs, or restored from them. */
   get hasPacks(): boolean {
     return this.#keys.layout !== undefined;
-  }
-
-  /** @internal The size of its packs, in bytes; 0 if it has none. */
-  get packedBytes(): number {
-    return this.#keys.layout?.fileBytes ?? 0;
   }
 
   /**

@@ -74,7 +74,7 @@ export class CheckSchedule {
   }
 
   get #storeDueAt(): number {
-    const restMs = Math.ceil(this.#machine.store.store.snapshotBytes / STORE_BYTES_PER_MS);
+    const restMs = Math.ceil(this.#machine.store.store.sizes.snapshotBytes / STORE_BYTES_PER_MS);
     return Math.max(this.#storeAt, this.#hashedAt + restMs);
   }
 

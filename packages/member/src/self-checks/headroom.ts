@@ -53,15 +53,15 @@ const NO_DISK = "has too little free disk space: delete keys, free some space, o
 /** The free disk space that data and backups may take. It is negative if they have too much. */
 export function usableDiskBytes(
   replica: Pick<Replica<unknown>, "space">,
-  store: Pick<Store, "hasPacks" | "snapshotBytes">,
+  store: Pick<Store, "hasPacks" | "sizes">,
   budget: Pick<Budget, "leftFreeBytes"> | undefined,
 ): number {
   const { spareBytes, hasFallback } = replica.space.reserve;
   // After the next snapshot, the current one stays as the fallback, so that needs space even if
   // there is no fallback now. Checkpoints share their packs instead.
-  const fallbackBytes = hasFallback || store.hasPacks ? 0 : store.snapshotBytes;
+  const fallbackBytes = hasFallback || store.hasPacks ? 0 : store.sizes.snapshotBytes;
   // The cap of half the store keeps a small store writable when other files fill the volume.
-  const leftFreeBytes = Math.min(budget?.leftFreeBytes ?? 0, store.snapshotBytes / 2);
+  const leftFreeBytes = Math.min(budget?.leftFreeBytes ?? 0, store.sizes.snapshotBytes / 2);
   return spareBytes - fallbackBytes - leftFreeBytes;
 }
 
@@ -102,7 +102,8 @@ export class Headroom {
    * that lag. Keys above the default quota are the user's choice, or from an older release.
    */
   get #memoryBytes(): number {
-    const { dataBytes, movableBytes, liveBytes, onDiskBytes, hasPacks } = this.#parts.store.local;
+    const { hasPacks } = this.#parts.store.local;
+    const { dataBytes, movableBytes, liveBytes, onDiskBytes } = this.#parts.store.local.sizes;
     const { fittingBytes, cacheBytes, memoryQuotaBytes } = this.#budget;
     // Until its first packs, all values count as keys. Members with packs go on admitting more.
     const keyBytesMax = !hasPacks && this.#isDiskStuck ? memoryQuotaBytes : dataBytes;

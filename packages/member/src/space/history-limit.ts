@@ -36,7 +36,8 @@ export class HistoryLimit {
    * with whether it has compacted. If it fails, the next check leads to another attempt.
    */
   check(compact: ((revision: number) => Promise<boolean>) | undefined): void {
-    const { dataBytes, historyBytes, compactedRevision } = this.#store;
+    const { compactedRevision } = this.#store;
+    const { dataBytes, historyBytes } = this.#store.sizes;
     const isSameHistory = compactedRevision === this.#compactedRevision;
     this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;
     this.#compactedRevision = compactedRevision;

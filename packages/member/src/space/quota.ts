@@ -276,7 +276,7 @@ export class Quota {
   #copiedBy({ copied }: Growth): number {
     let bytes = 0;
     // A put in flight may grow the key first.
-    for (const key of copied) bytes += this.#store.bytesOf(key) + this.#largestBytes;
+    for (const key of copied) bytes += this.#store.sizes.bytesOf(key) + this.#largestBytes;
     const isTooMuch = this.#copiedBytes > 0 && this.#copiedBytes + bytes > COPIED_BYTES_MAX;
     if (bytes === 0 || !isTooMuch) return bytes;
     throw new NotDone("overloaded", "Too many puts with ignoreValue are in flight: try again");
@@ -330,7 +330,7 @@ export class Quota {
 
   /** The tighter limit, as one on all data. What is added counts as if it stayed in memory. */
   get #bytesNow(): number {
-    return Math.min(this.bytes, this.#memoryBytes + this.#store.movableBytes);
+    return Math.min(this.bytes, this.#memoryBytes + this.#store.sizes.movableBytes);
   }
 
   /** The share of the tighter limit that is used. */
@@ -338,7 +338,7 @@ export class Quota {
     const { usedBytes } = this;
     return Math.max(
       usedBytes / this.bytes,
-      (usedBytes - this.#store.movableBytes) / this.#memoryBytes,
+      (usedBytes - this.#store.sizes.movableBytes) / this.#memoryBytes,
     );
   }
 
@@ -358,7 +358,7 @@ export class Quota {
   get #usage(): string {
     const { usedBytes, bytes } = this;
     if (!this.#isMemoryTighter) return `${sizeText(usedBytes)} of its quota of ${sizeText(bytes)}`;
-    const inMemory = sizeText(usedBytes - this.#store.movableBytes);
+    const inMemory = sizeText(usedBytes - this.#store.sizes.movableBytes);
     return `${inMemory} of its quota of ${sizeText(this.#memoryBytes)} in memory`;
   }
 

@@ -20,7 +20,7 @@ export function changesData(command: Command | Operation, store: Store): boolean
     }
     case "delete-range": {
       // Clients of etcd release a lock by deleting its key.
-      const isLock = isSingleKey(command) && store.lockBytesOf(command.key) > 0;
+      const isLock = isSingleKey(command) && store.sizes.lockBytesOf(command.key) > 0;
       const kv = isLock ? store.reads.peek(command.key) : undefined;
       return kv === undefined || isOfJob(kv);
     }

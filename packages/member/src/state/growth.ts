@@ -38,7 +38,9 @@ export function isLockKey(key: Uint8Array, valueBytes: number, lease: bigint): b
 
 /** What the store holds of each kind, in bytes. */
 export function bytesByKind(store: Store): Readonly<Record<Kind, number>> {
-  const { dataBytes, lockBytes, optionalBytes, leaseCount, auth, alarms } = store;
+  const { auth, alarms } = store;
+  const { dataBytes, lockBytes, optionalBytes } = store.sizes;
+  const { leaseCount } = store.leases;
   return {
     data: dataBytes - lockBytes,
     locks: lockBytes - Math.min(optionalBytes, HISTORY_BYTES_MAX),
@@ -113,8 +115,8 @@ function bytesAddedBy(operation: Operation, store: Store, growth: Growth): numbe
 
 function bytesAddedByPut(put: PutRequest, store: Store, growth: Growth): number {
   const { key, ignoreValue } = put;
-  const before = store.bytesOf(key);
-  const lockBefore = before > 0 ? store.lockBytesOf(key) : 0;
+  const before = store.sizes.bytesOf(key);
+  const lockBefore = before > 0 ? store.sizes.lockBytesOf(key) : 0;
   const empty = versionBytes(key.length, 0);
   const valueBytes = ignoreValue === true ? Math.max(before - empty, 0) : (put.value?.length ?? 0);
   const isLock =
@@ -125,7 +127,8 @@ function bytesAddedByPut(put: PutRequest, store: Store, growth: Growth): number 
   // A key that changes its kind is new there. Otherwise locks could be turned into data forever.
   const bytes = empty + valueBytes - (isLock ? lockBefore : before - lockBefore);
   if (bytes <= 0) return 0;
-  if (isLock && isHistoryKey(key) && store.optionalBytes + bytes <= HISTORY_BYTES_MAX) return 0;
+  if (isLock && isHistoryKey(key) && store.sizes.optionalBytes + bytes <= HISTORY_BYTES_MAX)
+    return 0;
   if (!isLock) growth.kind = "data";
   growth.grown.push(key);
   return bytes;

@@ -19,7 +19,9 @@ export const PACKED_LOG_BYTES: number = 8 << 20;
 const STATE_WEIGHT = 4;
 
 interface Packer {
-  readonly store: Pick<Store, "dataBytes" | "snapshotBytes" | "packedBytes">;
+  readonly store: {
+    readonly sizes: Pick<Store["sizes"], "dataBytes" | "snapshotBytes" | "packedBytes">;
+  };
   /** Whether the next snapshot is a checkpoint. */
   readonly isPacking: boolean;
 }
@@ -36,7 +38,7 @@ export class DataLogLimit implements LogLimit {
   }
 
   bytesMax(newestBytes: number): number {
-    const { dataBytes, snapshotBytes, packedBytes } = this.#machine.store;
+    const { dataBytes, snapshotBytes, packedBytes } = this.#machine.store.sizes;
     const stateBytes = Math.max(0, newestBytes - (packedBytes || this.#storeBytes));
     const plainBytes = snapshotBytes > SMALL_STORE_BYTES ? snapshotBytes : dataBytes;
     const storeBytes = this.#machine.isPacking
@@ -47,6 +49,6 @@ export class DataLogLimit implements LogLimit {
 
   /** Call this when a snapshot is being taken, or one was restored. */
   noteSnapshot(): void {
-    this.#storeBytes = this.#machine.store.snapshotBytes;
+    this.#storeBytes = this.#machine.store.sizes.snapshotBytes;
   }
 }

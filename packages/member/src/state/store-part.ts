@@ -92,7 +92,7 @@ export class StorePart {
 
   /** The receiver of a copy through the log holds all of it in memory (application-12). */
   get isTooLargeToCopy(): boolean {
-    const { dataBytes, onDiskBytes } = this.store.store;
+    const { dataBytes, onDiskBytes } = this.store.store.sizes;
     return onDiskBytes > 0 && dataBytes > this.quota.memoryBytes;
   }
 

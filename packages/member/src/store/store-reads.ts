@@ -132,7 +132,7 @@ export class StoreReads {
     do {
       const reader = request.orLocal === true ? this.#fallback : this.#calls;
       const { answer, origin } = (await reader.read(look, limits)) ?? peek();
-      const mayBeLate = answer instanceof Promise && this.#local.onDiskBytes > 0;
+      const mayBeLate = answer instanceof Promise && this.#local.sizes.onDiskBytes > 0;
       waiter.aborted = mayBeLate && !(await settles(this.#turns.clock, answer, limits));
       if (waiter.aborted) throw gaveUp(limits, "The disk hasn't delivered its values in time");
       try {

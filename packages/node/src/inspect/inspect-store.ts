@@ -18,8 +18,8 @@ export async function inspectStore(
   logTimeMs: () => number,
 ): Promise<Omit<StorePage, "locks" | "schedules" | "machines">> {
   const leases: LeasePage[] = [];
-  const { leaseCount } = store;
-  const ids = store.leaseIds().filter((id) => id < MARK_LEASE_MIN);
+  const { leaseCount } = store.leases;
+  const ids = store.leases.leaseIds().filter((id) => id < MARK_LEASE_MIN);
   for (const id of ids.slice(0, ROWS_MAX)) {
     // A lease can have many keys.
     const lease = await turns.run(() => leasePage(store, id, logTimeMs()));
@@ -29,7 +29,7 @@ export async function inspectStore(
   return {
     revision: store.revision,
     compactedRevision: store.compactedRevision,
-    historyBytes: store.historyBytes,
+    historyBytes: store.sizes.historyBytes,
     leaseCount,
     jobLeaseCount: leaseCount - ids.length,
     leases,
@@ -41,7 +41,7 @@ export async function inspectStore(
 
 /** Undefined if the lease has ended. */
 function leasePage(store: Store, id: bigint, timeMs: number): LeasePage | undefined {
-  const lease = store.lease(id);
+  const lease = store.leases.lease(id);
   if (lease === undefined) return undefined;
   return {
     id: hexOf(id),

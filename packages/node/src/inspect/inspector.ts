@@ -204,7 +204,9 @@ export class Inspector {
 
   #counts(): StoreCounts {
     const store = this.#parts.store.local;
-    const { revision, compactedRevision, historyBytes, leaseCount } = store;
+    const { revision, compactedRevision } = store;
+    const { historyBytes } = store.sizes;
+    const { leaseCount } = store.leases;
     const all = store.range({ key: ZERO, rangeEnd: ZERO, countOnly: true }, OWNER);
     const keys = "count" in all ? all.count : 0;
     const counts = { revision, compactedRevision, keys, historyBytes };

@@ -61,13 +61,21 @@ export class ApplicationHost {
   spaceInMemory(): { readonly dataBytes: number; readonly quotaBytes: number } | undefined {
     if (this.#machine === undefined) return undefined;
     const { quota, store } = this.#machine;
-    return { dataBytes: quota.usedBytes - store.store.movableBytes, quotaBytes: quota.memoryBytes };
+    return {
+      dataBytes: quota.usedBytes - store.store.sizes.movableBytes,
+      quotaBytes: quota.memoryBytes,
+    };
   }
 
   /** The size of the values that have left memory, and how many were read or fetched since. */
   valuesOnDisk(): Readonly<Record<"bytes" | "read" | "fetched", number>> {
     const store = this.#machine?.store;
-    return { bytes: store?.store.onDiskBytes ?? 0, read: 0, fetched: 0, ...store?.cache?.counts };
+    return {
+      bytes: store?.store.sizes.onDiskBytes ?? 0,
+      read: 0,
+      fetched: 0,
+      ...store?.cache?.counts,
+    };
   }
 
   start(machine: MemberMachine, log: NodeLog): void {

@@ -62,7 +62,7 @@ export function leaseMethods(service: KvService): Method[] {
           const error = keys ? whyHidden(store, id, call.caller) : undefined;
           if (error !== undefined) return error;
           const header = service.headerAt(store.revision);
-          const lease = store.lease(id);
+          const lease = store.leases.lease(id);
           if (lease === undefined) return { header, id, ttl: -1, grantedTtl: 0, keys: [] };
           const ttl = Math.floor(Math.max(0, lease.deadlineMs - service.node.logTimeMs) / 1000);
           return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: keys ? lease.keys : [] };
@@ -81,7 +81,7 @@ export function leaseMethods(service: KvService): Method[] {
       answer: (_request, call) =>
         service.ask((store: Store) => ({
           header: service.headerAt(store.revision),
-          leases: store
+          leases: store.leases
             .leaseIds()
             .filter((id) => !whyHidden(store, id, call.caller))
             .map((id) => ({ id })),
@@ -98,7 +98,7 @@ function whyHidden(
 ): StoreErrorCode | undefined {
   const { auth } = store;
   if (auth.whyNotRoot(caller) === undefined) return undefined;
-  for (const key of store.lease(id)?.keys ?? []) {
+  for (const key of store.leases.lease(id)?.keys ?? []) {
     const error = auth.whyNoAccess(caller, "read", { key });
     if (error !== undefined) return error;
   }

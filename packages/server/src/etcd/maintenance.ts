@@ -122,8 +122,8 @@ function statusOf(service: KvService): Status {
   return {
     header: service.headerAt(store.revision),
     version: SERVER_VERSION,
-    size: store.heldBytes,
-    sizeInUse: store.liveBytes,
+    size: store.sizes.heldBytes,
+    sizeInUse: store.sizes.liveBytes,
     leader,
     raftIndex: commit,
     raftTerm: term,

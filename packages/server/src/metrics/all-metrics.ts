@@ -58,7 +58,7 @@ function renamed(family: string, id: string): string {
 
 function gaugesOf(service: KvService, id: string): readonly Row[] {
   const { local: store, quota } = service.store;
-  const memoryBytes = store.heldBytes - store.onDiskBytes;
+  const memoryBytes = store.sizes.heldBytes - store.sizes.onDiskBytes;
   const compacted = Math.max(0, store.compactedRevision);
   return [
     ["etcd_server_is_learner", "1 if the member doesn't vote", Number(isLearner(service))],
@@ -71,7 +71,7 @@ function gaugesOf(service: KvService, id: string): readonly Row[] {
     ["etcd_mvcc_db_total_size_in_bytes", "Size that counts against the quota", quota.usedBytes],
     ["etcd_mvcc_db_total_size_in_use_in_bytes", "The same", quota.usedBytes],
     ["holdfast_store_memory_bytes", "Memory of the store with its history", memoryBytes],
-    ["etcd_debugging_mvcc_keys_total", "Keys that exist", store.keyCount],
+    ["etcd_debugging_mvcc_keys_total", "Keys that exist", store.sizes.keyCount],
     ["etcd_debugging_mvcc_current_revision", "Revision of the store", store.revision],
     ["etcd_debugging_mvcc_compact_revision", "Revision of the last compaction", compacted],
     ["etcd_debugging_mvcc_watcher_total", "Open watches", service.inspector.watchers.size],

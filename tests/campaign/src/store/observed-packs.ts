@@ -85,8 +85,13 @@ function contentOf(store: Store, bytesOf: PackBytes): unknown {
   const hashing = store.reads.hash(0);
   let step = hashing.next();
   for (; step.done !== true; step = hashing.next()) fillIn(step.value?.wanted ?? [], bytesOf);
-  const leases = store.leaseIds().map((id) => store.lease(id));
-  return { history: step.value, leases, dataBytes: store.dataBytes, auth: store.auth.revision };
+  const leases = store.leases.leaseIds().map((id) => store.leases.lease(id));
+  return {
+    history: step.value,
+    leases,
+    dataBytes: store.sizes.dataBytes,
+    auth: store.auth.revision,
+  };
 }
 
 async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

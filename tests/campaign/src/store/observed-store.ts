@@ -134,7 +134,7 @@ export class ObservedStore implements SimulatedMachine {
     const { store } = this;
     const { model } = this.#replay;
     const first = Math.max(store.compactedRevision, 1);
-    const hasAll = store.onDiskBytes === 0;
+    const hasAll = store.sizes.onDiskBytes === 0;
     // A node that stays paused may be in the middle of a command, which rules out a snapshot. Its
     // history is then compared revision by revision.
     const isAmidCommand = !hasAll && store.awaited !== undefined;

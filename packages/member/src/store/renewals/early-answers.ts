@@ -24,7 +24,7 @@ export type HolderRequest =
   | { readonly command: Command; readonly caller: Caller | undefined; readonly entry: Uint8Array }
   | { readonly range: RangeRequest };
 
-type ComingCommand = Parameters<Store["forecast"]>[0][number];
+type ComingCommand = Parameters<Store["leases"]["forecast"]>[0][number];
 
 const POLL_MS = 10;
 const COMMIT_MS_MAX = 3000;
@@ -75,7 +75,7 @@ async function answerEarly(
   const coming = entries && storeCommandsIn(entries, backlog.commit);
   if (coming === undefined || !calls.barrier.isOpen) return [];
   const { store } = machine.store;
-  const forecast = store.forecast(coming);
+  const forecast = store.leases.forecast(coming);
   const read = (range: RangeRequest): RangeAnswer | undefined => {
     const found = range.revision ? undefined : rangeIn(store, range);
     const kv = found?.kvs[0];

@@ -37,7 +37,8 @@ export class Journal {
     const judge = this.#judge;
     const history = this.#historyOf(clusterId);
     const { lines, total, upgrades } = machine.application.state as State;
-    const { revision, leaseCount } = machine.store.store;
+    const { revision } = machine.store.store;
+    const { leaseCount } = machine.store.store.leases;
     const summary = [lines.length, lines.at(-1), total, upgrades, revision, leaseCount].join();
     const first = history.steps.get(index)?.summary;
     if (first !== undefined) {

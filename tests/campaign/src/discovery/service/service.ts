@@ -80,7 +80,7 @@ export class Service {
       judge.expect("call: succeeds while all is well", !error, program, () => `${error}`);
       journal.checkOrigin(caller);
       this.#formats.check(caller);
-      if (member.machine.store.store.onDiskBytes > 0) judge.uses("values on disk");
+      if (member.machine.store.store.sizes.onDiskBytes > 0) judge.uses("values on disk");
       const client = this.#clients.get(caller);
       if (plan.etcd === "auth" && instance.clusterId !== this.#securedId)
         await client?.enableAuth();

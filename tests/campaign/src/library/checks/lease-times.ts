@@ -40,8 +40,8 @@ export class LeaseTimes {
     const { ledMs, elections } = this.#calm;
     const before = this.#renewals;
     this.#renewals = new Map();
-    for (const id of store?.leaseIds() ?? []) {
-      const { deadlineMs = 0, grantedTtl = 0 } = store?.lease(id) ?? {};
+    for (const id of store?.leases.leaseIds() ?? []) {
+      const { deadlineMs = 0, grantedTtl = 0 } = store?.leases.lease(id) ?? {};
       const known = before.get(id);
       const renewal = known?.deadlineMs === deadlineMs ? known : { deadlineMs, ledMs, elections };
       this.#renewals.set(id, renewal);

@@ -215,10 +215,10 @@ function unlikeIn(members: readonly Running[]): string | undefined {
 
 function contentOf(member: Member): Record<"state" | "keys" | "leases", unknown> {
   const { state, store } = member;
-  const leases = store
+  const leases = store.leases
     .leaseIds()
     .toSorted()
-    .map((id) => [id, store.lease(id)?.deadlineMs]);
+    .map((id) => [id, store.leases.lease(id)?.deadlineMs]);
   // The name `__proto__` gives `kept` a prototype, which would be compared by its identity.
   const kept = [Object.entries(state.kept), { ...Object.getPrototypeOf(state.kept) }];
   return {

@@ -132,7 +132,7 @@ export class Truth {
       legacy,
       rung.length,
       store.revision,
-      store.leaseCount,
+      store.leases.leaseCount,
     ].join();
     if (index <= this.index) {
       const first = this.#steps.get(index)?.summary;

@@ -70,7 +70,7 @@ export class SpaceRun {
       budgetOf: (host) => this.#budgetOf(host),
       applied: ({ node }, { store }) => {
         if (!this.#isOfMemory) return;
-        const bytes = store.liveBytes - store.onDiskBytes;
+        const bytes = store.sizes.liveBytes - store.sizes.onDiskBytes;
         const excessBytes = bytes - RESIDENT_BYTES_MAX;
         const missedBytes = this.#countMissed(node, store.revision);
         const isKept = excessBytes < 0 || judge.excuses("missed-writes", excessBytes < missedBytes);
