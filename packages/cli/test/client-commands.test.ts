@@ -156,6 +156,14 @@ test("ask shows maps and bigints, and a refusal in one line", async () => {
   await assert.rejects(holdfast("ask", "__proto__"), /has no query "__proto__"/);
 });
 
+test("member list says that no cluster has formed, instead of an empty table", async (t) => {
+  const base = await freeBasePort(2);
+  const members = { 1: `127.0.0.1:${base}`, 2: `127.0.0.1:${base + 1}` };
+  const founder = await open({ id: 1, dir: join(dir, "founder"), members, log });
+  t.after(() => founder.close({ graceMs: 0 }));
+  await assert.rejects(holdfast("member list", `--members=${members[1]}`), /no cluster yet/);
+});
+
 test("each flag takes either port of a server, and a dead address fails at once", async (t) => {
   const peer = `127.0.0.1:${port + 1}`;
   const options = { id: 1, dir: join(dir, "server"), client: "127.0.0.1:0", log };

@@ -231,7 +231,7 @@ describe("all disks are gone", { concurrency: 3 }, () => {
     }
     assert.equal(warnings.filter((text) => text.startsWith("has restored")).length, 2);
     const withoutMachine = alone("wrong", { backup: options.backup });
-    await assert.rejects(withoutMachine, { code: "MACHINE_VERSION" });
+    await assert.rejects(withoutMachine, { code: "MACHINE_VERSION", message: /pass the machine/ });
   });
 
   test("restore-6 the founder with the newest backup restores, once the question is answered", async (t) => {

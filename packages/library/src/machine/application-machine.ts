@@ -97,8 +97,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** What to do if the data has a higher version than this member's code. */
-  remedyFor(version: number): string | undefined {
-    if (this.version === 0) return undefined;
+  remedyFor(version: number): string {
+    if (this.version === 0) return "pass the machine of this data, or use another directory";
     return `start this member with the newer code again. ${undoAdvice(version)}`;
   }
 
