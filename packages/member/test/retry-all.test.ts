@@ -130,16 +130,31 @@ test("a retry that an operator has asked for goes on waiting for its process", (
     await cluster.close();
   }));
 
-test("twenty retries that wait for a process don't keep other schedules from theirs", () =>
+test("the retries of operators all stay, and don't keep other schedules from theirs", () =>
   withMembers(async (stage) => {
-    const { cluster, stops, find, retry } = await afterOutage(stage, 21);
-    for (const [nth, stop] of stops.slice(0, 20).entries()) {
+    const { cluster, stops, find, retry } = await afterOutage(stage, 26);
+    for (const [nth, stop] of stops.slice(0, 25).entries()) {
       stop.abort();
       await cluster.schedules.retry(`tenant ${nth}`);
     }
 
     const { succeeded } = await retry(await find());
 
-    assert.deepEqual([succeeded, (await find()).retries.length], [3, 19]);
+    assert.deepEqual([succeeded, (await find()).retries.length], [3, 25]);
+    await cluster.close();
+  }));
+
+test("a later call withdraws what a stopped one has left, unless an operator has asked for it too", () =>
+  withMembers(async (stage) => {
+    const { cluster, stops, find, retry } = await afterOutage(stage, 20);
+    for (const stop of stops) stop.abort();
+    const stopAt = stage.clock.now() + 2000;
+    await retry(await find(), () => stage.clock.now() > stopAt);
+    await cluster.schedules.retry("tenant 7", { dueAt: PERIOD_MS });
+
+    await retry(await find());
+
+    assert.deepEqual((await find()).retries, [{ name: "tenant 7", dueAt: PERIOD_MS }]);
+    assert.ok(stage.clock.now() < stopAt + 20_000, "they are followed side by side");
     await cluster.close();
   }));

@@ -147,6 +147,25 @@ test("schedules-14 an attempt that is asked for in a pause is made again after a
   assert.deepEqual(job.calls, ["1.0 #1", "1.0 #2", "1.0 #3"]);
 });
 
+test("schedules-14 a request whose attempt has begun doesn't count in the next pause", async () => {
+  await using cluster = await testCluster({ date: 0 });
+  const old = cluster.connect();
+  const job = billing(old);
+  await cluster.advance(HOUR + 1000);
+  await cluster.schedules.pause("bill");
+  job.work = returnsAtSignal;
+  await cluster.schedules.run("bill");
+  await cluster.advance(1000);
+
+  await cluster.schedules.resume("bill");
+  await cluster.schedules.pause("bill");
+  await old.close();
+  billing(cluster.connect(), job.calls);
+  await cluster.advance(HOUR);
+
+  assert.deepEqual(job.calls, ["1.0 #1", "1.0 #2"]);
+});
+
 test("schedules-14 a pause holds a run back again once the retry behind it is dismissed", async () => {
   await using cluster = await testCluster({ date: 0 });
   const { calls } = billing(cluster);

@@ -40,7 +40,12 @@ export function retryBegun(record: ScheduleRecord, holder: Holder): ScheduleReco
   const [dueAt, ...rest] = record.retries ?? [];
   if (dueAt === undefined) return undefined;
   const run = { ...firstAttempt(record, dueAt, holder), isRetry: true } as const;
-  return { ...record, run, retries: rest.length > 0 ? rest : undefined };
+  return { ...withoutBulkRetry(record, dueAt), run, retries: rest.length > 0 ? rest : undefined };
+}
+
+/** Returns the same record unless `retry --all` has asked for that time. */
+export function withoutBulkRetry(record: ScheduleRecord, dueAt: number): ScheduleRecord {
+  return record.bulkRetry === dueAt ? { ...record, bulkRetry: undefined } : record;
 }
 
 /** The next attempt, after a failure or an interruption. */

@@ -28,21 +28,13 @@ const BLOCKED_MS = 60_000;
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 500;
 
-/**
- * A retry that doesn't begin is withdrawn, or all of them would begin at once when a process
- * returns. If somebody else has asked for it, `keepsEarlier` decides whether it goes on waiting.
- */
 export async function retryOnce(
   platform: Parts,
   failure: OpenFailure,
   limits: CallOptions,
-  keepsEarlier: () => boolean,
 ): Promise<RetryOutcome> {
   const goodRetries = await queueIfOpen(platform, failure, limits);
-  while (!(await awaitRetry(platform, failure, limits))) {
-    if (goodRetries === undefined && keepsEarlier()) break;
-    if (await withdraw(platform, failure, limits)) break;
-  }
+  await followRetry(platform, failure, limits);
   const { record, runs } = await readHistory(platform.store, failure.name, limits, {
     from: failure.dueAt,
     count: 1,
@@ -59,10 +51,23 @@ export async function retryOnce(
 }
 
 /**
+ * Waits for a retry to end. If it doesn't begin, it is withdrawn, also if a stopped call has queued
+ * it. Otherwise such retries would add up, and all begin at once when a process returns.
+ */
+export async function followRetry(
+  platform: Parts,
+  retry: DueTime,
+  limits: CallOptions,
+): Promise<void> {
+  while (!(await awaitRetry(platform, retry, limits)))
+    if (await withdraw(platform, retry, limits)) return;
+}
+
+/**
  * Resolves with true once the time neither waits for a retry nor runs, or once the process of that
  * run has gone and no other takes over. Resolves with false if the retry doesn't begin.
  */
-export async function awaitRetry(
+async function awaitRetry(
   platform: Parts,
   { name, dueAt }: DueTime,
   limits: CallOptions,
@@ -93,14 +98,16 @@ async function queueIfOpen(
   for (;;) {
     const before = await readHistory(store, name, limits, { from: dueAt, count: 1 });
     const isOpen = openFailuresIn(before.runs).some((run) => isSameRun(failure, run));
-    const record = isOpen && before.record ? withRetry(before.record, dueAt, date()) : undefined;
-    if (record === undefined || (record.retries?.length ?? 0) > RETRIES_MAX) return undefined;
+    const next = isOpen && before.record ? withRetry(before.record, dueAt, date()) : undefined;
+    if (next === undefined || (next.retries?.length ?? 0) > RETRIES_MAX) return undefined;
+    const isAdded = (next.retries?.length ?? 0) > (before.record?.retries?.length ?? 0);
+    const record = isAdded ? { ...next, bulkRetry: dueAt } : next;
     const now = await swapOutcome(store, { name, before, record }, limits);
     if (now.isWritten) return record.goodRetries ?? 0;
   }
 }
 
-/** Resolves with false if the retry has begun after all. */
+/** Leaves a retry that an operator has asked for. Resolves with false if it has begun after all. */
 async function withdraw(
   { store }: Parts,
   { name, dueAt }: DueTime,
@@ -110,8 +117,10 @@ async function withdraw(
     let before = await readRecord(store, name, limits);
     before.record?.retries?.includes(dueAt);
   ) {
+    if (before.record.bulkRetry !== dueAt) return true;
     const rest = before.record.retries.filter((other) => other !== dueAt);
-    const record = { ...before.record, retries: rest.length > 0 ? rest : undefined };
+    const retries = rest.length > 0 ? rest : undefined;
+    const record = { ...before.record, retries, bulkRetry: undefined };
     const now = await swapOutcome(store, { name, before, record }, limits);
     if (now.isWritten) return true;
     before = now;

@@ -116,10 +116,11 @@ function encodeRecord(record: ScheduleRecord): { record: ScheduleRecord; value: 
   return { record: least, value: jsonOf(least) };
 }
 
-/** Drops what the row of the last run has too. */
+/** Drops what the row of the last run has too, and the note that a retry may be withdrawn. */
 function withoutDetails(record: ScheduleRecord): ScheduleRecord {
   const { last } = record;
-  return { ...record, last: last && { ...last, holder: undefined, beganAt: undefined } };
+  const brief = last && { ...last, holder: undefined, beganAt: undefined };
+  return { ...record, last: brief, bulkRetry: undefined };
 }
 
 /**

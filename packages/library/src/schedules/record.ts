@@ -29,6 +29,8 @@ export interface ScheduleRecord {
   readonly isRequested?: true | undefined;
   /** Failed times that an operator wants to run again. Version 0.8 ignores this and `pausedAt`. */
   readonly retries?: readonly number[] | undefined;
+  /** The one of `retries` that only `retry --all` has asked for, and that it may take back. */
+  readonly bulkRetry?: number | undefined;
   readonly pausedAt?: number | undefined;
   /** When the last pause has ended. It stays until a time of the rule begins. */
   readonly resumedAt?: number | undefined;

@@ -9,7 +9,7 @@ import { Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { hastened, unheld } from "./attempts.ts";
+import { hastened, unheld, withoutBulkRetry } from "./attempts.ts";
 import { dateOf, utc } from "./dates.ts";
 import { needsRetry, type PastRun, readHistory } from "./history.ts";
 import { swapOutcome } from "./outcome-swap.ts";
@@ -50,8 +50,10 @@ export async function requestRetry(
       throw new Refused(`The schedule ${shown(name)} has no failed run to retry: ${remedy}`);
     }
     checkFailed(name, dueAt, before.record, before.runs);
-    const record = withRetry(before.record, dueAt, date());
-    if (record === undefined) return dueAt;
+    // The operator now wants this time for itself, so `retry --all` mustn't take it back.
+    const own = withoutBulkRetry(before.record, dueAt);
+    const record = withRetry(own, dueAt, date()) ?? own;
+    if (record === before.record) return dueAt;
     if ((record.retries?.length ?? 0) > RETRIES_MAX) {
       const problem = `The schedule ${shown(name)} has ${RETRIES_MAX} retries waiting`;
       throw new Refused(`${problem}: ask again when one has begun`);

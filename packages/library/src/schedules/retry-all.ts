@@ -10,7 +10,7 @@ import type { Platform } from "../platform.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import type { Backlog, DueTime, OpenFailure } from "./backlog.ts";
-import { awaitRetry, type RetryOutcome, retryOnce } from "./followed-retry.ts";
+import { followRetry, type RetryOutcome, retryOnce } from "./followed-retry.ts";
 
 /** Of the `count` failures, how many have had each `RetryOutcome` so far. */
 export interface RetryProgress extends Readonly<Record<RetryOutcome, number>> {
@@ -45,7 +45,6 @@ export async function* retryAll(
       await pause(platform.clock, REPORT_MS, over);
     }
     await lanes;
-    queue.skipRest();
     yield queue.progress(true);
   } finally {
     over.fire();
@@ -65,8 +64,6 @@ class RetryQueue {
   readonly #busy: string[] = [];
   readonly #skipped = new Set<string>();
   readonly #outcomes = { succeeded: 0, failed: 0, closed: 0, skipped: 0 };
-  /** The earlier retries that haven't begun, and go on waiting. */
-  #kept = 0;
 
   constructor(platform: Parts, { failures, retries }: Backlog, limits: CallOptions) {
     const keyOf = ({ name, dueAt }: DueTime): string => `${dueAt} ${name}`;
@@ -89,24 +86,14 @@ class RetryQueue {
 
   /**
    * Follows one retry after the other. Each call is one of the concurrent lanes, and ends when all
-   * remaining failures belong to schedules that other lanes are retrying. It also ends at an
-   * earlier retry that goes on waiting, as that one keeps counting against the limit.
+   * remaining failures belong to schedules that other lanes are retrying.
    */
   async work(): Promise<void> {
     for (let next = this.#take(); next !== undefined; next = this.#take()) {
       this.#busy.push(next.name);
-      const isWaiting = await ("endedAt" in next ? this.#retry(next) : this.#follow(next));
+      if ("endedAt" in next) await this.#retry(next);
+      else await followRetry(this.#platform, next, this.#limits);
       this.#busy.splice(this.#busy.indexOf(next.name), 1);
-      if (isWaiting) return;
-    }
-  }
-
-  /** Counts the failures for which no lane was left. */
-  skipRest(): void {
-    for (const one of [...this.#earlier.splice(0), ...this.#waiting.splice(0)]) {
-      if (!("endedAt" in one)) continue;
-      this.#skipped.add(one.name);
-      this.#outcomes.skipped++;
     }
   }
 
@@ -117,28 +104,12 @@ class RetryQueue {
     return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }
 
-  /** Resolves with whether the retry, which is outside of the selection, goes on waiting. */
-  async #follow(retry: DueTime): Promise<boolean> {
-    if (await awaitRetry(this.#platform, retry, this.#limits)) return false;
-    this.#kept++;
-    return true;
-  }
-
-  /** Resolves with whether an earlier retry of the failure goes on waiting. */
-  async #retry(failure: OpenFailure): Promise<boolean> {
-    let isKept = false;
-    // One lane stays free, or schedules that no process has would block all others for good.
-    const keepsEarlier = (): boolean => {
-      isKept = this.#asked.has(failure) && this.#kept < IN_FLIGHT_MAX - 1;
-      this.#kept += Number(isKept);
-      return isKept;
-    };
+  async #retry(failure: OpenFailure): Promise<void> {
     const outcome =
       this.#skipped.has(failure.name) && !this.#asked.has(failure)
         ? "skipped"
-        : await retryOnce(this.#platform, failure, this.#limits, keepsEarlier);
+        : await retryOnce(this.#platform, failure, this.#limits);
     if (outcome === "skipped") this.#skipped.add(failure.name);
     this.#outcomes[outcome]++;
-    return isKept;
   }
 }

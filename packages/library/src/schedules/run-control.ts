@@ -66,7 +66,10 @@ export async function setPaused(
   const change: Change = (record) => {
     if (isPaused === (record.pausedAt !== undefined)) return undefined;
     const [pausedAt, resumedAt] = isPaused ? [date(), undefined] : [undefined, date()];
-    return { record: { ...record, pausedAt, resumedAt } };
+    // A request whose attempt has begun counts only in its own pause.
+    const isServed = record.run !== undefined && record.run.wantedAttempt === record.run.attempts;
+    const run = isServed ? { ...record.run, wantedAttempt: undefined } : record.run;
+    return { record: { ...record, run, pausedAt, resumedAt } };
   };
   const stored = await readRecord(store, name, limits);
   const outcome = await updateRecord(store, name, stored, change, limits);
