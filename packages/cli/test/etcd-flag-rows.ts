@@ -255,7 +255,10 @@ const PEER_TLS_ROWS: readonly Row[] = [
     { beside: PEERS, gives: { "tls.clientKeyFile": "$DIR/spiffe.key" }, shows: WORKS },
   ],
   ["peer-client-cert-file=a", { beside: PEERS, refuses: /needs peer-client-key-file/ }],
-  ["peer-crl-file=a", { beside: BOTH, gives: { "tls.crlFile": "a", clientTls: FILES } }],
+  [
+    "peer-crl-file=$DIR/bob.crl",
+    { beside: BOTH, gives: { "tls.crlFile": "$DIR/bob.crl", clientTls: FILES } },
+  ],
   ["peer-crl-file=a", { says: /crl.file.* uses no TLS there/i }],
   ["peer-cert-allowed-cn=a,b", { beside: PEERS, gives: { "tls.allowedCommonNames": ["a", "b"] } }],
   ["peer-cert-allowed-cn=,", { beside: PEERS, refuses: /must have at least one name/ }],

@@ -107,6 +107,15 @@ test("etcd's directory and the mistakes of TLS are named beside a refused settin
   ]);
 });
 
+test("files for TLS that can't be read come together, also without another mistake", async (t) => {
+  const dir = tmpDir(t);
+
+  const lines = await refusalsOf(`--data-dir ${dir} --listen-client-urls https://127.0.0.1:1
+    --cert-file ${dir}/a.crt --key-file ${dir}/a.key`);
+
+  assertLines(lines, [/^--cert-file can't be read/, /^--key-file can't be read/]);
+});
+
 test("a wrong setting causes no false refusal of the settings that depend on it", async () => {
   const list = "--initial-cluster db1=http://127.0.0.1:1";
   for (const [line, pattern] of [

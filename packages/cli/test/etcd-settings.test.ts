@@ -77,16 +77,18 @@ test("empty and foreign variables are passed over, and their values never shown"
 
 test("a config file replaces flags and variables, also as Windows saves it", async (t) => {
   const file = join(tmpDir(t), "etcd.yml");
+  const [cert, key] = [`${file}.crt`, `${file}.key`];
+  for (const one of [cert, key]) writeFileSync(one, "");
   const text = `name: 007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
 listen-client-urls: https://127.0.0.1:1\nwatch-progress-notify-interval: 5000000000
-client-transport-security:\n  cert-file: s.crt\n  key-file: s.key\n  auto-tls: no
+client-transport-security:\n  cert-file: ${cert}\n  key-file: ${key}\n  auto-tls: no
 peer-transport-security:\n`;
   for (const bytes of [text, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`)]) {
     writeFileSync(file, bytes);
     const { server } = await read(`--config-file ${file} --data-dir x`, { ETCD_NAME: "y" });
     assert.deepEqual(
       [server.dir, server.clientTls?.keyFile, server.etcd?.limits],
-      ["007.etcd", "s.key", { progressMs: 5000 }],
+      ["007.etcd", key, { progressMs: 5000 }],
     );
   }
   for (const [content, message] of [

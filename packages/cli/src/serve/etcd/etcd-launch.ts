@@ -1,7 +1,7 @@
 /** `holdfast serve` in etcd's place. */
 
 import { type Access, NO_SECRET, secretsFromEnv } from "@holdfast/node";
-import { asUsage, type CliError } from "../../program/cli-error.ts";
+import { asUsage } from "../../program/cli-error.ts";
 import { attempt, readAll, refusalOf } from "../../program/refusals.ts";
 import { backupOption } from "../backup-flags.ts";
 import { withNumbersBesideEtcd } from "../number-flags.ts";
@@ -34,7 +34,11 @@ export async function etcdLaunch(argv: readonly string[], env: Env, note: Note):
   const { etcd: settings, own } = read;
   const refused = [...read.refused];
   const checked = attempt(() => checkAll(read, env, note), refused);
-  if (checked === undefined || refused.length > 0) return refuse(settings, refused);
+  // The server would name only the first file that it can't read.
+  for (const side of ["client", "peer"] as const) {
+    attempt(() => checkTlsFiles(settings, side), refused);
+  }
+  if (checked === undefined || refused.length > 0) throw refusalOf(refused);
   const { options, listener, access, logLevel } = checked;
   noteUnusedTls(settings, { ...options, ...access }, note);
   if (options.clientTls?.caFile !== undefined && options.etcd?.ignoresCertificateNames === true) {
@@ -71,15 +75,6 @@ function checkAll(read: ReadSettings, env: Env, note: Note): Checked {
     ...priority,
   };
   return { options, listener, access, logLevel };
-}
-
-/** The server would refuse files that it can't read only at the next start, so they are added. */
-function refuse(settings: EtcdSettings, refused: readonly CliError[]): never {
-  const errors = [...refused];
-  for (const side of ["client", "peer"] as const) {
-    attempt(() => checkTlsFiles(settings, side), errors);
-  }
-  throw refusalOf(errors);
 }
 
 function accessIn(settings: EtcdSettings, env: Env): Access {
