@@ -21,6 +21,7 @@ import { userProject } from "./user-project.ts";
 /** It blocks in the first lease of its process, until the file `go` exists. Then it just ends. */
 const APP = `
 import { existsSync, writeSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect, open, share } from "holdfast";
 
 async function main() {
@@ -29,8 +30,10 @@ async function main() {
   const task = async ({ signal }) => {
     for (const [id, address] of Object.entries(JSON.parse(process.argv[4]))) {
       await cluster.members.add(Number(id), address);
+      const votes = (one) => one.id === Number(id) && one.part === "voter";
+      while (!cluster.members.list().some(votes)) await sleep(100);
       // The thread learns of a new member at one of the lease's next checks.
-      await new Promise((resolve) => setTimeout(resolve, 3000));
+      await sleep(3000);
     }
     writeSync(1, "blocks\\n");
     while (!existsSync("go")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
