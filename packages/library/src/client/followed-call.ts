@@ -1,4 +1,4 @@
-/** Hands the answers of a watch to its reader, and asks the member for more at the reader's pace. */
+/** Hands the answers of a watch to its reader, and asks for more at the pace of that reader. */
 
 import type { Signal } from "@holdfast/replica";
 import { Arrivals } from "./arrivals.ts";
