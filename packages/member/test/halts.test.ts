@@ -193,6 +193,30 @@ test("application-14 members that start with different states wait until they ar
     for (const { cluster } of [sound, restored]) assert.equal(await cluster.ask.euros(), 11);
   }));
 
+test("application-14 a member that has started with another state gives way once others serve", () =>
+  withMembers(async (stage) => {
+    const [leader, second, third] = await banks(stage);
+    await third.replica.snapshot();
+    await stage.close(idOf(third));
+    await second.cluster.do.deposit(1);
+    stage.network.isolate(idOf(leader));
+    await stage.crash(idOf(second));
+    const sound = await stage.start(idOf(second), bankAt());
+    const changed = await stage.start(idOf(third), bankAt(2));
+    await stage.clock.sleep(10_000);
+    sound.replica.request({ kind: "transfer", to: idOf(changed) });
+    await stage.clock.sleep(2000);
+    assert.equal(changed.replica.status().role, "leader");
+
+    stage.network.heal();
+    await stage.clock.sleep(20_000);
+
+    assert.equal(await sound.cluster.ask.euros(), 11);
+    assert.equal(codesOf(changed), "differs-quarantined");
+    assert.equal(changed.replica.status().role, "follower");
+    assert.equal(changed.parts.agreement.quarantine.state.isFinal, false, "its clients leave");
+  }));
+
 test("application-14 a report in the log halts changed code, although its author is down", () =>
   withMembers(async (stage) => {
     const [leader, second, third] = await banks(stage);

@@ -27,7 +27,7 @@ export class QuarantineTransfer {
     const { verdicts, disputes } = this.#machine.agreement;
     // In a dispute, or among members that have all just started, no other member would do better.
     const halts = [...verdicts.halts].flatMap(([part, halt]) =>
-      disputes.has(part) || halt.evidence === "starting" ? [] : [halt],
+      disputes.has(part) || (halt.evidence === "starting" && halt.isFinal) ? [] : [halt],
     );
     if (halts.length === 0 || !isLeader) this.#tries = 0;
     if (halts.length === 0) return Number.POSITIVE_INFINITY;
