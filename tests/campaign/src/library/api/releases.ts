@@ -84,6 +84,8 @@ async function stopAll(cluster: ScriptedCluster): Promise<void> {
 
 /** A state that can't be stored prevents snapshots, until a command repairs it. */
 async function storeBad(cluster: ScriptedCluster, caller: Caller): Promise<void> {
+  // The member that has refused to start may be the caller's.
+  await cluster.settle();
   await caller.calls.do.storeBad(cluster.dice.pick(["function", "getter"]));
   await cluster.untilLogged(/can't take snapshots .*get\("kept"\).total/);
   const replica = cluster.dice.pick(await cluster.settle()).parts?.replica;
