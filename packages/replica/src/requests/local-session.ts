@@ -73,8 +73,10 @@ export class LocalSession<R> {
     const session = this.#id;
     const floor = this.#floor;
     if (refusal !== undefined) return { kind: "settle", session, seq, floor };
-    const apply = { kind: "apply", session, seq, floor, command } as const;
-    return after === 0 ? apply : { ...apply, after };
+    // A spread that adds a field would slow down all code that reads these commands.
+    return after === 0
+      ? { kind: "apply", session, seq, floor, command }
+      : { kind: "apply", session, seq, floor, command, after };
   }
 
   placeOf({ seq }: Proposal<R>): CommandPlace {

@@ -75,7 +75,10 @@ function readForwarded(reader: ByteReader): ServiceCommand {
   if (code !== AFTER) return readServiceCommand(reader, code);
   const after = reader.count();
   const command = readServiceCommand(reader);
-  if (command.kind === "apply" && after > 0) return { ...command, after };
+  if (command.kind === "apply" && after > 0) {
+    const { session, seq, floor, command: bytes } = command;
+    return { kind: "apply", session, seq, floor, command: bytes, after };
+  }
   reader.fail("Only a command can follow another");
   return command;
 }
