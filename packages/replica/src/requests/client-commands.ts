@@ -13,7 +13,7 @@ import type { Clock } from "../ports.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";
 import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
-import type { CommandId, ServiceCommand } from "../wire/service-command.ts";
+import { type CommandId, type ServiceCommand, withAfter } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import { type LogEntrance, ORDER_FORMAT, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
@@ -312,7 +312,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       leader !== this.#core.raft.config.id && this.#known.sessions.format >= ORDER_FORMAT;
     const commands = batch.map(({ command, inOrder }) => {
       const after = isChecked ? inOrder?.previous?.value : undefined;
-      return after === undefined ? command : { ...command, after };
+      return after === undefined || command.kind !== "apply" ? command : withAfter(command, after);
     });
     const isSent = sendToLeader(this.#core, this.#known, commands, leader);
     const retryAt = isSent

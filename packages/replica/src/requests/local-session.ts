@@ -7,7 +7,7 @@ import type { Index } from "@holdfast/raft";
 import { maybe } from "../maybe.ts";
 import { SerialMap } from "../pending/serial-map.ts";
 import { type OpenCommand, SESSION_WINDOW } from "../sessions/sessions.ts";
-import type { CommandPlace, ServiceCommand } from "../wire/service-command.ts";
+import { type CommandPlace, type ServiceCommand, withAfter } from "../wire/service-command.ts";
 import type { Proposal } from "./proposal.ts";
 
 const TTL_MS = 3_600_000;
@@ -73,10 +73,8 @@ export class LocalSession<R> {
     const session = this.#id;
     const floor = this.#floor;
     if (refusal !== undefined) return { kind: "settle", session, seq, floor };
-    // A spread that adds a field would slow down all code that reads these commands.
-    return after === 0
-      ? { kind: "apply", session, seq, floor, command }
-      : { kind: "apply", session, seq, floor, command, after };
+    const apply = { kind: "apply", session, seq, floor, command } as const;
+    return after === 0 ? apply : withAfter(apply, after);
   }
 
   placeOf({ seq }: Proposal<R>): CommandPlace {

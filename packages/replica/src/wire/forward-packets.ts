@@ -3,7 +3,12 @@
 import type { Index, NodeId, Refusal } from "@holdfast/raft";
 import type { ByteReader } from "../bytes/byte-reader.ts";
 import type { PacketCodec } from "./packet-codec.ts";
-import { readServiceCommand, type ServiceCommand, writeServiceCommand } from "./service-command.ts";
+import {
+  readServiceCommand,
+  type ServiceCommand,
+  withAfter,
+  writeServiceCommand,
+} from "./service-command.ts";
 
 /**
  * Asks the leader to append commands. There is no answer if it does, because the sender recognizes
@@ -75,10 +80,7 @@ function readForwarded(reader: ByteReader): ServiceCommand {
   if (code !== AFTER) return readServiceCommand(reader, code);
   const after = reader.count();
   const command = readServiceCommand(reader);
-  if (command.kind === "apply" && after > 0) {
-    const { session, seq, floor, command: bytes } = command;
-    return { kind: "apply", session, seq, floor, command: bytes, after };
-  }
+  if (command.kind === "apply" && after > 0) return withAfter(command, after);
   reader.fail("Only a command can follow another");
   return command;
 }

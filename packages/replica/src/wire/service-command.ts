@@ -104,6 +104,14 @@ export function readServiceCommand(
   return { kind: "apply", session, seq, floor, command: reader.span() };
 }
 
+/** Names the command's predecessor. A spread would give it a shape that slows every reader. */
+export function withAfter(
+  { session, seq, floor, command }: Extract<ServiceCommand, { kind: "apply" }>,
+  after: number,
+): ServiceCommand {
+  return { kind: "apply", session, seq, floor, command, after };
+}
+
 const writer = new ByteWriter(16 << 10);
 
 /** The data of the entry. */
