@@ -58,6 +58,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "lease.signal:",
     "lock: a free name is granted",
     "close:",
+    "schedule: a task that returns is done",
   ),
   bug(
     "schedule-runs-for-the-past",

@@ -288,7 +288,9 @@ export class Faults {
   #pause(program: Program, forMs: number, isAsleep: boolean): Promise<void> {
     return this.#lasting(program, async () => {
       program.process.pause();
-      if (isAsleep) program.clock.drift(STANDSTILL_PPM);
+      // Right after its date was set, the process is only blocked (locks-3).
+      const standsStill = isAsleep && this.#scene.now > program.dateSetAt + WAKING_MS;
+      if (standsStill) program.clock.drift(STANDSTILL_PPM);
       else program.stalls++;
       await this.#wait(forMs);
       program.clock.drift(program.driftPpm);

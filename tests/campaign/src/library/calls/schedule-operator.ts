@@ -4,6 +4,7 @@
  */
 
 import type { ScheduleRecord } from "@holdfast/library";
+import { assumes } from "../../exemptions.ts";
 import type { Failing } from "../checks/calls.ts";
 import type { Check } from "../checks/checks.ts";
 import type { ScheduleRuns } from "../checks/schedule-runs.ts";
@@ -92,6 +93,8 @@ export class ScheduleOperator {
     this.#setsClock = false;
     for (const one of this.#schedules) one.hasWrongClock = true;
     for (const stepMs of [AHEAD_MS, -AHEAD_MS]) {
+      while (assumes("one-clock-fails-at-a-time", !program.isAwake)) await program.sleep(50);
+      program.dateSetAt = this.#scene.now;
       losses.begins("date-jump", program);
       calm.disturb(program);
       program.dateOffsetMs += stepMs;

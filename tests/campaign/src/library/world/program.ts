@@ -45,6 +45,8 @@ export class Program {
   /** Its lease thread, if the run has such threads. It goes on while this one is only blocked. */
   thread: Program | undefined;
   dateOffsetMs: number = DATE_MS;
+  /** When an operator has last set its date. */
+  dateSetAt: number = Number.NEGATIVE_INFINITY;
   /** Since when nothing has been wrong with this process; Infinity while something is. */
   steadySince: number = Number.POSITIVE_INFINITY;
   /** Until this time it may not have noticed that it stood still. */
