@@ -79,8 +79,17 @@ export class FakeNode {
     this.failure = error;
   }
 
-  pause(ms: number): Promise<void> {
-    return new Promise((resolve) => setTimeout(resolve, ms));
+  /** Like a replica's, it ends early when the signal fires. */
+  pause(ms: number, signal: CallOptions["signal"]): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", end);
+        resolve();
+      };
+      const timer = setTimeout(end, signal?.aborted === true ? 0 : ms);
+      signal?.addEventListener("abort", end);
+    });
   }
 
   async propose(command: Uint8Array, options: CallOptions): Promise<Applied<unknown>> {
