@@ -100,7 +100,8 @@ test("of several containers that start together, exactly one runs", { skip }, as
   const dir = freshDir(t);
   const all = [1, 2, 3].map(() => run(t, dir, PUT));
   await Promise.all(all.map((one) => one.prints(/ready|DIR_IN_USE/)));
-  assert.equal(all.filter(({ stdout }) => stdout.includes("ready")).length, 1);
+  const running = all.filter(({ stdout }) => stdout.includes("ready"));
+  assert.equal(running.length, 1, all.map(({ output }) => output).join("\n"));
 });
 
 test("a suspended member that was replaced stops, and changes no file", { skip }, async (t) => {
