@@ -570,7 +570,7 @@ class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     constructor(declared: AnyMachine, options?: ApplicationMachineOptions);
     get version(): number;
     get running(): number;
-    remedyFor(version: number): string | undefined;
+    remedyFor(version: number): string;
     get savedVersion(): number;
     get state(): object;
     get isAtomic(): boolean;
@@ -3458,6 +3458,7 @@ interface Outlook {
     readonly changed: readonly NodeId[];
     readonly code: number;
     readonly isTemporary: boolean;
+    readonly hasRivals: boolean;
     readonly offer: "saved" | "accepted" | undefined;
 }
 
