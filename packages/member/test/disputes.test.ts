@@ -200,6 +200,55 @@ test("application-16 a member that misses a dispute keeps its state before a sna
     assert.deepEqual([kept, away.state.euros], [{ euros: 10, order: [10] }, 15]);
   }));
 
+for (const isRestarted of [false, true]) {
+  test(`application-16 a member that is ${isRestarted ? "down" : "cut off"} during an adoption keeps its state before a snapshot replaces it`, () =>
+    withMembers(async (stage) => {
+      const [leader, , odd] = await banks(stage);
+      odd.state.euros -= 1000;
+      await odd.cluster.do.deposit(1);
+      const id = idOf(odd);
+      if (isRestarted) await odd.replica.snapshot().then(() => stage.crash(id));
+      else stage.network.isolate(id);
+      await leader.port.repairs.adopt(idOf(leader));
+      await deposit(stage, leader, 50);
+
+      stage.network.heal();
+      const back = isRestarted ? await stage.start(id, bankAt()) : odd;
+      await stage.clock.sleep(5000);
+
+      assert.equal(await back.cluster.ask.euros(), 61);
+      const [name = assert.fail("there is no file")] = statesIn(stage, back);
+      const kept = await decodeChunks(Readable.from(filesOf(stage, back).get(name) ?? []));
+      assert.deepEqual(kept, { euros: -989, order: [10, 1] });
+      assert.match(String(back.events.at(-1)?.text), new RegExp(`its own is in differing/${name}`));
+
+      stage.network.isolate(id);
+      await deposit(stage, leader, 50);
+      stage.network.heal();
+      assert.equal(await back.cluster.ask.euros(), 111);
+      assert.deepEqual(statesIn(stage, back), [name], "a later snapshot needs no file");
+    }));
+}
+
+test("application-16 a member whose replay has differed keeps its saved state before a snapshot replaces it", () =>
+  withMembers(async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    const id = idOf(odd);
+    odd.state.euros -= 1000;
+    await odd.cluster.do.deposit(1);
+    stage.network.isolate(id);
+    await stage.close(id);
+    for (let nth = 0; nth < 2; nth++) await deposit(stage, leader, 50);
+
+    stage.network.heal();
+    const back = await stage.start(id, bankAt());
+    await stage.clock.sleep(5000);
+
+    const name = statesIn(stage, back).find((one) => one.endsWith("-saved")) ?? assert.fail();
+    const kept = await decodeChunks(Readable.from(filesOf(stage, back).get(name) ?? []));
+    assert.deepEqual([kept, back.state.euros], [{ euros: -989, order: [10, 1] }, 111]);
+  }));
+
 test("application-11 a watch waits during a dispute, and then yields the adopted state", () =>
   withMembers(async (stage) => {
     const [leader, , odd] = await banks(stage);
