@@ -249,6 +249,19 @@ test("application-16 a member whose replay has differed keeps its saved state be
     assert.deepEqual([kept, back.state.euros], [{ euros: -989, order: [10, 1] }, 111]);
   }));
 
+test("application-16 the error names a member that couldn't save its state", () =>
+  withMembers(async (stage) => {
+    stage.files.get(1)?.set("full", []);
+    const { strict } = await inRollout(stage);
+    await stage.clock.sleep(3000);
+
+    assert.match(
+      said(strict),
+      /, and member 1 has not saved that state, so an adoption may destroy/,
+    );
+    assert.doesNotMatch(said(strict), /member [23] has not saved/);
+  }));
+
 test("application-11 a watch waits during a dispute, and then yields the adopted state", () =>
   withMembers(async (stage) => {
     const [leader, , odd] = await banks(stage);

@@ -58,7 +58,7 @@ function describe(side: Side, { part }: DisputeEntry): string {
   const who = `${listed(ids)} ${have(ids)}`;
   if (part === "store") return `${who} ${ids.length > 1 ? "equal stores" : "a store of its own"}`;
   const lost = side
-    .filter(({ hasChanged }) => hasChanged)
+    .filter(({ hasChanged, file }) => hasChanged || file === undefined)
     .map(whereabouts)
     .join("");
   const restarted = side.filter(({ counts }) => counts === undefined).map(({ member }) => member);
@@ -71,7 +71,9 @@ function describe(side: Side, { part }: DisputeEntry): string {
   return `${who} acknowledged ${callsOf(side)} since the last agreement${failures}${rest}${lost}`;
 }
 
-function whereabouts({ member, file }: AccountEntry): string {
+function whereabouts({ member, file, hasChanged }: AccountEntry): string {
+  if (!hasChanged)
+    return `, and ${listed([member])} has not saved that state, so an adoption may destroy it`;
   const where = file === undefined ? "no longer has that state" : `has that state in ${file}`;
   return `, and ${listed([member])} ${where}`;
 }
