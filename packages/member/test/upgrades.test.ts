@@ -197,6 +197,30 @@ test("timers are in snapshots, and fire in an idle cluster", () =>
     assert.ok(tookMs > 19_900 && tookMs < 24_000, `${tookMs} ms`);
   }));
 
+test("application-2 a member warns at its start if a pending timer calls a command that it lacks", () =>
+  withMembers(async (stage) => {
+    const alarm = machine({
+      state: () => ({}),
+      commands: {
+        set: (_state, key: string, at) => at.schedule(key, { afterMs: 600_000, command: "ring" }),
+        ring() {},
+        unused() {},
+      },
+    });
+    const { set, ring } = alarm.commands;
+    const [one] = await stage.startAll(alarm);
+    await one.cluster.do.set("early");
+    const warningsWith = async (commands: object) => {
+      const { events } = await restart(stage, 1, { ...alarm, commands });
+      await stage.clock.sleep(5000);
+      return events.map(({ kind, text }) => `${kind}: ${text}`).join();
+    };
+
+    assert.equal(await warningsWith({ set, ring }), "");
+    const warning = /^orphaned-timers: will stop when the timer "early" fires.*"ring"/;
+    assert.match(await warningsWith({ set }), warning);
+  }));
+
 test("application-9 timers that upgrade carries over fire once on all members, also after a replay", () =>
   withMembers(async (stage) => {
     const state = () => [] as string[];

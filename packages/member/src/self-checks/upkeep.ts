@@ -16,6 +16,7 @@ import type { View } from "../consistency/verdicts.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { CheckSchedule, SLICE_MS } from "./check-schedule.ts";
 import { CheckWriter, WRITE_MS } from "./check-writer.ts";
+import { warnOfDeletedCommand } from "./deleted-commands.ts";
 import { DisputeWriter } from "./dispute-writer.ts";
 import { QuarantineTransfer } from "./quarantine-transfer.ts";
 import { Repairs } from "./repairs.ts";
@@ -135,6 +136,7 @@ export class Upkeep {
       throw error;
     }
     this.#hasStarted = true;
+    warnOfDeletedCommand(this.#machine);
     // This process may have other code than the one before, and than the other members.
     if (hasData)
       void this.#writer.write(this.#writer.checkEntry([], true), Number.POSITIVE_INFINITY);
