@@ -76,6 +76,21 @@ test("the refusals while a member joins are warnings only if they go on", () => 
   assert.match(scene.lines.join("\n"), /^112 warn: rejected a: .* its address is wrong$/);
 });
 
+test("other formats are logged only if they last, as a restarted worker has them briefly", () => {
+  const scene = new Scene();
+  const miss = { kind: "unconnected", peer: 2, lane: "vote", why: "refused", repeats: 0 } as const;
+  for (const second of [0, 1, 100, 104, 108, 112]) {
+    scene.now = 1000 * second;
+    scene.log.network({ kind: "rejected", remote: "a", why: "other-formats", repeats: 0 });
+    scene.log.network({ ...miss, verdict: "other-formats" });
+  }
+  assert.equal(scene.lines.length, 2);
+  assert.match(
+    scene.lines.join("\n"),
+    /^112 warn: rejected a: .* too old .*\n112 warn: can't conn/,
+  );
+});
+
 test("members that join a restored one cause no warning, and no line twice", () => {
   const scene = new Scene();
   const members = { voters: [1], outgoing: [], learners: [2], goal: [] };
