@@ -46,8 +46,7 @@ export function membersOf(voters: readonly NodeId[]): Members {
 export function makeConfig(options: ConfigOptions): RaftConfig {
   OPTIONS(options, "options");
   if (options.members.voters.length > 0) checkFounders(options.members, "options.members");
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
-  return core.makeConfig(Object.fromEntries(given) as ConfigOptions);
+  return core.makeConfig(options);
 }
 
 /**
