@@ -105,7 +105,6 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   closeWaitMs: number = Number.POSITIVE_INFINITY;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
-  /** The number that the file system gave to the directory, once it is known. */
   readonly #application: ApplicationHost | undefined;
   readonly #machineCalls: Member["application"] | undefined;
   readonly #backups: Member["backups"];
