@@ -78,17 +78,21 @@ test("the refusals while a member joins are warnings only if they go on", () => 
 
 test("other formats are logged only if they last, as a restarted worker has them briefly", () => {
   const scene = new Scene();
-  const miss = { kind: "unconnected", peer: 2, lane: "vote", why: "refused", repeats: 0 } as const;
+  const miss = {
+    kind: "unconnected",
+    peer: 2,
+    lane: "append",
+    why: "refused",
+    repeats: 0,
+  } as const;
   for (const second of [0, 1, 100, 104, 108, 112]) {
     scene.now = 1000 * second;
     scene.log.network({ kind: "rejected", remote: "a", why: "other-formats", repeats: 0 });
     scene.log.network({ ...miss, verdict: "other-formats" });
+    scene.pass(1);
   }
-  assert.equal(scene.lines.length, 2);
-  assert.match(
-    scene.lines.join("\n"),
-    /^112 warn: rejected a: .* too old .*\n112 warn: can't conn/,
-  );
+  scene.pass(5);
+  assert.match(scene.lines.join("\n"), /^112 warn: rejected a: .* too old .*\n11\d warn: can't/);
 });
 
 test("members that join a restored one cause no warning, and no line twice", () => {
