@@ -1,4 +1,4 @@
-/** A private key in a wrong option appears in no error, in no log and on no disk. */
+/** A private key in a wrong option appears in no error, log or file. Nor does a secret for a key. */
 
 import assert from "node:assert/strict";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
@@ -114,6 +114,18 @@ test("no variable shows a key", () => {
     for (const text of TEXTS) {
       const refusal = { field: name, message: /has the content of a private key, which is not/ };
       assert.throws(() => fromEnv({ ...env, [name]: text }), refusal);
+    }
+  }
+});
+
+test("no error shows a secret that is given as a file for TLS", async (t) => {
+  const dir = join(tmpDir(t), "data");
+  for (const secret of ["9f86d081".repeat(8), "/4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg="]) {
+    const tls = { certificateFile: secret, keyFile: `none,${secret}`, caFile: secret };
+    for (const start of [open, share]) {
+      const said = inspect(await start({ dir, tls }).then(() => assert.fail(), Object));
+      assert.match(said, /belongs in HOLDFAST_SECRET/);
+      assert.ok(!said.includes(secret.slice(-12)), said);
     }
   }
 });

@@ -28,6 +28,11 @@ const NO_LIST = "is not a complete revocation list";
 /** Tools write these beside keys and certificates, and they mean nothing for a connection. */
 const UNUSED = /PARAMETERS$|PUBLIC KEY$|CERTIFICATE REQUEST$|^ENCRYPTED PRIVATE KEY$/;
 const CONVERT = "if it is PKCS #7 or #12, convert it with openssl pkcs7 or pkcs12";
+/** The cluster's secret is easily taken for the TLS key. It is usually hex or base64. */
+const ENDS_IN_SECRET = /[\da-f]{32}$|[\w+/]{31}=+$/i;
+const NAME_HIDDEN =
+  "its name may be a secret, so it isn't shown. The settings for TLS name files, and a secret " +
+  "belongs in HOLDFAST_SECRET";
 
 /** Rejects with `TlsError`. */
 export async function readBytes(file: string): Promise<Buffer> {
@@ -38,8 +43,7 @@ export async function readBytes(file: string): Promise<Buffer> {
   try {
     return await readFile(pathIn("tls", file));
   } catch (cause) {
-    const where = "path" in Object(cause) ? "" : ` '${shown(file)}'`;
-    throw new TlsError(`A file can't be read: ${messageOf(cause)}${where}`, { cause });
+    throw readError(file, cause);
   }
 }
 
@@ -93,6 +97,13 @@ export function pairOf(chain: TlsFile, { name, keys }: TlsFile): { cert: string;
 /** A sentence for a file that isn't the one for lists. Its user may think that they count there. */
 export function unusedListIn({ name, lists: [list] }: TlsFile): string | undefined {
   return list && `The revocation list at ${list.place} of ${name} has no effect in that file`;
+}
+
+function readError(file: string, cause: unknown): TlsError {
+  // Node's error quotes the path, so it can't be the cause here.
+  if (ENDS_IN_SECRET.test(file)) return new TlsError(`A file can't be read: ${NAME_HIDDEN}`);
+  const where = "path" in Object(cause) ? "" : ` '${shown(file)}'`;
+  return new TlsError(`A file can't be read: ${messageOf(cause)}${where}`, { cause });
 }
 
 function explained<T>(fault: string, read: () => T): T {
