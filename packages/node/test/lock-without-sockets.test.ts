@@ -17,6 +17,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, missing, Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
+import { markDirectory } from "../src/disk/directory-marks.ts";
 import { openDiskOn } from "../src/disk/disk.ts";
 import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
 import { bootId, placeOf } from "../src/disk/place.ts";
@@ -102,6 +103,17 @@ test("of several containers that start together, exactly one runs", { skip }, as
   await Promise.all(all.map((one) => one.prints(/ready|DIR_IN_USE/)));
   const running = all.filter(({ stdout }) => stdout.includes("ready"));
   assert.equal(running.length, 1, all.map(({ output }) => output).join("\n"));
+});
+
+test("a starter that has lost its mark leaves the silent mark of the winner", async (t) => {
+  const dir = tmpDir(t);
+  const winner = "holdfast.lock.mark.1700000000001.00000000.1.h.other";
+  writeFileSync(join(dir, winner), "1");
+  const signature = "1700000000002.00000000.1.h";
+  const marking = markDirectory(dir, { signature, scope: () => "own", hasEnded: () => false });
+  rmSync(join(dir, `holdfast.lock.mark.${signature}.own`));
+  assert.equal((await marking).kind, "refused");
+  assert.deepEqual(marksIn(dir), [winner]);
 });
 
 test("a suspended member that was replaced stops, and changes no file", { skip }, async (t) => {

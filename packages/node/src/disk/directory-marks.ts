@@ -69,7 +69,7 @@ export async function markDirectory(dir: string, marker: Marker): Promise<Markin
   }
   const mark = new Mark(join(dir, name));
   try {
-    const holder = await contend(dir, marker);
+    const holder = await contend(dir, marker, mark);
     // This process may have been suspended for so long that another one has removed its mark.
     if (holder === undefined && mark.exists) return { kind: "held", mark };
     mark.release();
@@ -145,8 +145,8 @@ export class Mark {
   }
 }
 
-/** Describes the process that has the directory. If there is none, all other marks are gone. */
-async function contend(dir: string, marker: Marker): Promise<string | undefined> {
+/** Describes the holder of the directory. If there is none, `own` or all other marks are gone. */
+async function contend(dir: string, marker: Marker, own: Mark): Promise<string | undefined> {
   for (const name of readdirSync(dir).sort()) {
     const [, signature = "", scope = ""] = MARK.exec(name) ?? [];
     if (signature === marker.signature || !isSignature(signature)) continue;
@@ -155,6 +155,8 @@ async function contend(dir: string, marker: Marker): Promise<string | undefined>
       const { pid, host } = signerOf(signature);
       return `process ${pid} on ${host}${OUT_OF_REACH}`;
     }
+    // A process that has lost its mark must not remove that of the winner.
+    if (!own.exists) break;
     // Only this removal stops a suspended holder, so the start fails if the removal does.
     rmSync(join(dir, name), { force: true });
   }
