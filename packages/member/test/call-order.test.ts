@@ -185,6 +185,19 @@ test("a command that names a lease isn't overtaken by the release of that lease"
     assert.equal(await calls.at(-1), 1 + 67 + 1);
   }));
 
+for (const who of ["follower", "client"] as const) {
+  test(`the mark of once doesn't overtake a ${who}'s commands that name its lease`, () =>
+    withClients(1, async (stage) => {
+      const { follower, client } = await begin(stage);
+      const handle = who === "client" ? client : follower.cluster;
+      let calls: Promise<number>[] = [];
+      await handle.once("name", (lease) => {
+        calls = Array.from({ length: 200 }, () => handle.with({ lease }).do.count());
+      });
+      assert.equal((await Promise.all(calls)).at(-1), 1 + 200);
+    }));
+}
+
 test("a client's lost call starts again before later ones when its session has ended", () =>
   withClients(1, async (stage) => {
     const { follower, loseForwards, sleep, applied } = await begin(stage);

@@ -127,9 +127,12 @@ export class Jobs {
     // The mark frees the name. The lease is renewed until then (locks-17).
     lease.fire("was released");
     let tries = 0;
-    const marked = retry(clock, this.#leases.stopped, (options) =>
-      this.#mark(lease, rememberMs, ++tries, options),
-    );
+    const mark = (): Promise<boolean> =>
+      retry(clock, this.#leases.stopped, (options) =>
+        this.#mark(lease, rememberMs, ++tries, options),
+      );
+    // The mark revokes the lease, so like a release it waits for the calls that name the lease.
+    const marked = lease.puts?.then(mark) ?? mark();
     lease.writesLast(marked);
     const { name, ttlS, restMs } = lease;
     let isMarked: boolean | undefined;

@@ -111,7 +111,7 @@ export class HeldLease implements Lease {
   /** A write that needs the lease, so the store must not end it before. */
   lastWrite: Promise<unknown> | undefined;
   /** Resolves when the puts have ended that were given to `outlast`. */
-  #puts: Promise<void> | undefined;
+  puts: Promise<void> | undefined;
   /** Resolves when `release` is called. */
   readonly released: Promise<void>;
   /** Resolves when the store has confirmed the end, or can't be asked any more. */
@@ -370,7 +370,7 @@ export class HeldLease implements Lease {
 
   /** The lease isn't revoked before this write or command, which needs it, has ended. */
   outlast(put: Promise<unknown>): void {
-    this.#puts = Promise.allSettled([this.#puts, put]).then(() => {});
+    this.puts = Promise.allSettled([this.puts, put]).then(() => {});
   }
 
   release(): Promise<void> {
@@ -397,7 +397,7 @@ export class HeldLease implements Lease {
   async #revoke(): Promise<void> {
     const { clock, store } = this.#platform;
     const { stopped, revokes } = this.#terms;
-    const puts = this.#puts === undefined ? [] : [this.#puts];
+    const puts = this.puts === undefined ? [] : [this.puts];
     const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite, ...puts]);
     if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
     const revoke = { kind: "lease-revoke", id: this.id } as const;
