@@ -70,7 +70,8 @@ test("a read that never ends, as in a simulated member that was killed, doesn't 
           signal?.addEventListener("abort", () => resolve(store));
         }),
     };
-    new WatchStarts(store as never, { now: () => 0 } as never).readOnce();
+    const starts = new WatchStarts(store as never, { now: () => 0 } as never);
+    starts.begin(undefined, new AbortController().signal);
     return new WeakRef(store);
   };
   const abandoned = abandon();

@@ -42,7 +42,6 @@ export class WatchStarts {
   /** The start that new watches join. A read closes it, as its answer may be too old for them. */
   #open: Start | undefined;
   #isReading = false;
-  #hasRead = false;
 
   constructor(store: StorePort, clock: Clock) {
     this.#store = store;
@@ -71,11 +70,6 @@ export class WatchStarts {
   /** Whether `after` is holding a command back. */
   get isHolding(): boolean {
     return this.#unknown.some(({ isAwaited }) => isAwaited);
-  }
-
-  /** Lets commands wait for a read, as after the call of a watch, unless there has been one. */
-  readOnce(): void {
-    if (!this.#hasRead) this.#join();
   }
 
   /**
@@ -124,7 +118,6 @@ export class WatchStarts {
     const start = { known: new JoinedSignal(), revision: 0 };
     this.#open = start;
     this.#unknown.push(start);
-    this.#hasRead = true;
     // Not at once, so that watches which are called together share the read.
     if (!this.#isReading) void Promise.resolve().then(() => this.#readAll());
     this.#isReading = true;
