@@ -19,21 +19,24 @@ async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 
-async function imageOf({ clusterId, index, payload } = FIRST): Promise<Uint8Array> {
+async function imageOf(
+  { clusterId, index, payload } = FIRST,
+  format?: number,
+): Promise<Uint8Array> {
   const disk = emptyDisk();
-  const snapshots = await openSnapshots(disk, { identity: { clusterId }, chunkBytes: 100 });
+  const snapshots = await openSnapshots(disk, { identity: { clusterId, format }, chunkBytes: 100 });
   const meta = { index, term: 1, time: 0, members: membersOf([1]) };
   await snapshots.save(meta, chunksOf(Uint8Array.of(payload)));
   return disk.bytesOf(disk.names()[0] ?? "");
 }
 
-/** A member that keeps one backup, and has written `a` and `b` without removing any. */
-async function twoBackups() {
+/** A member that keeps `keep` backups, and has written `a` and `b` without removing any. */
+async function twoBackups(keep = 1) {
   const [target, data, stop] = [emptyDisk(), emptyDisk(), new AbortController()];
   const catalog = new Catalog(data);
-  const files = new BackupFiles(target, catalog, 1, stop.signal);
-  const add = async (name: string, image = FIRST): Promise<void> => {
-    const bytes = await imageOf(image);
+  const files = new BackupFiles(target, catalog, keep, stop.signal);
+  const add = async (name: string, image = FIRST, format?: number): Promise<void> => {
+    const bytes = await imageOf(image, format);
     const { clusterId, index } = image;
     const { payloadCrc } = readImage(name, bytes, undefined);
     const listed = { name, clusterId, index, payloadCrc, content: CONTENT, date: 0, isDone: false };
@@ -50,6 +53,16 @@ test("a removal is on disk before the list forgets the backup", async () => {
   assert.deepEqual(durable(target).names(), ["a", "b"]);
   await files.prune();
   assert.deepEqual(durable(target).names(), ["b"]);
+});
+
+test("a backup replaces one with the same data, but not the last one of the earlier format", async () => {
+  const { target, files, add } = await twoBackups(24);
+  await files.prune();
+  for (const name of ["c", "d"]) {
+    await add(name, FIRST, 7);
+    await files.prune();
+    assert.deepEqual(target.names(), ["b", name]);
+  }
 });
 
 test("the name of the newest backup is synced before it counts as a reason to remove others", async () => {

@@ -129,11 +129,14 @@ export class BackupFiles {
 
   /**
    * Only after `confirm` or `add` has succeeded. A backup takes the place of the one before it if
-   * that has the same data, so that it pushes out no earlier state.
+   * that has the same data, so that it pushes out no earlier state. The last backup of an earlier
+   * cluster format stays, because it is the way back to the earlier release.
    */
   async prune(): Promise<void> {
     const [before, last] = this.#found.slice(-2);
-    if (before && last && isSameContent(before.content, last.content)) await this.#remove([before]);
+    const isSame = before && last && isSameContent(before.content, last.content);
+    if (isSame && (await this.#formatOf(before)) === (await this.#formatOf(last)))
+      await this.#remove([before]);
     await this.#removeOld(this.#keep);
     await this.#save(this.#found);
   }
@@ -175,6 +178,13 @@ export class BackupFiles {
     // A crash may have come between the rename and its sync.
     await this.#disk.syncDirectory();
     return true;
+  }
+
+  /** Undefined for a cluster format before 7, and if the header is damaged. */
+  async #formatOf(one: Listed): Promise<number | undefined> {
+    let header: ImageHeader | undefined;
+    await this.#isAsListed(one, async (file) => (header = await readImageHeader(file, undefined)));
+    return header?.format;
   }
 
   /** Returns the number of files that it has removed. */
