@@ -235,6 +235,23 @@ test("§5.4.1 the best log is the one that would win an election", async () => {
   assert.deepEqual(longest.lost, [2, 3, 4, 5]);
 });
 
+test("§5.4.1 a longer log of an earlier term doesn't cover a log that can't be used", async () => {
+  const members = membersOf([1, 2, 3]);
+  const lossWith = async (term: number): Promise<string> => {
+    const end = { index: 40, term };
+    const unusable = { ...survivor(2, 0, 0, "no snapshot"), members, end, hasWholeLog: true };
+    return describePlan(await planOf([{ ...survivor(1, 1, 50), members }, unusable]));
+  };
+  assert.match(await lossWith(1), /\nNothing is lost/);
+  assert.match(await lossWith(2), /\nMay be lost: .* only members 2 and 3 had acknowledged/);
+});
+
+test("the loss after damage in the log is named as certain, also in a larger cluster", async () => {
+  const damaged = { ...survivor(1, 2, 9, "damaged"), isLogDamaged: true };
+  const plan = await planOf([damaged, survivor(2, 2, 8)]);
+  assert.match(describePlan(plan), /Will be lost, even if acknowledged: all writes after entry 9/);
+});
+
 test("half of an even cluster has every acknowledged write, so nothing is lost", async () => {
   const members = membersOf([1, 2, 3, 4]);
   const half = [survivor(1, 2, 9), survivor(4, 2, 8)].map((one) => ({ ...one, members }));

@@ -108,9 +108,12 @@ function lossesOf(
   last: LogPoint,
 ): Pick<RecoveryPlan, "survivors" | "lost" | "mayLose"> {
   const [{ members }] = survivors;
+  // A log of a later term may be shorter, and still have entries that the chosen log lacks.
+  const isCovered = ({ end }: Survivor): boolean =>
+    end.index <= last.index && end.term <= last.term;
   // A node that lacks only a snapshot still shows what it has acknowledged.
   const counts = (one: Survivor): boolean =>
-    stateOf(one) === "good" || (one.hasWholeLog && !one.isSetAside && one.end.index <= last.index);
+    stateOf(one) === "good" || (one.hasWholeLog && !one.isSetAside && isCovered(one));
   const isLost = (id: NodeId): boolean =>
     !survivors.some((one) => one.nodeId === id && counts(one));
   return {
@@ -174,7 +177,7 @@ function lossOf(plan: RecoveryPlan): string {
     const dropped = `entries ${index + 1} to ${best.end.index}, and any later ones`;
     return `Will be lost, even if acknowledged: ${dropped}.${shown ?? ""}`;
   }
-  if (mayLose && lost.length === 1 && lost[0] === best.nodeId && best.isLogDamaged === true) {
+  if (mayLose && best.isLogDamaged === true) {
     return (
       `Will be lost, even if acknowledged: all writes after entry ${index}, because the log is ` +
       "damaged there. Their keys can't be named."
