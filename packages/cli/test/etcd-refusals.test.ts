@@ -116,6 +116,25 @@ test("files for TLS that can't be read come together, also without another mista
   assertLines(lines, [/^--cert-file can't be read/, /^--key-file can't be read/]);
 });
 
+test("the settings for backups, the first members and the machine come together", async (t) => {
+  const dir = tmpDir(t);
+
+  const lines = await refusalsOf(
+    `--data-dir ${dir}/data --backup-dir ${dir} --backup-keep x --machine ${dir}/missing.js
+    --listen-peer-urls 127.0.0.1:1 --initial-cluster default=127.0.0.1:1`,
+    { HOLDFAST_BACKUP_EVERY_MS: "1h", HOLDFAST_BACKUP_RESTORE: "maybe" },
+  );
+
+  assertLines(lines, [
+    /--backup-keep.* must be a whole number/,
+    /HOLDFAST_BACKUP_EVERY_MS.* must be a whole number/,
+    /HOLDFAST_BACKUP_RESTORE.* must be true or false/,
+    /^--machine .*missing.js doesn't exist/,
+    /^--listen-peer-urls must have URLs/,
+    /^--initial-cluster must have URLs/,
+  ]);
+});
+
 test("a wrong setting causes no false refusal of the settings that depend on it", async () => {
   const list = "--initial-cluster db1=http://127.0.0.1:1";
   for (const [line, pattern] of [

@@ -1,9 +1,10 @@
 /** `holdfast serve` in etcd's place. */
 
 import { type Access, NO_SECRET, secretsFromEnv } from "@holdfast/node";
-import { asUsage } from "../../program/cli-error.ts";
+import { asUsage, type CliError } from "../../program/cli-error.ts";
 import { attempt, readAll, refusalOf } from "../../program/refusals.ts";
 import { backupOption } from "../backup-flags.ts";
+import { loadMachine } from "../machine-file.ts";
 import { withNumbersBesideEtcd } from "../number-flags.ts";
 import { priorityVariable } from "../priority-variable.ts";
 import { clientNames, http2In, type Launch, LOG_LEVELS } from "../serve-options.ts";
@@ -38,6 +39,10 @@ export async function etcdLaunch(argv: readonly string[], env: Env, note: Note):
   for (const side of ["client", "peer"] as const) {
     attempt(() => checkTlsFiles(settings, side), refused);
   }
+  const machineFile = own.get("machine");
+  if (machineFile !== undefined) {
+    await loadMachine(machineFile).catch((error: CliError) => refused.push(error));
+  }
   if (checked === undefined || refused.length > 0) throw refusalOf(refused);
   const { options, listener, access, logLevel } = checked;
   noteUnusedTls(settings, { ...options, ...access }, note);
@@ -47,7 +52,7 @@ export async function etcdLaunch(argv: readonly string[], env: Env, note: Note):
   const place = await findPlace({ settings, dir: options.dir, listener, access, note });
   const server = { ...options, ...access, listen: listener.address, ...place };
   noteUnusedPeerUrls(settings, server.peers?.[server.id], note);
-  return { server, machineFile: own.get("machine"), logLevel };
+  return { server, machineFile, logLevel };
 }
 
 function checkAll(read: ReadSettings, env: Env, note: Note): Checked {

@@ -25,7 +25,13 @@ import { readAll } from "../../program/refusals.ts";
 import { failedRestoreIn } from "../failed-restore.ts";
 import { dataDirIn } from "./etcd-options.ts";
 import type { EtcdSettings, Url } from "./etcd-settings.ts";
-import { advertisedIn, initialCluster, mayBeSame, peerListener } from "./peer-settings.ts";
+import {
+  advertisedIn,
+  initialCluster,
+  listedMembers,
+  mayBeSame,
+  peerListener,
+} from "./peer-settings.ts";
 
 export type Place = Pick<ServerOptions, "id" | "peers"> & { readonly foundingMark?: number };
 
@@ -92,15 +98,23 @@ function hasRun(dir: string): boolean {
 }
 
 function checkFirstStart(settings: EtcdSettings): void {
-  const [{ peers }, joins] = readAll(
+  readAll(
     () =>
       initialCluster(
         settings,
         peerListener(settings, () => {}),
       ),
+    () => checkList(settings),
+  );
+}
+
+/** These checks don't need the peer URLs, so a wrong one doesn't hide their refusals. */
+function checkList(settings: EtcdSettings): void {
+  const [members, joins] = readAll(
+    () => listedMembers(settings),
     () => isJoining(settings),
   );
-  if (!joins || Object.keys(peers).length > 1) return;
+  if (!joins || members.size > 1) return;
   throw settings.error(
     "initial-cluster",
     "must list the running members to join them, as etcdctl member add prints it",

@@ -64,12 +64,15 @@ export function noteUnusedPeerUrls(
 export function initialCluster(settings: EtcdSettings, listener: Url): InitialCluster {
   const name = nameIn(settings);
   const advertised = advertisedIn(settings, listener);
-  const members = membersIn(settings, listener);
-  if (members.size === 0) members.set(name, advertised);
-  const own = members.get(name);
-  if (own === undefined) {
-    throw settings.error("initial-cluster", `lacks this member, whose name is ${shown(name)}`);
-  }
+  const members = listedMembers(settings);
+  readEach([...members.values()], (url) => {
+    if (url.isSecure === listener.isSecure) return;
+    throw settings.error(
+      "initial-cluster",
+      `has ${urlText(url)}, but this member listens on ${urlText(listener)}: use TLS for all peers or none`,
+    );
+  });
+  const own = members.get(name)?.address ?? advertised;
   const given = settings.urls("initial-advertise-peer-urls");
   if (given.length > 0 && !given.some(({ address }) => mayBeSame(address, own))) {
     const source = settings.sourceOf("initial-advertise-peer-urls");
@@ -78,16 +81,26 @@ export function initialCluster(settings: EtcdSettings, listener: Url): InitialCl
       `has ${name} at ${own}, but ${source} is ${advertised}`,
     );
   }
-  const names = [...members.keys()].sort();
+  const names = members.size === 0 ? [name] : [...members.keys()].sort();
   const token = settings.text("initial-cluster-token") ?? "etcd-cluster";
   const hash = createHash("sha256")
     .update(JSON.stringify([token, ...names]))
     .digest();
   return {
     id: names.indexOf(name) + 1,
-    peers: Object.fromEntries(names.map((one, at) => [at + 1, members.get(one) ?? ""])),
+    peers: Object.fromEntries(names.map((one, at) => [at + 1, members.get(one)?.address ?? own])),
     foundingMark: hash.readUInt32BE() % MARK_LIMIT,
   };
+}
+
+/** Reads `initial-cluster`, with the checks that need no other URL. It may be empty. */
+export function listedMembers(settings: EtcdSettings): ReadonlyMap<string, Url> {
+  const [name, members] = readAll(
+    () => nameIn(settings),
+    () => membersIn(settings),
+  );
+  if (members.size === 0 || members.has(name)) return members;
+  throw settings.error("initial-cluster", `lacks this member, whose name is ${shown(name)}`);
 }
 
 /** False if the two certainly differ. Host names aren't resolved: they may not exist yet. */
@@ -111,9 +124,9 @@ function memberIn(item: string): readonly string[] | undefined {
 }
 
 /** Of several URLs for a name, the first counts. */
-function membersIn(settings: EtcdSettings, listener: Url): Map<string, string> {
+function membersIn(settings: EtcdSettings): ReadonlyMap<string, Url> {
   const wrong = (problem: string): Error => settings.error("initial-cluster", problem);
-  const members = new Map<string, string>();
+  const members = new Map<string, Url>();
   readEach(settings.list("initial-cluster"), (item) => {
     const [name, text] = memberIn(item) ?? [];
     if (name === undefined || text === undefined) {
@@ -121,14 +134,10 @@ function membersIn(settings: EtcdSettings, listener: Url): Map<string, string> {
     }
     const url = settings.urlIn("initial-cluster", text);
     if (members.has(name) && name !== "") return;
-    if (url.isSecure !== listener.isSecure) {
-      throw wrong(
-        `has ${urlText(url)}, but this member listens on ${urlText(listener)}: use TLS for all peers or none`,
-      );
-    }
-    if ([...members.values()].includes(url.address)) throw wrong(`has ${url.address} twice`);
+    const isTaken = [...members.values()].some(({ address }) => address === url.address);
+    if (isTaken) throw wrong(`has ${url.address} twice`);
     // `etcdctl member add` prints no name for a member that was added earlier and hasn't started.
-    members.set(name || url.address, url.address);
+    members.set(name || url.address, url);
   });
   return members;
 }
