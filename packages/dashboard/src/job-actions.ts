@@ -30,7 +30,7 @@ export async function actOnJob(action: JobButton["action"], request: JobRequest)
   const answer = await askAboutJob<JobAnswer>(action, request);
   if (typeof answer === "string") return answer;
   const goesOn = answer.hasRun
-    ? " The attempts of its current run go on, and Cancel ends them."
+    ? " Its task may finish, but a further attempt waits. Cancel ends the run."
     : "";
   return {
     run: `A process that has ${label} will run it.`,

@@ -120,7 +120,7 @@ function stateOf(schedule: Schedule, now: number): TextCell {
 
 function nextOf({ nextAt, overdueMs, pausedAt, run }: Schedule, now: number): Cell {
   if (pausedAt !== undefined) {
-    const goesOn = run === null ? "" : "; the attempts of its run go on, unless you cancel it";
+    const goesOn = run === null ? "" : "; its run stays open, unless you cancel it";
     const detail = `for ${formatDuration(now - pausedAt)}${goesOn}`;
     return { text: "paused", detail, isMarked: true };
   }

@@ -183,7 +183,7 @@ test("the page opens on the schedules, and makes every call on one with a hostil
     await page.waitForSelector('#lines .marked:text-is("paused")');
     await page.click('#lines button:text-is("Run now")');
     await eventually("the run", () => signals.length === nth + 1);
-    await page.waitForSelector('#lines td:has-text("attempts of its run go on")');
+    await page.waitForSelector('#lines td:has-text("its run stays open")');
     await page.click('#lines button:text-is("Cancel")');
     await page.waitForSelector('#question:has-text("may overlap")');
     await page.keyboard.press("Escape");
