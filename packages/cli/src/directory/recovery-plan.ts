@@ -183,8 +183,9 @@ function lossOf(plan: RecoveryPlan): string {
       "damaged there. Their keys can't be named."
     );
   }
+  // The lost members may have elected a leader, whose entries have lower indexes than `index`.
   return mayLose
-    ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
+    ? `May be lost: writes that only ${listed(lost)} had acknowledged.`
     : `${salvaged?.loss === undefined ? "Nothing" : "No entry"} is lost: every majority of the ` +
         "old cluster includes one of these members.";
 }
