@@ -52,7 +52,11 @@ test("marks lists the tasks that are done, and forget takes only those of its pr
     true,
     true,
   ]);
-  await holdfast("marks", "forget", "", "--yes");
+  for (const slip of [[""], [], ["order:", "--all"]]) {
+    const { code, stderr } = await holdfast("marks", "forget", ...slip, "--yes");
+    assert.match(`${code} ${stderr}`, /^2 .*PREFIX that isn't empty, or --all/);
+  }
+  await holdfast("marks", "forget", "--all", "--yes");
   assert.deepEqual(JSON.parse((await holdfast("marks", "--json")).stdout), []);
   assert.deepEqual(
     [(await member.kv.get("order:3"))?.value, (await member.schedules.list()).length],

@@ -1,7 +1,7 @@
 /** `holdfast marks`: the tasks of `once` that count as done, and how to forget them. */
 
 import { type DoneTask, forgetMarks, markKeys, readMarks, shown, storeOf } from "@holdfast/node";
-import { CliError } from "../program/cli-error.ts";
+import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
 import { cell, printLine, table } from "../program/output.ts";
@@ -27,13 +27,17 @@ export const marks: Command = {
 export const marksForget: Command = {
   call: "holdfast marks forget",
   summary: "Forget that the tasks of once whose names begin with PREFIX are done",
-  operands: ["PREFIX"],
+  operands: ["[PREFIX]"],
   flags: [
+    { name: "all", help: "All tasks, instead of PREFIX" },
     { name: "yes", help: "Go ahead; without it, the command only counts them" },
     ...CLIENT_FLAGS,
   ],
   examples: ["holdfast marks forget order:2029- --yes"],
   async run(settings, [prefix = ""]) {
+    // An empty prefix may come from a variable that isn't set.
+    if (settings.has("all") !== (prefix === ""))
+      throw new UsageError("Give either a PREFIX that isn't empty, or --all");
     const forgotten = await withClient(settings, async (client, limits) => {
       const store = storeOf(client);
       if (settings.has("yes")) return await forgetMarks(store, prefix, limits);
