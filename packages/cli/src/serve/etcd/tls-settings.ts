@@ -1,6 +1,6 @@
 /** Turns etcd's settings for TLS into the options `clientTls` and `tls`. */
 
-import { accessSync, constants } from "node:fs";
+import { closeSync, constants, openSync } from "node:fs";
 import type { TlsOptions, TlsRules } from "@holdfast/node";
 import { protocolFault } from "@holdfast/node";
 import type { ServerOptions } from "@holdfast/server";
@@ -71,7 +71,8 @@ export function checkTlsFiles(settings: EtcdSettings, side: Side): void {
   readEach(names, (name) => {
     const file = settings.path(name);
     try {
-      if (file !== undefined) accessSync(file, constants.R_OK);
+      // `access` would ignore the capabilities that let a service read its key.
+      if (file !== undefined) closeSync(openSync(file, constants.O_RDONLY | constants.O_NONBLOCK));
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       throw settings.error(name, `can't be read (${code}): correct the path or its permissions`);
