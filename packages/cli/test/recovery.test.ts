@@ -243,7 +243,10 @@ test("§5.4.1 a longer log of an earlier term doesn't cover a log that can't be 
     return describePlan(await planOf([{ ...survivor(1, 1, 50), members }, unusable]));
   };
   assert.match(await lossWith(1), /\nNothing is lost/);
-  assert.match(await lossWith(2), /\nMay be lost: writes that only members 2 and 3 had acknowledged/);
+  assert.match(
+    await lossWith(2),
+    /\nMay be lost: writes that only members 2 and 3 had acknowledged/,
+  );
 });
 
 test("the loss after damage in the log is named as certain, also in a larger cluster", async () => {

@@ -1,4 +1,4 @@
-/** A private key in a wrong option appears in no error, log or file. Nor does a secret for a key. */
+/** A private key in a wrong option appears in no error, log or file, nor a secret for a key. */
 
 import assert from "node:assert/strict";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
