@@ -81,7 +81,8 @@ describe("recovery.md", TOGETHER, () => {
     const { kv } = cluster;
     await kv.put("lost", "<lost>".padEnd(1000));
     // The store gets packs at 32 MiB, and the older snapshots must have that pack too.
-    for (let nth = 0; nth < 70; nth++) await kv.put(`large/${nth}`, new Uint8Array(1e6));
+    for (let nth = 0; nth < 70; nth++)
+      await kv.put(`large/${nth}`, new Uint8Array(1e6), { timeoutMs: 60_000 });
     flipBitIn(dir, /\.pack$/, "<lost>");
     await assert.rejects(kv.get("lost"), { reason: "unreadable" });
     assert.match(cluster.explain().join(), /can't read the value of "lost"/);
