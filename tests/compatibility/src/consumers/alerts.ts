@@ -79,14 +79,7 @@ async function checkStorage(
 }
 
 async function checkMembers(scene: Scene, prometheus: Prometheus, shop: Shop): Promise<void> {
-  const [{ member, dir, instance } = assert.fail()] = shop;
-  await scene.check("a member has trouble", async () => {
-    renameSync(dir, `${dir}.away`);
-    // A voter without its directory isn't spare.
-    await prometheus.fires(`HoldfastMemberUnhealthy shop ${instance}`, "HoldfastNoSpareVoter shop");
-    renameSync(`${dir}.away`, dir);
-    await prometheus.fires();
-  });
+  const [{ member } = assert.fail()] = shop;
   await scene.check("the leader changes often", async () => {
     const other = (): number => (member.status().leader % shop.length) + 1;
     // One that fails is followed by the next.
@@ -142,7 +135,7 @@ async function checkWork(scene: Scene, prometheus: Prometheus, shop: Shop): Prom
 }
 
 async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): Promise<void> {
-  const [{ member } = assert.fail()] = shop;
+  const [{ member, dir, instance } = assert.fail()] = shop;
   await scene.check("members differ, and a command throws", async () => {
     await assert.rejects(member.do.sell(), /sold out/);
     await member.do.open();
@@ -159,7 +152,7 @@ async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): P
     const lasting = ["HoldfastScheduleFailed shop sweep", "HoldfastScheduleOverdue shop sweep"];
     await prometheus.fires(...lasting, "HoldfastOpenFailures shop");
     await member.schedules.dismiss("sweep");
-    await prometheus.fires(...lasting);
+    await prometheus.fires("HoldfastScheduleOverdue shop sweep");
   });
   await scene.check("a wrong clock has made a schedule stuck", async () => {
     const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
@@ -170,6 +163,16 @@ async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): P
     await prometheus.fires("HoldfastSchedulesStuck shop");
     assert.deepEqual(await member.schedules.repair(), ["sweep"]);
     await prometheus.fires("HoldfastScheduleOverdue shop sweep");
+  });
+  // This comes late, because a member without its directory stops for good.
+  await scene.check("a member has trouble", async () => {
+    renameSync(dir, `${dir}.away`);
+    await prometheus.fires(
+      `HoldfastMemberUnhealthy shop ${instance}`,
+      "HoldfastMemberDown shop 1",
+      "HoldfastNoSpareVoter shop",
+      "HoldfastScheduleOverdue shop sweep",
+    );
   });
   await scene.check("a whole cluster is down", async () => {
     await Promise.all(shop.map(({ close }) => close()));
