@@ -145,7 +145,10 @@ export class Mark {
   }
 }
 
-/** Describes the holder of the directory. If there is none, `own` or all other marks are gone. */
+/**
+ * Describes the process that has the directory. If it finds none, then either it has removed all
+ * other marks, or another process has removed `own`.
+ */
 async function contend(dir: string, marker: Marker, own: Mark): Promise<string | undefined> {
   for (const name of readdirSync(dir).sort()) {
     const [, signature = "", scope = ""] = MARK.exec(name) ?? [];
