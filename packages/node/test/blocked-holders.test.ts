@@ -39,13 +39,16 @@ async function main() {
     while (!existsSync("go")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
     writeSync(1, signal.aborted ? "lost\\n" : "kept\\n");
   };
-  await cluster.once("migrate", task, { ttlMs: 5000 });
+  await cluster.once("migrate", task);
   await cluster.close();
 }
 void main();
 `;
 
-/** Lets the application block beyond its TTL. `meanwhile` runs during that block. */
+/**
+ * Lets the application block beyond the default TTL. `meanwhile` runs during that block. A shorter
+ * TTL would end on a busy machine before the thread has loaded its client.
+ */
 async function expectKept(
   t: TestContext,
   other: Pick<Cluster, "lock" | "once">,
@@ -65,7 +68,7 @@ async function expectKept(
   );
   await app.prints(/^blocks$/m);
   await meanwhile();
-  await assert.rejects(other.lock("migrate", { waitMs: 8000 }), { reason: "busy" });
+  await assert.rejects(other.lock("migrate", { waitMs: 14_000 }), { reason: "busy" });
   writeFileSync(join(cwd, "go"), "");
   const { code, stdout } = await app.ended();
   assert.deepEqual([code, stdout], [0, "blocks\nkept\n"], app.output);
