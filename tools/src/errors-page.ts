@@ -28,7 +28,7 @@ interface Section {
 
 /** An error belongs to the first section that matches it. */
 const SECTIONS: readonly Section[] = [
-  { title: "Calls", errors: /^packages\/cluster\/|\/members-error\.ts / },
+  { title: "Calls", errors: /^packages\/library\/|\/members-error\.ts / },
   {
     title: "Options and addresses",
     errors: /^packages\/(member|node\/src\/(disk|errors|basics\/network-errors))|config/,

@@ -7,7 +7,7 @@ import type { TestFile } from "./test-processes.ts";
 
 /** The tests of these packages start no program, so they need only the code that they import. */
 const PLATFORM_FREE =
-  /^packages\/(raft|kv|linearizability|replica|cluster|member|trace|virtual|explorer|sim)\//;
+  /^packages\/(raft|kv|linearizability|replica|library|member|trace|virtual|explorer|sim)\//;
 /** An editor may save a file in several steps, and git changes many files in a row. */
 const SETTLE_MS = 100;
 

@@ -10,7 +10,7 @@ import { floorFault, readFloors } from "../src/floors.ts";
 import { withSourcePlaces } from "../src/source-places.ts";
 import { projectsFor, startsPrograms, watchSources } from "../src/test-build.ts";
 import { findTestFiles, selectTestFiles, tiersOf } from "../src/test-files.ts";
-import { type TestFile, testProcesses } from "../src/test-processes.ts";
+import { SHARING, type TestFile, testProcesses } from "../src/test-processes.ts";
 import { watchProgress } from "../src/test-progress.ts";
 import { runTestFiles, type TestRun } from "../src/test-run.ts";
 import { describeSkips, skipFault } from "../src/test-skips.ts";
@@ -83,6 +83,7 @@ test("the tests of the core need few projects, and tests that start programs nee
   const repository = fileURLToPath(REPOSITORY);
   const filesOf = (word: string) => selectTestFiles(findTestFiles(repository), [word]);
   assert.equal(startsPrograms(filesOf("packages/raft")), false);
+  assert.equal(startsPrograms(filesOf("packages/library")), false);
   assert.deepEqual(projectsFor(repository, filesOf("packages/raft")).toSorted(), [
     ...["explorer", "kv", "raft", "raft/test", "replica"].map((name) => `packages/${name}`),
     "tests/testkit",
@@ -139,6 +140,12 @@ test("files that share a process have no hooks outside of a describe", () => {
     const text = readFileSync(new URL(source, REPOSITORY), "utf8");
     assert.doesNotMatch(text, /^(after|before)(Each)?\(/m, source);
   }
+});
+
+test("each pattern of a shared process matches a test file", () => {
+  const sources = findTestFiles(fileURLToPath(REPOSITORY)).map(({ source }) => source);
+  const unused = SHARING.flat().filter((pattern) => !sources.some((one) => pattern.test(one)));
+  assert.deepEqual(unused, []);
 });
 
 describe("runTestFiles", () => {

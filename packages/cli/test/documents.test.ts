@@ -71,10 +71,7 @@ function compile(dir: string, files: readonly string[]): void {
 test("the programs in the documents compile, run, and print the output shown", async (t) => {
   const dir = installed(t);
   const programs = documents()
-    .filter(
-      (document) =>
-        !/^(README|packages\/(node|cluster)\/README|docs\/guide\/.*)\.md$/.test(document),
-    )
+    .filter((document) => !/^(README|packages\/node\/README|docs\/guide\/.*)\.md$/.test(document))
     .flatMap((document) => samplesOf(document).map((sample) => ({ ...sample, document })));
   assert.ok(programs.length > 8, `only ${programs.length} programs`);
   const placeOf = ({ document, name }: (typeof programs)[number]): string =>
