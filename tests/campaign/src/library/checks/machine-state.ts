@@ -106,12 +106,14 @@ export class MachineState {
     const { now } = this.#world.scheduler;
     // A changed replay and a dispute are reported until an operator has chosen a state.
     const isDue = unlike !== undefined || said.some((text) => LASTING.test(text));
-    if (isDue !== this.#waits?.isDue) this.#waits = { isDue, since: now };
-    const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;
-    const check = "members: a report of a difference ends";
     const isRestoredHalt =
       said.length === members.length &&
       said.every((text) => text.includes("taken during a difference"));
+    // Under load, some member is late every few ticks. That must not keep the operator from a halt.
+    const isAwaited = isDue || isRestoredHalt;
+    if (isAwaited !== this.#waits?.isDue) this.#waits = { isDue: isAwaited, since: now };
+    const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;
+    const check = "members: a report of a difference ends";
     if (this.strayedAt <= now) {
       const isKept =
         isDue || !isOver || this.#judge.excuses("backup-of-halted-member", isRestoredHalt);
