@@ -30,7 +30,7 @@ export class TrueState {
   readonly #world: World;
   readonly #judge: Judge;
   readonly #truth: Truth;
-  /** The processes that have installed a snapshot. */
+  /** The processes that have installed a snapshot, apart from their own at the start. */
   readonly #installers = new WeakSet<Program>();
   /** By machine and path. */
   readonly #files = new Map<number, Map<string, readonly Uint8Array[]>>();
@@ -70,7 +70,7 @@ export class TrueState {
     const stray = program.member?.state.stray ?? 0;
     const alike = members.filter(({ member }) => member.state.stray === stray);
     this.isOverrun ||= stray !== 0 && 2 * alike.length > plan.members;
-    this.#installers.add(program);
+    if (program.handle !== undefined) this.#installers.add(program);
     this.applied();
   }
 
