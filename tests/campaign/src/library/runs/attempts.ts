@@ -100,6 +100,12 @@ export async function cancellation(schedule: Schedule): Promise<void> {
   if (heal) heal();
   await cluster.until("runs: cancel fires the signal", () => attempt.firedAt);
 
+  if (isRemoved) {
+    // Its processes would store it again only at its next time, which doesn't come.
+    const isFound = await schedules.run(NAME, PATIENT);
+    cluster.expect("runs: a removed schedule stays removed", !isFound, await schedule.status());
+    stop.abort();
+  }
   if (stop.signal.aborted) schedule.declare(attempt.host, LATER, task);
   await schedule.request();
   const check = "runs: cancel lets the schedule go on";
