@@ -274,6 +274,11 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
     seedsMax: 1000,
+    // A start also refuses a log that ends before the note's index, which hides this in most runs.
+    coveredBy: {
+      file: "packages/replica/test/wal-damage.test.ts",
+      name: "H9 after a clean close, all damage to acknowledged data is reported",
+    },
   },
   {
     name: "identity-unchecked",
