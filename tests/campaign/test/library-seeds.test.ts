@@ -48,6 +48,16 @@ for (const [recipe, check] of [
   });
 }
 
+test("an empty member gets no place by itself, and names the remedy", async () => {
+  const { outcome } = await passes(5, { recipe: "strangers" });
+  assert.ok(outcome?.marks.includes("strangers: names the remedy"));
+});
+
+test("a seed of the recipe mishaps passes, and reaches its check", async () => {
+  const { outcome } = await passes(1, { recipe: "mishaps" });
+  assert.ok(outcome?.marks.includes("mishaps: a flipped bit is repaired"));
+});
+
 test("a failed assertion fails the run, even if its error is caught", async () => {
   const plan = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 1000, faults: "none" });
   const { failure } = await runLibrary(plan, hostPump, (scheduler) => {

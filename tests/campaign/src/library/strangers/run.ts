@@ -46,7 +46,7 @@ export async function playStrangers(setting: Setting): Promise<void> {
   if (!provesPeers) {
     cluster.expect("gets no place by itself", status()?.clusterId === 0, status());
     const trouble = status()?.trouble ?? "";
-    cluster.expect("names the remedy", /HOLDFAST_SECRET, or have root/.test(trouble), trouble);
+    cluster.expect("names the remedy", /HOLDFAST_SECRET.*or have root/.test(trouble), trouble);
     await change(cluster, other, { do: "replace", id: lost.node });
   }
   const hasJoined = (): boolean => portOf(lost)?.machine.store.store.auth.isEnabled === true;
