@@ -67,7 +67,7 @@ export const LIBRARY_WAIT_BUGS: readonly PlantedBug[] = [
   ]),
   bug("client-ttls-dropped", "A member ignores the TTLs of a client", "ttlMs: it ends on time", [
     "member/peer-port/client-answers",
-    "Array.isArray(ttls)",
-    "false",
+    "{ ...plain, isOfProgram: true }",
+    "{ ...plain, isOfProgram: true, ttlsMs: plain.ttlsMs?.map(() => 30_000) }",
   ]),
 ];

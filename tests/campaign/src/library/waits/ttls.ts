@@ -1,5 +1,7 @@
 /** What keys with `ttlMs` promise: they never end early, and in a healthy cluster hardly late. */
 
+import { Unknown } from "@holdfast/library";
+import { ResultLostError } from "@holdfast/replica";
 import { PATIENT } from "../checks/checker.ts";
 import type { Program } from "../world/program.ts";
 import type { ScriptedCluster } from "../world/scripted-cluster.ts";
@@ -62,6 +64,7 @@ async function write(
   const map = await program.cluster.map<number>(prefix);
   // Writes with the same TTL share the lease that their writer brings along.
   const usualMs = dice.spreadWhole(500, 3000);
+  const ifApplied = (error: unknown): void => expectApplied(cluster, program, error);
   for (const way of ["put", "txn", "set", "put", "set", "put"]) {
     const puts = Array.from({ length: way === "txn" ? bulk : 1 }, () => {
       const ttlMs = way === "put" ? usualMs : dice.spreadWhole(1, 2 * ttlMsMax) / 2;
@@ -73,14 +76,23 @@ async function write(
     if (way === "txn") {
       const unused = [{ put: "unused", value: "1", ttlMs: 1 }];
       const operations = puts.map(({ operation }) => operation);
-      await kv.txn({ if: [{ key: "begun", revision: 0 }], do: unused, else: operations }, PATIENT);
+      const txn = { if: [{ key: "begun", revision: 0 }], do: unused, else: operations };
+      await kv.txn(txn, PATIENT).catch(ifApplied);
     }
     for (const { name, life, operation } of puts) {
       const options = { ttlMs: life.ttlMs, ...PATIENT };
-      if (way === "put") await kv.put(operation.put, "1", options);
-      if (way === "set") await map.set(name, 1, options);
+      if (way === "put") await kv.put(operation.put, "1", options).catch(ifApplied);
+      if (way === "set") await map.set(name, 1, options).catch(ifApplied);
       life.storedAt = cluster.clock.now();
     }
     await program.sleep(dice.between(0, 900));
   }
+}
+
+/** A leader's own write has no session, so its result is lost if it returns in a snapshot. */
+function expectApplied(cluster: ScriptedCluster, program: Program, error: unknown): void {
+  if (!(error instanceof Unknown && error.cause instanceof ResultLostError)) throw error;
+  const snapshotIndex = program.member?.parts?.replica.status().snapshotIndex ?? 0;
+  const isKept = cluster.judge.excuses("result-in-a-snapshot", error.cause.index <= snapshotIndex);
+  cluster.expect("ttlMs: a write has its result", isKept, error.message);
 }
