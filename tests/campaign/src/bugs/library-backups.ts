@@ -75,7 +75,8 @@ export const LIBRARY_BACKUP_BUGS: readonly PlantedBug[] = [
     title: "A backup counts as current although the application's state has changed",
     cites: ["recovery-7"],
     changes: [{ file: "member/backups/content.js", find: "[app, ledgerMark", put: "[ledgerMark" }],
-    ...inLibrary("backups", ["backups: the age"]),
+    // A new file also replaces the one before it, which seems to have the same data.
+    ...inLibrary("backups", ["backups: the age", "backups: an old one goes"]),
   },
   {
     name: "backup-not-compared",
