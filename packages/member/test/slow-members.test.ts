@@ -42,7 +42,11 @@ test("overload-3 a renewal doesn't wait behind the other calls of its client", (
     const client = stage.connect();
     await add(client);
     let done = 0;
-    const burst = Array.from({ length: 1000 }, () => add(client).then(() => done++));
+    // The calls of locks have another window than the program's commands.
+    const revoke = () => client.store.execute({ kind: "lease-revoke", id: 2n }, {});
+    const burst = Array.from({ length: 2000 }, (_, nth) =>
+      (nth % 2 === 0 ? add(client) : revoke()).then(() => done++),
+    );
 
     await client.store.execute({ kind: "lease-keep-alive", id: 1n }, { hedgeMs: 1000 });
 
