@@ -274,7 +274,7 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
     seedsMax: 1000,
-    // A start also refuses a log that ends before the note's index, which hides this in most runs.
+    // Seeds rarely find this bug. A start also refuses a log that lacks an entry that was on disk.
     coveredBy: {
       file: "packages/replica/test/wal-damage.test.ts",
       name: "H9 after a clean close, all damage to acknowledged data is reported",

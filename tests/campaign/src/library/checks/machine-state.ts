@@ -109,7 +109,8 @@ export class MachineState {
     const isRestoredHalt =
       said.length === members.length &&
       said.every((text) => text.includes("taken during a difference"));
-    // Under load, some member is late every few ticks. That must not keep the operator from a halt.
+    // The operator's wait goes on while a restored cluster is halted. Otherwise it would begin
+    // again whenever a member is an entry behind, and the operator would never confirm the state.
     const isAwaited = isDue || isRestoredHalt;
     if (isAwaited !== this.#waits?.isDue) this.#waits = { isDue: isAwaited, since: now };
     const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;

@@ -101,7 +101,7 @@ export async function cancellation(schedule: Schedule): Promise<void> {
   await cluster.until("runs: cancel fires the signal", () => attempt.firedAt);
 
   if (isRemoved) {
-    // Its processes would store it again only at its next time, which doesn't come.
+    // The workers would store a removed schedule again at its next due time, which never comes.
     const isFound = await schedules.run(NAME, PATIENT);
     cluster.expect("runs: a removed schedule stays removed", !isFound, await schedule.status());
     stop.abort();
