@@ -39,16 +39,19 @@ async function main() {
     while (!existsSync("go")) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
     writeSync(1, signal.aborted ? "lost\\n" : "kept\\n");
   };
-  await cluster.once("migrate", task);
+  await cluster.once("migrate", task, { ttlMs: Number(process.argv[5]) });
   await cluster.close();
 }
 void main();
 `;
 
 /**
- * Lets the application block beyond the default TTL. `meanwhile` runs during that block. A shorter
- * TTL would end on a busy machine before the thread has loaded its client.
+ * On a starved machine, an election or the start of the thread can take longer than the default
+ * TTL allows for (locks-13). This one leaves them about 15 s.
  */
+const TTL_MS = 30_000;
+
+/** Lets the application block beyond its TTL. `meanwhile` runs during that block. */
 async function expectKept(
   t: TestContext,
   other: Pick<Cluster, "lock" | "once">,
@@ -63,12 +66,15 @@ async function expectKept(
       way,
       JSON.stringify(options),
       JSON.stringify(added),
+      String(TTL_MS),
     ],
     { t, cwd },
   );
   await app.prints(/^blocks$/m);
   await meanwhile();
-  await assert.rejects(other.lock("migrate", { waitMs: 14_000 }), { reason: "busy" });
+  await sleep(TTL_MS + 2000);
+  // A blocked leader has been replaced by now, so the answer doesn't depend on an election.
+  await assert.rejects(other.lock("migrate", { waitMs: 0 }), { reason: "busy" });
   writeFileSync(join(cwd, "go"), "");
   const { code, stdout } = await app.ended();
   assert.deepEqual([code, stdout], [0, "blocks\nkept\n"], app.output);
