@@ -138,8 +138,9 @@ export class StoreMachine {
   }
 
   /** @internal Called by the replica at the entry that begins a cluster format. */
-  async beginFormat(format: number): Promise<void> {
-    if (format === SPARING_FORMAT && this.store.convertMarks() === undefined) await this.#finish();
+  async beginFormat(format: number, before: number): Promise<void> {
+    if (before >= SPARING_FORMAT || format < SPARING_FORMAT) return;
+    if (this.store.convertMarks() === undefined) await this.#finish();
   }
 
   /** Called by the replica where a restored cluster begins. */

@@ -24,6 +24,7 @@ export {
   REFUSED,
   SIGN_OF_LIFE,
   TOO_MANY_WATCHES,
+  TOO_OLD,
   WRITE_PROTOCOL,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";

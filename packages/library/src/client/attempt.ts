@@ -22,8 +22,6 @@ export interface Attempt {
   line: Line | undefined;
   /** Gets the events of the line, if that stays open after the client has left this member. */
   listener: Omit<LineEvents, "opened"> | undefined;
-  /** The version of the protocol that this member has chosen. */
-  protocol: number;
   /** What this member has said last. */
   leader: Leader;
   /** Since when this member says that it is behind its leader. */
@@ -47,7 +45,6 @@ export function attemptAt(address: string, purpose?: Purpose): Attempt {
     purpose,
     line: undefined,
     listener: undefined,
-    protocol: 0,
     leader: undefined,
     behindSince: undefined,
     patience: undefined,

@@ -3,7 +3,6 @@
 import type { Command, CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
 import {
   encodeCommand,
-  guarded,
   hasExtras,
   isOfProgram,
   RANGE_REQUEST,
@@ -16,7 +15,7 @@ import { Unknown } from "../errors.ts";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { EventsRequest, RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
-import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 import { FAILED_CALL } from "./call-error.ts";
 import { Calls, type CallsOptions } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
@@ -123,13 +122,7 @@ class ClientApplication implements ApplicationPort {
   }
 
   async askVersion(options: CallOptions): Promise<void> {
-    const deadline = new Deadline(this.#calls.clock, options);
-    const ask = (...call: Call): Promise<unknown> => this.#calls.call(() => call, deadline, true);
-    const version = await ask("version").catch(async (error: unknown) => {
-      if (!(error instanceof CallEnded) || error.reason !== "unknown-call") throw error;
-      // A member of 0.10 names the version only in its status.
-      return Object(await ask("operate", { call: "status" })).versions?.running ?? 0;
-    });
+    const version = await this.#calls.call(() => ["version"], options, true);
     this.runningVersion = Math.max(this.runningVersion, Number(version));
   }
 
@@ -169,10 +162,8 @@ class ClientStore implements StorePort {
   }
 
   async execute(command: Command, options: CallOptions = {}): Promise<CommandResponse> {
-    const isWrite = isOfProgram(command);
-    const call: Call = isWrite ? ["write", encodeCommand(command)] : executeCall(command);
-    const forOldMember = isWrite ? () => executeCall(guarded(command)) : undefined;
-    const send = (limits: CallOptions) => this.#session.run(call, limits, forOldMember);
+    const call: Call = isOfProgram(command) ? ["write", encodeCommand(command)] : executeCall(command);
+    const send = (limits: CallOptions) => this.#session.run(call, limits);
     // The start of a watch may be waiting for the member that a hedged command is to get around.
     const sent = options.hedgeMs === undefined ? this.starts.after(options, send) : send(options);
     return (await sent) as CommandResponse;
@@ -223,7 +214,7 @@ class ClientStore implements StorePort {
   }
 }
 
-/** The extras travel beside the command, as release 0.10 expects them. */
+/** The extras travel beside the command, because members of 0.11 speak only that form. */
 function executeCall(command: Command): Call {
   if (command.kind !== "txn" || !hasExtras(command)) return ["execute", encodeCommand(command)];
   const { ttlsMs, grant, revoke } = command;

@@ -11,7 +11,7 @@ import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.
 import { firesWithin, JoinedSignal, settles } from "../waiting/signals.ts";
 import { CALLS_MAX, type Calls } from "./calls.ts";
 import type { Pacing } from "./pacing.ts";
-import { EXPIRED, LOST, REFUSED, WRITE_PROTOCOL } from "./packets.ts";
+import { EXPIRED, LOST, REFUSED } from "./packets.ts";
 import { type Call, CallEnded, type Request, ResultAwaited } from "./waiting-call.ts";
 
 /** The command was settled, and never will be carried out (sessions-9). */
@@ -70,24 +70,12 @@ export class ClientSession {
     this.#client = CLIENT_MIN + Math.floor(random() * (CLIENT_END - CLIENT_MIN));
   }
 
-  /**
-   * Has a member carry out a command. A member that lacks the call `write` gets `forOldMember`
-   * instead. Resolves with the answer. Rejects with `NotDone` or `Unknown`.
-   */
-  run(call: Call, options: CallOptions, forOldMember?: () => Call): Promise<unknown> {
-    const { link } = this.#calls;
-    const callOf = (): Call =>
-      forOldMember !== undefined && link.protocol < WRITE_PROTOCOL ? forOldMember() : call;
-    return this.#pacing.command(call, options, (deadline, slot) =>
-      this.#run(callOf, deadline, slot),
-    );
+  /** Has a member carry out a command. Rejects with `NotDone` or `Unknown`. */
+  run(call: Call, options: CallOptions): Promise<unknown> {
+    return this.#pacing.command(call, options, (deadline, slot) => this.#run(call, deadline, slot));
   }
 
-  async #run(
-    callOf: () => Call,
-    deadline: Deadline,
-    slot: WindowSlot | undefined,
-  ): Promise<unknown> {
+  async #run(call: Call, deadline: Deadline, slot: WindowSlot | undefined): Promise<unknown> {
     for (let isFirst = true; ; isFirst = false) {
       let place: Place | undefined;
       let earlierTries = 0;
@@ -99,7 +87,6 @@ export class ClientSession {
           free(place);
           place = undefined;
         }
-        const call = callOf();
         place ??= this.#take(call[0]);
         return place && this.#packetOf(call, place);
       };

@@ -26,6 +26,7 @@ import {
   encodePacket,
   type Packet,
   SIGN_OF_LIFE,
+  TOO_OLD,
   WRITE_PROTOCOL,
 } from "./packets.ts";
 import { type LinkState, Rebalancer } from "./rebalancer.ts";
@@ -96,11 +97,6 @@ export class MemberLink {
     });
     this.#beginRound();
     this.#dialIn(0);
-  }
-
-  /** The version of the protocol on the current connection; 0 without one. */
-  get protocol(): number {
-    return this.#current?.protocol ?? 0;
   }
 
   get isConnected(): boolean {
@@ -371,7 +367,10 @@ export class MemberLink {
   }
 
   #onWelcome(attempt: Attempt, [protocol, clusterId, ...view]: readonly unknown[]): void {
-    attempt.protocol = Number(protocol);
+    if (Number(protocol) < WRITE_PROTOCOL) {
+      this.#end(attempt, `it runs ${TOO_OLD}`);
+      return;
+    }
     if (clusterId === 0) {
       this.#end(attempt, "it hasn't joined its cluster yet");
       return;

@@ -11,8 +11,10 @@ import type { LineLender } from "./line.ts";
 
 /** Raise it when older clients or members can't read the new packets. */
 export const CLIENT_PROTOCOL = 1;
-/** The version from which on a member knows the call `write`. A client with a handle offers it. */
+/** The version from which on a member knows the call `write`. A client with a handle needs it. */
 export const WRITE_PROTOCOL = 2;
+/** The releases that this one doesn't work beside, and the remedy. It ends a sentence. */
+export const TOO_OLD = "Holdfast 0.10 or earlier: upgrade it to 0.11 or later";
 
 export type Packet = readonly [call: number, word: string, ...content: unknown[]];
 

@@ -70,7 +70,7 @@ export async function replayStore(
     const { format } = sessions;
     const command = sessions.take(entry);
     const beginsFormat = sessions.format > format;
-    if (beginsFormat) await machine.beginFormat(sessions.format);
+    if (beginsFormat) await machine.beginFormat(sessions.format, format);
     if (command === undefined) {
       applySkip({ skip }, entry);
       if (time >= machine.deadline) await machine.expire(entry);

@@ -172,10 +172,10 @@ export class StorePart {
   }
 
   /** See `StoreMachine.beginFormat`. A copy on its way does the same. */
-  async beginFormat(format: number, copies: Copies): Promise<void> {
+  async beginFormat(format: number, before: number, copies: Copies): Promise<void> {
     this.#runtime()?.wake(false);
-    copies.note("store", 0, (shadow) => shadow.store.beginFormat(format));
-    await this.store.beginFormat(format);
+    copies.note("store", 0, (shadow) => shadow.store.beginFormat(format, before));
+    await this.store.beginFormat(format, before);
     this.changed();
   }
 

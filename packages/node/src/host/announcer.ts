@@ -6,7 +6,9 @@
 import type { Socket } from "node:net";
 import { latch, RunOffers, settles } from "@holdfast/library";
 import type { Clock, Timer } from "@holdfast/replica";
+import { isBefore, isServed, RELEASE } from "../basics/release.ts";
 import { backgroundClock } from "../system/clock.ts";
+import { sleep } from "../system/timers.ts";
 import type { FailureReport } from "./failures.ts";
 import { type LockedDirectory, listenAsHost } from "./host-socket.ts";
 import {
@@ -43,6 +45,7 @@ const METRICS_SHARE = 0.01;
 const METRICS_MS_MAX = 10_000;
 /** Running workers find a new host within this time. They look for one at least every 200 ms. */
 const ARRIVAL_MS = 1000;
+const LOOK_MS = 20;
 /** An old worker that has left may only be restarting, or all workers may be about to stop. */
 const RETURN_MS = 10_000;
 const HELLO_LENGTH_MAX = 256 * 1024;
@@ -59,6 +62,7 @@ export class Announcer {
   #onNoneClosing: (() => void) | undefined;
   /** Until then, an old worker may come although none is connected. */
   #expectsUntil = 0;
+  #hasSeenOldWorker = false;
   #isClosed = false;
 
   /** Call it as soon as the directory is locked, so that workers needn't poll during the start. */
@@ -76,14 +80,20 @@ export class Announcer {
     this.#expectFor(ARRIVAL_MS);
   }
 
+  /** Resolves when the workers of `expectWorkers` have had their time, or an old one has come. */
+  async untilWorkersHaveCome(): Promise<void> {
+    while (this.mayHaveOldWorker() && !this.#hasSeenOldWorker && !this.#isClosed)
+      await sleep(LOOK_MS);
+  }
+
   /** Call it when the worker in this process begins to close. The others may be stopping too. */
   ownWorkerCloses(): void {
     if (this.mayHaveOldWorker()) this.#expectFor(Number.POSITIVE_INFINITY);
   }
 
   /**
-   * Whether a worker of release 0.10 or earlier may take over. It couldn't open the directory once
-   * cluster format 7 has begun, so that format waits for it (formats-4).
+   * Whether a worker of the previous release may take over. It couldn't open the directory once the
+   * newest cluster format has begun, so that format waits for it (formats-4).
    */
   readonly mayHaveOldWorker = (): boolean =>
     this.#clock.now() < this.#expectsUntil || [...this.#listeners.values()].some(isOldWorker);
@@ -139,7 +149,14 @@ export class Announcer {
     socket.once("close", offers.close);
     const onHello = (hello: Hello): void => {
       if (hello.dial !== undefined && this.#passOn(socket, hello.dial, stopReading)) return;
+      // A worker that is too old still gets notices, so that it dials the member and is told why.
+      if (!isServed(hello.release)) {
+        if (listener.hello === undefined) this.#sendIn(0);
+        listener.hello = {};
+        return;
+      }
       listener.hello = hello;
+      this.#hasSeenOldWorker ||= isOldWorker(listener);
       if (hello.schedules) offers.hear(hello.schedules);
       // Workers report failures in reply to a notice, so a notice in return could start a loop.
       else if (hello.failures === undefined) this.#sendIn(0);
@@ -210,7 +227,7 @@ export class Announcer {
 }
 
 function isOldWorker({ hello }: Listener): boolean {
-  return hello?.candidate !== undefined && hello.release === undefined;
+  return hello?.candidate !== undefined && isBefore(hello.release ?? RELEASE, RELEASE);
 }
 
 /**

@@ -8,6 +8,7 @@ import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
 import type { RunOffer, WorkerReply } from "@holdfast/library";
 import type { Condition } from "@holdfast/member";
+import type { ReleaseNumber } from "../basics/release.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { NO_SECRET } from "../settings/access.ts";
 import type { FailureReport } from "./failures.ts";
@@ -15,7 +16,7 @@ import type { FailureReport } from "./failures.ts";
 /** A worker sends this when it connects, and again when a field changes. */
 export interface Hello {
   /** The sender's `RELEASE`. Absent in 0.10 and earlier. */
-  readonly release?: readonly [major: number, minor: number];
+  readonly release?: ReleaseNumber;
   /** Absent if the sender will never take over, like the command line. */
   readonly candidate?: Candidate | undefined;
   readonly failures?: FailureReport;

@@ -180,7 +180,10 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     throw earlyFailure;
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
-  await freeDeadWorkers(disk.dir, member, node.members.list().length === 1);
+  const isAlone = node.members.list().length === 1;
+  await freeDeadWorkers(disk.dir, member, isAlone);
+  // A script that is alone on its directory must run its first command in the newest format.
+  if (isAlone && parts.replica.formatAwaits.length > 0) await announcer.untilWorkersHaveCome();
   await waysIn.fronts.add(() => tidyDeadWorkers(disk.dir, member)).catch(() => {});
   return running;
 }

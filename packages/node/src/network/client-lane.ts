@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import { type Dialer, type Line, type LineEvents, SIGN_OF_LIFE } from "@holdfast/library";
+import { type Dialer, encodePacket, type Line, type LineEvents, SIGN_OF_LIFE, TOO_OLD } from "@holdfast/library";
 import type { Certificate, PeerPort } from "@holdfast/member";
 import { EMPTY } from "@holdfast/raft";
 import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32, writeFrame } from "@holdfast/replica";
@@ -97,6 +97,12 @@ export function serveClient(
   socket.write(HANDSHAKE);
   socket.on("data", receive);
   if (rest.length > 0) receive(rest);
+}
+
+/** The whole answer to a client of a release that isn't served. It shows the text as its trouble. */
+export function refusalOfOldClient(): Buffer {
+  const why = `it doesn't serve this program, which runs ${TOO_OLD}`;
+  return Buffer.concat([HANDSHAKE, framesOf([encodePacket(0, "refused", why)])]);
 }
 
 /** What a client has proven, in the member's terms. Undefined if it has proven nothing. */

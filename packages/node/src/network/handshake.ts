@@ -5,7 +5,7 @@
 
 import { crc32 } from "node:zlib";
 import type { Lane } from "@holdfast/replica";
-import { RELEASE } from "../basics/release.ts";
+import { RELEASE, type ReleaseNumber } from "../basics/release.ts";
 
 /** Version of the handshake, the frames and the packets. */
 export const PROTOCOL_VERSION = 3;
@@ -51,6 +51,14 @@ export interface Handshake {
   readonly body: Uint8Array;
 }
 
+export interface ReceivedHandshake {
+  readonly handshake: Handshake;
+  /** The release of the sender. Both numbers are 0 up to release 0.10. */
+  readonly release: ReleaseNumber;
+  /** The bytes after the handshake. */
+  readonly rest: Buffer;
+}
+
 export function encodeHandshake({ lane, body }: Handshake): Buffer {
   const bytes = Buffer.alloc(HEAD_BYTES + body.length + CRC_BYTES);
   MAGIC.copy(bytes);
@@ -75,7 +83,7 @@ export class HandshakeReader {
    * Returns undefined until the handshake is complete, then the handshake and any bytes after it.
    * Throws {@link HandshakeError}.
    */
-  push(chunk: Buffer): { readonly handshake: Handshake; readonly rest: Buffer } | undefined {
+  push(chunk: Buffer): ReceivedHandshake | undefined {
     this.received = this.received.length === 0 ? chunk : Buffer.concat([this.received, chunk]);
     const bytes = this.received;
     if (TLS_RECORDS.includes(bytes[0])) {
@@ -96,7 +104,8 @@ export class HandshakeReader {
       throw new HandshakeError("damaged", "Handshake is too long");
     }
     if (bytes.length < end + CRC_BYTES) return undefined;
-    return { handshake: decode(bytes, end), rest: bytes.subarray(end + CRC_BYTES) };
+    const release = [bytes.readUInt8(10), bytes.readUInt8(11)] as const;
+    return { handshake: decode(bytes, end), release, rest: bytes.subarray(end + CRC_BYTES) };
   }
 }
 

@@ -6,7 +6,9 @@ import { EMPTY } from "@holdfast/raft";
 import type { Greeting, Lane, Receiver } from "@holdfast/replica";
 import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica";
 import { formatRemote, sourceOf } from "../basics/address.ts";
+import { isServed } from "../basics/release.ts";
 import { clearTimeout, setTimeout } from "../system/timers.ts";
+import { refusalOfOldClient } from "./client-lane.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
 import { ACK, ECHO, GOODBYE, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
@@ -126,7 +128,12 @@ export class Incoming {
     if (read === undefined) return;
     const { lane, body } = read.handshake;
     if (lane === "client") {
-      this.giveToClients(read.rest);
+      // A member of such a release is refused for its formats, after its cluster was compared.
+      if (isServed(read.release)) this.giveToClients(read.rest);
+      else {
+        this.socket.write(refusalOfOldClient());
+        this.reject("old-release");
+      }
       return;
     }
     const fault = this.certificate && this.options.certificateFault(body, this.certificate);

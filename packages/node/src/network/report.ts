@@ -8,6 +8,7 @@ import type { HandshakeFault } from "./handshake.ts";
 export type RejectReason =
   | HandshakeFault
   | Exclude<Verdict, "welcome">
+  | "old-release"
   | "too-slow"
   | "too-many"
   | "no-tls"

@@ -6,6 +6,7 @@
 
 import type { Socket } from "node:net";
 import { connect, createSecureContext, type SecureContext, type Server } from "node:tls";
+import { TOO_OLD } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { NO_SECRET } from "../settings/access.ts";
 import { serverWith } from "../tls/context.ts";
@@ -121,5 +122,5 @@ function refuse(socket: Socket, caller: Acceptance, error: NodeJS.ErrnoException
 
 function refusePlain(socket: Socket, caller: Acceptance): void {
   socket.write(ALERTS.needsSecret);
-  caller.refuse("no-secret", `it has no secret: ${REMEDY}`);
+  caller.refuse("no-secret", `it has no secret: ${REMEDY}, or it runs ${TOO_OLD}`);
 }

@@ -1,10 +1,13 @@
 /**
- * Moves the cluster to a newer format (formats-1 to formats-4).
+ * Moves the cluster to a newer format (formats-1 to formats-5).
  *
  * The leader appends one entry once every member has announced the format in its hello. The format
  * begins there and never ends. An earlier release would misread what follows, so each member raises
  * the version of its identity file before it stores the entry, and from then on refuses peers that
  * lack the format. A member that goes back to an earlier release too late is thus kept out.
+ *
+ * A member that hasn't been heard counts as having the oldest format of this release, since it is
+ * refused otherwise. So data of an even older format reaches that one while members are absent.
  */
 
 import { type Index, type NodeId, receiversOf, type Term, type Write } from "@holdfast/raft";
@@ -69,10 +72,12 @@ export class FormatSwitch implements WriteGate {
     if (role.kind !== "leader") return;
     const lead = this.#lead?.term === term ? this.#lead : { term, inherited: commit, appended: 0 };
     this.#lead = lead;
-    // After a start, the replay may still bring the entry. Each start would otherwise add another.
-    if (identity.format !== undefined && core.raft.applied < lead.inherited) return;
+    // A hold may have ended since the last upkeep.
+    handshakes.followFormats();
     const format = Math.min(target, handshakes.peers.format);
     if (format <= Math.max(applied.format, lead.appended)) return;
+    // After a start, the replay may still bring the entry. Each start would otherwise add another.
+    if (format <= (identity.format ?? 0) && core.raft.applied < lead.inherited) return;
     // The step calls this method again, so the entry must count as appended before it.
     const before = lead.appended;
     lead.appended = format;

@@ -295,8 +295,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #judge(hello: Hello, isHeard: (from: NodeId) => boolean): Verdict {
     const { identity } = this.#options;
     const { founding } = identity;
-    if (!isCompatible(this.#formats, hello.formats)) return "other-formats";
-    if (founding === undefined) return this.#joining.judge(hello);
+    if (founding === undefined)
+      return this.#lacksFormat(hello) ? "other-formats" : this.#joining.judge(hello);
     if (hello.founding === undefined) return this.#judgeEmpty(hello);
     if (founding.clusterId !== hello.founding.clusterId) {
       if (this.#restored.isRival(hello)) {
@@ -308,7 +308,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);
       return "other-cluster";
     }
-    if (this.#isTooOld(hello)) return "other-formats";
+    if (this.#lacksFormat(hello)) return "other-formats";
     if (hello.to === identity.nodeId) return this.#judgeMember(hello, isHeard);
     return this.#mayBeRemoved(hello.to) ? "newcomer" : "other-node";
   }
@@ -316,16 +316,18 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** This node has a cluster, and the sender has none. */
   #judgeEmpty(hello: Hello): Verdict {
     if (hello.to !== this.#options.identity.number) return "other-node";
-    if (this.#isTooOld(hello)) return "other-formats";
+    if (this.#lacksFormat(hello)) return "other-formats";
     if (!this.#restored.awaits(hello)) return this.records.judge(hello);
     return this.proofRule.isClosed ? "unproven" : "joining";
   }
 
   /**
-   * Whether this node may have entries that the sender can't read (formats-3). It is asked only
-   * about nodes that want to take part, because two clusters must notice each other in any case.
+   * Whether the two nodes share no format, or this one may have entries that the sender can't read
+   * (formats-3). It is asked only about nodes that want to take part, because two clusters must
+   * notice each other in any case.
    */
-  #isTooOld({ formats }: Hello): boolean {
+  #lacksFormat({ formats }: Hello): boolean {
+    if (!isCompatible(this.#formats, formats)) return true;
     return formats.newest < (this.#options.identity.format ?? 0);
   }
 
@@ -379,7 +381,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { founding, nodeId } = this.#options.identity;
     if (founding === undefined) return this.#joining.judgeAnswer(peer, answer);
     this.#restored.answered(peer, answer, this.#joining.unasked.size === 0);
-    if (TRUSTED.includes(verdict) && this.#isTooOld(hello)) return "other-formats";
+    if (TRUSTED.includes(verdict) && this.#lacksFormat(hello)) return "other-formats";
     if (verdict === "newcomer") {
       this.records.found(peer, hello);
       return verdict;
@@ -424,6 +426,6 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
 /** A hold hides the newest format, unless the directory has that already. */
 function announcedFormats({ formats = FORMATS, holdsFormat, identity }: HandshakeOptions): Formats {
-  const isHeld = identity.format === undefined && holdsFormat?.() === true;
+  const isHeld = (identity.format ?? 0) < formats.newest && holdsFormat?.() === true;
   return isHeld ? { ...formats, newest: formats.oldest } : formats;
 }

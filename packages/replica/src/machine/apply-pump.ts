@@ -266,8 +266,8 @@ export class ApplyPump<R> {
     if (command === undefined || !isNew) {
       const { machine } = this.#options;
       if (isNew) applySkip(machine, entry);
-      const begun =
-        sessions.format > this.format ? machine.beginFormat?.(sessions.format) : undefined;
+      const { format } = sessions;
+      const begun = format > this.format ? machine.beginFormat?.(format, this.format) : undefined;
       const isDue = isNew && entry.time >= (machine.deadline ?? Number.POSITIVE_INFINITY);
       return isDue || begun !== undefined
         ? this.#expire(batch, entry, begun)

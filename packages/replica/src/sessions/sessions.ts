@@ -55,8 +55,8 @@ export class Sessions<R> {
   terms: TermStarts = new TermStarts();
   /** The cluster format at the last entry that was taken. It never goes down (formats-1). */
   format: number = UNRECORDED_FORMAT;
-  /** The entry at which that format has begun, if it was taken here, and the format before it. */
-  #switch = { index: 0, from: UNRECORDED_FORMAT };
+  /** The entries taken here at which a format has begun, each with the format before it. */
+  readonly #switches: { readonly index: Index; readonly from: number }[] = [];
   readonly #results: ResultCodec<R> | undefined;
   /** By id, the least recently used first. */
   #sessions = new Map<Index, Session>();
@@ -89,8 +89,8 @@ export class Sessions<R> {
           "snapshot while the last command in it is applied",
       );
     }
-    // A machine may ask for a snapshot at its last command, which can be before the switch.
-    const format = index < this.#switch.index ? this.#switch.from : this.format;
+    // A machine may ask for a snapshot at its last command, which can be before a switch.
+    const format = this.#switches.find((one) => index < one.index)?.from ?? this.format;
     return encodePart({ sessions: this.#sessions, termStarts: this.terms.upTo(index), format });
   }
 
@@ -238,7 +238,7 @@ export class Sessions<R> {
   /** A new leader may repeat the entry, if it hasn't applied that of its predecessor yet. */
   #begin(format: number, index: Index): undefined {
     if (format <= this.format) return;
-    this.#switch = { index, from: this.format };
+    this.#switches.push({ index, from: this.format });
     this.format = format;
   }
 

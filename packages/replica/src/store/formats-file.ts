@@ -2,7 +2,7 @@
  * The file in which a member keeps the quotas that its peers have announced, so that it still knows
  * them after a restart while those are away (identity-17). It is only a hint: if it is damaged or
  * can't be written, the member waits for hellos as if it were new. Each row also has the peer's
- * newest format, which release 0.10 goes by after a rollback.
+ * newest format, because release 0.11 reads the same layout.
  * Layout: docs/internals/disk-format.md, "Formats of peers".
  */
 

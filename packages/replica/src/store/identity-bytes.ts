@@ -3,6 +3,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { FORMATS, UNRECORDED_FORMAT } from "../basics/formats.ts";
 import { IdentityDamagedError } from "../basics/identity-errors.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
@@ -21,10 +22,11 @@ const PACKS_VERSION = 3;
  */
 const RESTORED_VERSION = 4;
 /**
- * For a directory that may hold entries of cluster format 7 or later, which release 0.10 would
- * misread (formats-2). It has the byte of version 4, and then the format.
+ * Each recorded cluster format has a version of its own, so that the releases which would misread
+ * its entries refuse the directory (formats-2). That is 5 for format 7, and so on. These versions
+ * have the byte of version 4, and then the format.
  */
-const FORMAT_VERSION = 5;
+const versionOf = (format: number): number => RESTORED_VERSION + format - UNRECORDED_FORMAT;
 const CRC_BYTES = 4;
 /**
  * The founder of a restored cluster has no address, so that field holds the origin. Release 0.4
@@ -51,7 +53,7 @@ export function encodeIdentity(content: IdentityContent): Uint8Array {
   writer.ascii(MAGIC);
   const { founding, storeId, mayHavePacks, format } = content;
   if (format !== undefined) {
-    writer.byte(FORMAT_VERSION);
+    writer.byte(versionOf(format));
     writer.byte(mayHavePacks ? 1 : 0);
     writer.count(format);
   } else if (founding?.origin !== undefined && founding.founders[0]?.storeId === storeId) {
@@ -75,12 +77,13 @@ export function decodeIdentity(name: string, bytes: Uint8Array): IdentityContent
     throw new IdentityDamagedError(name);
   }
   const version = reader.byte();
-  if (reader.ok && (version < VERSION || version > FORMAT_VERSION)) {
-    throw new StoreVersionError(name, version, FORMAT_VERSION);
+  const newest = versionOf(FORMATS.newest);
+  if (reader.ok && (version < VERSION || version > newest)) {
+    throw new StoreVersionError(name, version, newest);
   }
   const hasPacks = version >= RESTORED_VERSION ? reader.byte() === 1 : version === PACKS_VERSION;
   const content = {
-    ...(version === FORMAT_VERSION && { format: reader.count() }),
+    ...(version > RESTORED_VERSION && { format: reader.count() }),
     number: reader.count(),
     storeId: reader.count(),
     founding: readFounding(reader),

@@ -6,7 +6,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";
-import { UNRECORDED_FORMAT } from "../basics/formats.ts";
+import { FORMATS, UNRECORDED_FORMAT } from "../basics/formats.ts";
 import { StoreIdentityError } from "../basics/identity-errors.ts";
 import { joinedId } from "../basics/node-id.ts";
 import { type Disk, type DiskFile, isFull } from "../ports.ts";
@@ -283,7 +283,10 @@ export class Identity {
   async allowFormat(format: number): Promise<void> {
     if (this.allows(format)) return;
     this.#askedFormat = Math.max(format, this.#askedFormat ?? format);
+    const hadSpare = this.#hasSpare;
     await this.rewrite({ format: this.#askedFormat });
+    // The next format needs that space too, and the replaced file has just freed it.
+    if (hadSpare && !this.allows(FORMATS.newest)) await this.reserveSpace();
   }
 
   /** A new random id. */

@@ -20,8 +20,11 @@ import { decodeTable, encodeTable, type PackTable } from "./pack-table.ts";
 
 /** An image begins with another letter, so the first byte of a transfer tells them apart. */
 const MAGIC = "PACK";
-/** Takes the place of `MAGIC` if the header that is left out is of cluster format 7. */
-const FORMAT_7_MAGIC = "PAC7";
+/** These take the place of `MAGIC` if the header that is left out is of a recorded format. */
+const FORMAT_BY_MAGIC: ReadonlyMap<string, number> = new Map([
+  ["PAC7", 7],
+  ["PAC8", 8],
+]);
 const TABLE_AT = MAGIC.length + 4;
 /** Enough for a store of many terabytes. */
 const TABLE_BYTES_MAX = 16 << 20;
@@ -37,7 +40,7 @@ export interface CheckpointTarget {
 export function encodePreamble(table: PackTable, format?: number): Uint8Array {
   const encoded = encodeTable(table);
   const writer = new ByteWriter(TABLE_AT + encoded.length);
-  writer.ascii(format === undefined ? MAGIC : FORMAT_7_MAGIC);
+  writer.ascii(format === undefined ? MAGIC : `PAC${format}`);
   writer.u32(encoded.length);
   writer.raw(encoded);
   return writer.take();
@@ -119,12 +122,10 @@ export class IncomingCheckpoint {
     const { packs, identity } = this.#target;
     const head = new ByteReader(await input.take(TABLE_AT));
     const magic = head.ascii(MAGIC.length);
-    const cluster = {
-      clusterId: identity.clusterId,
-      ...(magic === FORMAT_7_MAGIC && { format: 7 }),
-    };
+    const format = FORMAT_BY_MAGIC.get(magic);
+    const cluster = { clusterId: identity.clusterId, format };
     // Without a length, the table is invalid.
-    const length = magic === MAGIC || magic === FORMAT_7_MAGIC ? head.u32() : 0;
+    const length = magic === MAGIC || format !== undefined ? head.u32() : 0;
     const announced = decodeTable(file.name, await input.take(Math.min(length, TABLE_BYTES_MAX)));
     // Ids are random. If one is taken here nevertheless, all packs stay inside of the image.
     const apart = announced.packs.every((pack) => packs.mayReceive(pack)) ? announced.packs : [];

@@ -4,6 +4,7 @@
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";
+import { FORMATS, UNRECORDED_FORMAT } from "../../basics/formats.ts";
 import { StoreIdentityError } from "../../basics/identity-errors.ts";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
@@ -21,10 +22,11 @@ const VERSION = 2;
 /** The same, but the payload leaves out its packs, and ends with a table of them. */
 const CHECKPOINT_VERSION = 3;
 /**
- * Added to either version if the payload may be of cluster format 7. The layout is the same, but
- * release 0.10 refuses the file, also as a backup (formats-2).
+ * Added to either version for each recorded cluster format, up to the one that the payload may
+ * have. The layout is the same, but the releases without that format refuse the file, also as a
+ * backup (formats-2).
  */
-const FORMAT_7_STEP = 2;
+const FORMAT_STEP = 2;
 /** Length of magic, version and header length, in bytes: enough to know how much more to read. */
 const PREFIX_BYTES = 9;
 const CRC_BYTES = 4;
@@ -75,7 +77,7 @@ export function encodeHeader(
   writer.span(encodeMembers(meta.members));
   const fields = writer.take();
   writer.ascii(MAGIC);
-  writer.byte(identity.format === undefined ? version : version + FORMAT_7_STEP);
+  writer.byte(raised(version, identity.format));
   writer.u32(fields.length);
   writer.raw(fields);
   writer.u32(crc32(writer.view()));
@@ -138,7 +140,7 @@ function headerEnd(name: string, prefix: Uint8Array, fileBytes: number): number 
     throw new SnapshotDamagedError(name, "not a snapshot");
   }
   const version = reader.byte();
-  const newest = CHECKPOINT_VERSION + FORMAT_7_STEP;
+  const newest = raised(CHECKPOINT_VERSION, FORMATS.newest);
   if (version < VERSION || version > newest) throw new StoreVersionError(name, version, newest);
   const end = PREFIX_BYTES + reader.u32() + CRC_BYTES;
   if (!reader.ok || end > Math.min(fileBytes, HEADER_BYTES_LIMIT)) {
@@ -160,9 +162,14 @@ function decodeHeader(
   }
   const header = readFields(name, new ByteReader(bytes, PREFIX_BYTES, crcAt), identity, end);
   const version = bytes[MAGIC.length] ?? VERSION;
-  const isFormat7 = version > CHECKPOINT_VERSION;
-  const hasPacks = version === CHECKPOINT_VERSION + (isFormat7 ? FORMAT_7_STEP : 0);
-  return { ...header, ...(hasPacks && { hasPacks }), ...(isFormat7 && { format: 7 }) };
+  const format = UNRECORDED_FORMAT + Math.floor((version - VERSION) / FORMAT_STEP);
+  const hasPacks = version === raised(CHECKPOINT_VERSION, format);
+  return { ...header, ...(hasPacks && { hasPacks }), ...(format > UNRECORDED_FORMAT && { format }) };
+}
+
+/** The version of a file with this layout whose payload may be of this cluster format. */
+function raised(version: number, format: number = UNRECORDED_FORMAT): number {
+  return version + FORMAT_STEP * (format - UNRECORDED_FORMAT);
 }
 
 function readFields(
