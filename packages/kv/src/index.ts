@@ -25,12 +25,10 @@ export {
   type WantedValue,
 } from "./cache/value-cache.ts";
 export { checkRequest } from "./check-request.ts";
-export { guarded, SPARING_FORMAT, STOPPED_BY_GUARD } from "./guarded-write.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { normalizeTxn } from "./normalize-txn.ts";
 export { CONVERTED, compactedAt } from "./old-data/history.ts";
-export { hasOldMarkShape, OLD_MARK_TTL_S } from "./old-data/old-marks.ts";
 export { ROWS as PACK_ROWS } from "./packs/pack-block.ts";
 export { PACK_SIZES, type PackSizes } from "./packs/pack-files.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
@@ -150,6 +148,7 @@ export {
   JOB_PREFIX,
   MARK_LEASE_MIN,
   markKey,
+  SPARING_FORMAT,
 } from "./spared-keys.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";

@@ -10,6 +10,9 @@ import type { Versions } from "./storage/versions.ts";
 
 type LeasedKey = Pick<KeyValue, "key" | "lease">;
 
+/** The cluster format from which on the store spares those keys, and has all marks in one place. */
+export const SPARING_FORMAT = 7;
+
 /** The leases of marks are the highest 2^36 ids. A random id is among them once in 2^27. */
 export const MARK_LEASE_MIN: bigint = 2n ** 63n - 2n ** 36n;
 

@@ -13,12 +13,12 @@ import {
   type Waiter,
 } from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
-import { SPARING_FORMAT } from "./guarded-write.ts";
 import type { PackFile, PackFiles, Packing, PackSource, ReadPack } from "./packs/pack-files.ts";
 import { verifyRows } from "./packs/pack-rows.ts";
 import { decodeCaller, decodeCommand } from "./protobuf/command.ts";
 import type { Command } from "./request.ts";
 import type { CommandResponse, HistoryHash, Refusal } from "./response.ts";
+import { SPARING_FORMAT } from "./spared-keys.ts";
 import type { KeySpaceOptions } from "./storage/key-space.ts";
 import { RecentRevisions } from "./store/recent-revisions.ts";
 import { Store, type StoreOptions } from "./store/store.ts";

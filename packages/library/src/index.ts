@@ -28,7 +28,7 @@ export {
   WRITE_PROTOCOL,
 } from "./client/packets.ts";
 export { WatchStarts } from "./client/watch-starts.ts";
-export { Coworker, type WorkerFiles } from "./coworkers/coworker.ts";
+export { Coworker } from "./coworkers/coworker.ts";
 export { type RunOffer, RunOffers, type WorkerReply } from "./coworkers/run-offers.ts";
 export { withDetail } from "./error-detail.ts";
 export {
@@ -82,7 +82,7 @@ export { BlockRenewer, type Sighting } from "./locks/block-renewer.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./locks/held-names.ts";
 export { HeldLease, type Lease, type LeaseOptions } from "./locks/lease.ts";
 export { LeaseEnded } from "./locks/lease-ended.ts";
-export { isLeaseOf, type LeaseOwner, leasesOf } from "./locks/lease-ids.ts";
+export { type LeaseOwner, leasesOf } from "./locks/lease-ids.ts";
 export type { LeadOptions, LockOptions, OnceOptions } from "./locks/lease-options.ts";
 export { BLOCKED_MS, CHECK_MS } from "./locks/lease-terms.ts";
 export { LockCensus, type SeenName, waitedMs } from "./locks/lock-census.ts";
@@ -226,6 +226,7 @@ export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
 export { CallMemory } from "./waiting/call-memory.ts";
 export { CallWindow, type WindowSlot } from "./waiting/call-window.ts";
 export { Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
+export { lacksFormat, whileMembersAreOld } from "./waiting/old-members.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";
 export { Turns } from "./waiting/turns.ts";

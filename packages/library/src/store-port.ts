@@ -64,7 +64,7 @@ export interface RangeAnswer extends RangeResponse {
   readonly revision: number;
   /** What was committed when the read reached the leader. */
   readonly readRevision?: number;
-  /** For `countOnly` and for marks: the cluster format at the read. A member of 0.10 omits it. */
+  /** Only for the keys of jobs: the cluster format at the read. */
   readonly format?: number;
 }
 

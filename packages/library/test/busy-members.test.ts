@@ -57,7 +57,7 @@ class Host implements Dialer {
       send(bytes) {
         const [id = 0, word] = decodePacket(bytes) ?? [];
         if (bytes.length === 0) answer(1, bytes);
-        else if (word === "hello") answer(1, encodePacket(0, "welcome", 1, 1, ["a:1"]));
+        else if (word === "hello") answer(1, encodePacket(0, "welcome", 2, 1, ["a:1"]));
         else if (word === "open") answer(1, encodePacket(id, "done", 7));
         else if (word === "execute") answer(RENEWAL_MS, encodePacket(id, "done", {}));
       },

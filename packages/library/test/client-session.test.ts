@@ -32,7 +32,7 @@ function play(
   const dialed: string[] = [];
   const cancels = { count: 0 };
   const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
-    if (word === "hello") return [1, "welcome", 1, 1, [], undefined, isBehind];
+    if (word === "hello") return [1, "welcome", 2, 1, [], undefined, isBehind];
     if (word === "open") return [1, "done", 7];
     if (word === "cancel") return void cancels.count++;
     commands.push(`${word} ${args[2]} ${args[3]}`);

@@ -76,7 +76,7 @@ test("an offer is timed only if the rule has made the run due", async () => {
   for (const [record, isTimed] of rows) {
     const { delegation, copy, asked } = hostIn({ record });
     await delegation.offer(copy.record);
-    assert.deepEqual(asked, [{ name: "report", takers: "alike", isTimed }], JSON.stringify(record));
+    assert.deepEqual(asked, [{ name: "report", isTimed }], JSON.stringify(record));
   }
 });
 
@@ -103,15 +103,14 @@ function hostIn(situation: Situation) {
   };
   const offers = {
     hasTakers: () => hasTakers,
-    async offer(name: string, takers: string, isTimed: boolean): Promise<string | undefined> {
-      asked.push({ name, takers, isTimed });
+    async offer(name: string, isTimed: boolean): Promise<string | undefined> {
+      asked.push({ name, isTimed });
       if (changesAt === "answer") copy.record = { ...copy.record, runner: "other" };
       return isAccepted ? "worker" : undefined;
     },
   };
   const delegation = new Delegation({
     name: "report",
-    takers: "alike",
     unwanted: new JoinedSignal(),
     coworker: { offers: isHost ? offers : undefined },
     copy,

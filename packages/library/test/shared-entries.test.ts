@@ -2,27 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withoutExtras } from "@holdfast/kv";
 import { NotDone, Unknown } from "../src/errors.ts";
 import type { Lease } from "../src/locks/lease.ts";
 import { play } from "./recipes-scene.ts";
-
-test("locks-15 calls keep their order while a handle finds out that its member is old", () =>
-  play(async (scene) => {
-    const { recipes, port } = scene.open();
-    const execute = port.execute.bind(port);
-    port.execute = (command, options) => execute(withoutExtras(command), options);
-    const calls: Promise<number>[] = [];
-    for (let nth = 0; nth < 8; nth++) {
-      calls.push(recipes.locked("name", ({ token }) => token));
-      await scene.sleep(0.7);
-    }
-    const tokens = await Promise.all(calls);
-    assert.deepEqual(
-      tokens,
-      tokens.toSorted((a, b) => a - b),
-    );
-  }));
 
 test("locks-16 a new job neither reads nor watches", (t) =>
   play(async (scene) => {

@@ -3,6 +3,7 @@
  * breaks. Log time runs as in the core (log-time-2, log-time-3).
  */
 
+import { FORMATS } from "@holdfast/replica";
 import {
   type Command,
   type CommandResponse,
@@ -111,7 +112,7 @@ export class SimulatedPort implements StorePort {
       const { store } = this.#store.machine;
       const response = store.range(request);
       if ("kind" in response) throw new Refused(storeErrorText(response.error));
-      return { ...response, revision: store.revision };
+      return { ...response, revision: store.revision, format: FORMATS.newest };
     };
     return this.#call(read, options, (message) => new NotDone("timeout", message));
   }

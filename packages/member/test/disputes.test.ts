@@ -338,24 +338,6 @@ test("application-11 a dispute about the store ends when an emptied member has t
     assert.ok((await leader.cluster.lock("name")).token > store.revision);
   }));
 
-test("application-11 before format 7, a member that differs stops alone, also once that has begun", () =>
-  withMembers(async (stage) => {
-    let isOld = true;
-    stage.options = { holdsFormat: () => isOld } as never;
-    const [leader, sound, odd] = await inDispute(stage);
-    await stage.clock.sleep(10_000);
-    assert.equal(leader.replica.format, 6);
-    assert.deepEqual([leader, sound, odd].map(codesOf), ["", "", "differs-quarantined"]);
-    assert.equal(statesIn(stage, odd).length, 1);
-
-    isOld = false;
-    await deposit(stage, leader, 1);
-    await stage.clock.sleep(30_000);
-
-    assert.equal(leader.replica.format, 7);
-    assert.deepEqual([leader, sound, odd].map(codesOf), ["", "", "differs-quarantined"]);
-  }));
-
 test("application-16 a state comes back from its file with its timers, unless that is damaged", () =>
   withMembers(async (stage) => {
     const [leader, , odd] = await banks(stage);

@@ -3,17 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesOf } from "@holdfast/library";
-import { collect, type Handle, type KeysScene, keysOf, withKeys } from "./keys-scene.ts";
+import { collect, type Handle, keysOf, withKeys } from "./keys-scene.ts";
 
 const DAY_MS = 86_400_000;
 
 function runs(cluster: Handle, name: string): Promise<boolean> {
   return cluster.once(name, () => {});
-}
-
-async function markAsFirstRelease({ execute }: KeysScene, name: string, id: bigint): Promise<void> {
-  await execute({ kind: "lease-grant", id, ttl: 30 * 86_400 });
-  await execute({ kind: "put", key: bytesOf(name), value: bytesOf('"web-1 4711"'), lease: id });
 }
 
 test("a delete by prefix spares locks and marks, in one revision", () =>
@@ -100,25 +95,6 @@ test("a job, a key and an item of a map can have one name, in any order", () =>
     assert.equal(await kv.delete({ prefix: "orders/" }), 4);
     for (const id of [1, 2, 3, 4, 5]) assert.equal(await runs(client, `orders/${id}`), false);
   }));
-
-test("a mark of the first release counts, whatever happens to its key", () => {
-  let isOld = true;
-  const play = async (scene: KeysScene) => {
-    const { client, replicas, sleep } = scene;
-    const names = ["kept", "put", "deleted", "all/1", "mails/1", "mails/2"];
-    for (const [at, name] of names.entries()) await markAsFirstRelease(scene, name, BigInt(at + 1));
-    isOld = false;
-    while (replicas.some(({ format }) => format < 7)) await sleep(100);
-    const mails = await client.map("mails");
-    await client.kv.put("put", "1");
-    await client.kv.delete("deleted");
-    await client.kv.delete({ prefix: "all/" });
-    await mails.set("1", true);
-    await mails.delete("2");
-    for (const name of names) assert.equal(await runs(client, name), false, name);
-  };
-  return withKeys(play, { holdsFormat: () => isOld });
-});
 
 test("nested maps keep their items apart", () =>
   withKeys(async ({ leader, client, follower, sleep }) => {

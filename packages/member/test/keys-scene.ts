@@ -25,10 +25,9 @@ export interface KeysScene {
   stored(): Promise<readonly KeyValue[]>;
 }
 
-export function withKeys(scene: (keys: KeysScene) => Promise<void>, options = {}): Promise<void> {
+export function withKeys(scene: (keys: KeysScene) => Promise<void>): Promise<void> {
   return withClients(1, async (stage) => {
     const { clock, random } = stage;
-    stage.options = options;
     const members = await stage.startAll<object, object, object>();
     await members[0].cluster.kv.get("ready");
     const leader = members.find(({ replica }) => replica.status().role === "leader") ?? members[0];

@@ -1,7 +1,6 @@
 /** Makes members write the entries of a cluster before format 6, until the result is called. */
 
 import type { TestContext } from "node:test";
-import { withoutExtras } from "@holdfast/kv";
 import { type Machine, nextVersion } from "@holdfast/library";
 import { Releases } from "../src/application/releases.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
@@ -41,17 +40,4 @@ export function afterPlaceholder<S extends object, C, Q>(
 ): Machine<S, C, Q> {
   const placeholder = { state: () => ({}), commands: {} };
   return nextVersion(placeholder, { ...declared, upgrade } as never) as never;
-}
-
-/** Transactions lose their TTLs, grants and revokes, as at a member of 0.10 in a new cluster. */
-export function withoutTxnExtras(t: TestContext): () => void {
-  const { storeCommand } = prototype;
-  const { mock } = t.mock.method(
-    prototype,
-    "storeCommand",
-    function (this: MemberMachine, ...[command, caller]: Parameters<typeof storeCommand>) {
-      return storeCommand.call(this, withoutExtras(command), caller);
-    },
-  );
-  return () => mock.restore();
 }

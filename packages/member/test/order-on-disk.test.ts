@@ -13,9 +13,8 @@ const NEEDS_DISK = { if: [{ key: KEY, value: valueAt(KEY) }], do: [{ put: "x", v
 const app = machine({ state: () => ({ calls: 0 }), commands: { count: (state) => ++state.calls } });
 
 /** Three members whose values are on disk, and on a lease. */
-async function begin(stage: ClientScene, options = {}) {
+async function begin(stage: ClientScene) {
   const all = new Cached(stage);
-  stage.options = { ...stage.options, ...options };
   for (const id of IDS) await all.start(id, app);
   const { store } = all.at(1).port;
   await store.execute({ kind: "lease-grant", id: 7n, ttl: 3600 }, PATIENT);
@@ -25,17 +24,6 @@ async function begin(stage: ClientScene, options = {}) {
   await all.save();
   return all;
 }
-
-test("cache-9 before format 7, a guard that needs a lost value fails its write, and stops no member", () =>
-  withClients(1, async (stage) => {
-    const all = await begin(stage, { holdsFormat: () => true });
-    for (const id of IDS) all.damage(id, KEY);
-
-    await assert.rejects(all.at(1).cluster.kv.put(KEY, "new"), { reason: "unreadable" });
-
-    await stage.clock.sleep(60_000);
-    for (const id of IDS) assert.deepEqual(all.at(id).failures, []);
-  }));
 
 test("a write that has given up on the disk holds up only writes that need the disk too", () =>
   withClients(1, async (stage) => {

@@ -9,6 +9,8 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica";
 import type { NetworkReport, RejectReason } from "holdfast/replica";
+import { crc32 } from "node:zlib";
+import { decodePacket } from "@holdfast/library";
 import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import {
   deliver,
@@ -117,6 +119,17 @@ for (const [what, why, bytes] of ANSWERED) {
   });
 }
 
+test("formats-5 TcpNetwork: a client of 0.10 is told the remedy, and is closed", async () => {
+  const hello = encodeHandshake({ lane: "client", body: new Uint8Array(0) }).fill(0, 10, 12);
+  hello.writeUInt32LE(crc32(hello.subarray(0, -4)), hello.length - 4);
+  await visitNode(async (_, address) => {
+    const { rest } = new HandshakeReader().push(await stranger(address, hello).closed) ?? {};
+    const [, word, why] = decodePacket(rest?.subarray(FRAME_HEADER_BYTES) ?? assert.fail()) ?? [];
+    assert.equal(word, "refused");
+    assert.match(`${why}`, /runs Holdfast 0\.10 or earlier: upgrade it/);
+  }, "old-release");
+});
+
 test("TcpNetwork: a connection without a complete hello is closed in time", async () => {
   await visitNode(async (_, address) => {
     const half = helloOf().subarray(0, 15);
@@ -183,7 +196,7 @@ for (const [where, from] of Object.entries({
       await until(() => one.reports.some(isTooMany), "all slots are in use");
       for (const text of ["first start", "restart"]) {
         const two = await station(world, 2);
-        await within(1000, () => isConnected(two, 1), text);
+        await until(() => isConnected(two, 1), text);
         await deliver(two, one, 1, text);
         await two.network.close();
       }

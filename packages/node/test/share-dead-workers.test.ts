@@ -1,19 +1,13 @@
 /** A member that starts frees the names of workers that died while no member ran. */
 
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, missingOnWindows, type Program, tmpDir } from "@holdfast/testkit";
 import { open, share } from "holdfast";
 import { RunningMember } from "../src/member/running-member.ts";
-import {
-  CoworkerFiles,
-  freeDeadWorkers,
-  KERNEL,
-  type Kernel,
-  WorkerNote,
-} from "../src/member/worker-notes.ts";
+import { freeDeadWorkers, KERNEL, type Kernel, WorkerNote } from "../src/member/worker-notes.ts";
 import { kill, moduleUrl, start } from "./lock-processes.ts";
 import { NO_LOG, PATIENT } from "./share-scene.ts";
 
@@ -161,105 +155,4 @@ test("locks-18 the TTL counts from the last renewal, not from the grant", { skip
   await freeDeadWorkers(dir, port, true, { ...KERNEL, uptimes });
   await member.kv.put("after the revokes", "", PATIENT);
   assert.notEqual(await member.holder("1"), undefined);
-});
-
-test("locks-18 a worker is found by any of its leases, and writes a removed note again", {
-  skip,
-}, async (t) => {
-  const [dir, uptimes] = [tmpDir(t), [0, 0]];
-  const kernel = { ...KERNEL, uptimes: () => [uptimes[0] ?? 0, 0] as const };
-  const note = new WorkerNote(dir, { holder: "h", firstLeaseId: 1000n }, kernel);
-  t.after(() => note.close());
-  const files = new CoworkerFiles(dir);
-  const notes = () => filesIn(dir).filter((one) => one.endsWith(".txt"));
-  note.touch();
-  await eventually("it listens", () => files.isAlive(1007n));
-
-  files.removeNote(999n);
-  assert.deepEqual([notes().length, await files.isAlive(999n)], [1, false]);
-  files.removeNote(1007n);
-  assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
-  assert.ok(await new CoworkerFiles(dir).isAlive(1007n), "a later host finds it too");
-  uptimes[0] = 9000;
-  note.touch();
-  assert.match(readFileSync(join(dir, notes().join()), "utf8"), /^0+9000 /);
-
-  // Release 0.9 gives its files a random name.
-  for (const name of filesIn(dir)) renameSync(join(dir, name), join(dir, name.replace("-0", "-f")));
-  files.removeNote(1007n);
-  assert.deepEqual([notes().length, await files.isAlive(1007n)], [0, true]);
-});
-
-test("locks-18 schedules-8 a new host renews for a runner without a thread until it dies", {
-  skip,
-}, async (t) => {
-  const dir = tmpDir(t);
-  const options = { ttlMs: 5000 };
-  const first = await share({ dir, log: NO_LOG });
-  t.after(() => first.close());
-  const { child } = await worker(
-    t,
-    dir,
-    `const { createRequire, syncBuiltinESMExports } = await import("node:module");
-    createRequire("/")("node:worker_threads").Worker = undefined;
-    syncBuiltinESMExports();
-    await new Promise((began) => cluster.schedule("dump", { everyMs: 300 }, () => {
-      began();
-      return new Promise(() => {});
-    }, ${JSON.stringify(options)}))`,
-  );
-  await eventually("it has a socket and a note", () => filesIn(dir).length === 2);
-  child.kill("SIGSTOP");
-  await first.close();
-  await using next = await share({ dir, log: NO_LOG });
-  const attempts: number[] = [];
-  next.schedule("dump", { everyMs: 300 }, ({ attempt }) => void attempts.push(attempt), options);
-
-  await eventually("its note is removed", () => filesIn(dir).length === 1);
-  assert.equal(attempts.length, 0);
-  await kill(child);
-  await eventually("the run begins again", () => attempts[0] === 2);
-});
-
-test("a worker leaves its note alone while its member is silent", { skip }, async (t) => {
-  const dir = tmpDir(t);
-  const host = await worker(t, dir, "setInterval(() => {}, 1000)");
-  await using cluster = await share({ dir, log: NO_LOG });
-  const { signal } = await cluster.lock("a", { ttlMs: 5000 });
-  host.child.kill("SIGSTOP");
-  // Any answer that was on its way has arrived when a call has timed out.
-  await eventually("the member is silent", () =>
-    cluster.kv.get("a", { timeoutMs: 1000 }).then(
-      () => false,
-      () => true,
-    ),
-  );
-  const note = () =>
-    filesIn(dir).flatMap((name) =>
-      name.endsWith(".txt") ? readFileSync(join(dir, name), "utf8") : [],
-    );
-  const before = note();
-  await eventually("the lease has ended", () => signal.aborted);
-  assert.deepEqual([before.length, note()], [1, before]);
-  await kill(host.child);
-});
-
-test("a worker has files only from its first lease until it closes", { skip }, async (t) => {
-  const dir = tmpDir(t);
-  await using cluster = await share({ dir, log: NO_LOG });
-  await cluster.kv.put("a", "", PATIENT);
-  assert.deepEqual(filesIn(dir), []);
-  await cluster.lock("a", () => {});
-  await eventually("it has a socket and a note", () => filesIn(dir).length === 2);
-  await cluster.close();
-  assert.deepEqual(filesIn(dir), []);
-});
-
-test("the files of crashed workers don't pile up beside a running member", { skip }, async (t) => {
-  const dir = tmpDir(t);
-  for (let nth = 0; nth < 100; nth++) writeFileSync(join(dir, `holdfast.lock.worker-${nth}`), "");
-  const note = new WorkerNote(dir, { holder: "host 1", firstLeaseId: 1n });
-  t.after(() => note.close());
-  note.touch();
-  await eventually("32 are left, beside its own two", () => filesIn(dir).length === 34);
 });

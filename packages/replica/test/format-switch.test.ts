@@ -1,4 +1,4 @@
-/** How a cluster moves to format 7, and what keeps an earlier release out from then on. */
+/** How a cluster moves to format 8, and what keeps an earlier release out from then on. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,8 +16,10 @@ import { bytes, Journal } from "./journal.ts";
 
 const OPTIONS = { hasConnections: true, config: { trailingEntries: 0, trailingBytes: 0 } };
 const NEW = { beginsFormat: true };
-/** Announces and writes only format 6, as release 0.10 does. */
-const OLD = { holdsFormat: () => true };
+/** Announces and writes only format 7, as release 0.11 does. */
+const OLD = { ...NEW, holdsFormat: () => true };
+/** Leaves the log without a format, as in the data of release 0.10. */
+const UNRECORDED = { beginsFormat: false };
 
 async function run(cluster: Cluster, id: NodeId, release: object) {
   await cluster.stop(id);
@@ -43,7 +45,7 @@ function formatsOf(cluster: Cluster) {
 }
 
 async function isRefusedByOld(disk: SimDisk) {
-  return (await readIdentity(disk)).format === 7;
+  return (await readIdentity(disk)).format === 8;
 }
 
 /** Whether a log or a snapshot on this disk has the format. */
@@ -52,10 +54,10 @@ async function hasFormat(disk: SimDisk) {
     const file = await disk.open(name);
     const header = await readImageHeader(file, undefined);
     const { part } = await readPart(readPayload(file, header, 4096));
-    assert(part.format === 6 || header.format === 7, `${name} has an old version`);
-    if (part.format === 7) return true;
+    assert(part.format <= (header.format ?? 6), `${name} has an old version`);
+    if (part.format === 8) return true;
   }
-  return (await entriesOn(disk)).some((entry) => formatBegunBy(entry) === 7);
+  return (await entriesOn(disk)).some((entry) => formatBegunBy(entry) === 8);
 }
 
 async function entriesOn(disk: SimDisk) {
@@ -68,7 +70,7 @@ async function checkCrashesOf(disk: SimDisk, seed: string) {
   }
 }
 
-test("formats-1 a new cluster has format 7 before its first command, and begins it once", async () => {
+test("formats-1 a new cluster has format 8 before its first command, and begins it once", async () => {
   for (const size of [1, 3]) {
     await inCluster({ ...OPTIONS, size, isUnfounded: true }, async (cluster) => {
       const replicas = await Promise.all(cluster.members.map(({ id }) => run(cluster, id, NEW)));
@@ -79,7 +81,7 @@ test("formats-1 a new cluster has format 7 before its first command, and begins 
       await runAll(cluster, ...replicas.map(() => NEW));
 
       const entries = await entriesOn(await cluster.stop(1));
-      const begun = entries.filter((entry) => formatBegunBy(entry) === 7);
+      const begun = entries.filter((entry) => formatBegunBy(entry) === 8);
       assert.equal(begun.length, 1);
       assert(
         entries.findIndex(formatBegunBy) < entries.findIndex(({ kind }) => kind === "command"),
@@ -94,14 +96,61 @@ test("formats-1 it waits for the last member, and until then each can go back", 
     assert.deepEqual(cluster.replica(1).formatAwaits, [3]);
     await cluster.stop(3);
     await runAll(cluster, NEW, NEW);
-    assert.deepEqual(formatsOf(cluster), [6, 6, undefined]);
+    assert.deepEqual(formatsOf(cluster), [7, 7, undefined]);
     for (const { disk } of cluster.members) assert.equal(await isRefusedByOld(disk), false);
 
     await run(cluster, 3, NEW);
     await write(cluster);
 
-    assert.deepEqual(formatsOf(cluster), [7, 7, 7]);
+    assert.deepEqual(formatsOf(cluster), [8, 8, 8]);
     for (const { disk } of cluster.members) assert.equal(await isRefusedByOld(disk), true);
+  }));
+
+test("formats-5 older data reaches format 7 while a member is absent, and 8 once it is back", () =>
+  inCluster(OPTIONS, async (cluster) => {
+    await runAll(cluster, UNRECORDED, UNRECORDED, UNRECORDED);
+    assert.deepEqual(formatsOf(cluster), [6, 6, 6]);
+    for (const id of [1, 2, 3]) await cluster.stop(id);
+
+    await runAll(cluster, NEW, NEW);
+    assert.deepEqual(formatsOf(cluster), [7, 7, undefined]);
+    for (const id of [1, 2]) await cluster.replica(id).snapshot();
+
+    await run(cluster, 3, NEW);
+    await write(cluster);
+    assert.deepEqual(formatsOf(cluster), [8, 8, 8]);
+  }));
+
+test("formats-2 fault:disk-full a member that can create no file after format 7 still begins 8", () =>
+  inCluster(OPTIONS, async (cluster) => {
+    await runAll(cluster, UNRECORDED, UNRECORDED, UNRECORDED);
+    let isFull = false;
+    const onOperation = (_: number, operation: string) =>
+      isFull && operation === "create" ? "no-space" : undefined;
+    for (const id of [1, 2, 3]) await cluster.stop(id);
+    for (const id of [1, 2])
+      cluster.member(id).disk = cluster.member(id).disk.kill({ onOperation });
+    await runAll(cluster, NEW, NEW);
+    isFull = true;
+
+    await run(cluster, 3, NEW);
+    await write(cluster);
+
+    for (const { disk } of cluster.members) assert.equal(await isRefusedByOld(disk), true);
+    isFull = false;
+  }));
+
+test("formats-1 a format doesn't wait for the replay of a log that can't have its entry", () =>
+  inCluster({ ...OPTIONS, size: 1 }, async (cluster) => {
+    await runAll(cluster, OLD);
+    const replica = await run(cluster, 1, NEW);
+    await cluster.until("a command is appended", () => replica.append(bytes("first")).ok);
+    await cluster.agreed();
+
+    const entries = await entriesOn(await cluster.stop(1));
+    const commands = entries.flatMap(({ kind }, at) => (kind === "command" ? at : []));
+    const begunAt = entries.findIndex((entry) => formatBegunBy(entry) === 8);
+    assert(Number(commands[0]) < begunAt && begunAt < Number(commands[1]));
   }));
 
 test("formats-1 it outlasts snapshots, restarts and a member that is away", () =>
@@ -111,7 +160,7 @@ test("formats-1 it outlasts snapshots, restarts and a member that is away", () =
     for (const id of [1, 2]) await cluster.replica(id).snapshot();
     for (const id of [1, 2]) await cluster.stop(id);
 
-    assert.equal((await run(cluster, 1, NEW)).status().format, 7);
+    assert.equal((await run(cluster, 1, NEW)).status().format, 8);
     assert.deepEqual(cluster.replica(1).formatAwaits, []);
   }));
 
@@ -126,7 +175,7 @@ async function switchWithout3(cluster: Cluster) {
     await cluster.clock.sleep(1000);
   }
   await write(cluster);
-  assert.deepEqual(formatsOf(cluster), [7, 7, undefined]);
+  assert.deepEqual(formatsOf(cluster), [8, 8, undefined]);
 }
 
 test("formats-2 a member that gets the format in a snapshot raises its version first", () =>
@@ -143,7 +192,7 @@ test("formats-2 a member that gets the format in a snapshot raises its version f
     await write(cluster);
 
     assert(member.events.some(({ kind }) => kind === "snapshot-installed"));
-    assert.deepEqual(formatsOf(cluster), [7, 7, 7]);
+    assert.deepEqual(formatsOf(cluster), [8, 8, 8]);
     for (const [at, disk] of states.entries()) await checkCrashesOf(disk, `operation ${at}`);
   }));
 
@@ -158,7 +207,7 @@ test("formats-3 a member that has gone back too late is refused, until it is upg
 
     await run(cluster, 3, NEW);
     await write(cluster);
-    assert.deepEqual(formatsOf(cluster), [7, 7, 7]);
+    assert.deepEqual(formatsOf(cluster), [8, 8, 8]);
   }));
 
 test("formats-2 fault:disk-full a member without space for its identity waits, and the others go on", () =>
@@ -176,7 +225,7 @@ test("formats-2 fault:disk-full a member without space for its identity waits, a
     isFull = true;
     await runAll(cluster, NEW, NEW);
     await cluster.clock.sleep(60_000);
-    assert.deepEqual(formatsOf(cluster).slice(0, 2), [7, 7]);
+    assert.deepEqual(formatsOf(cluster).slice(0, 2), [8, 8]);
     assert.equal(cluster.replica(3).status().isDiskFull, true);
     assert(tries > 2 && tries < 200, `${tries} tries`);
     await checkCrashesOf(member.disk.copy(), "full");
@@ -203,7 +252,7 @@ test("formats-2 fault:disk-full members that can create no file begin the format
     await run(cluster, 3, NEW);
     await write(cluster);
 
-    assert.deepEqual(formatsOf(cluster), [7, 7, 7]);
+    assert.deepEqual(formatsOf(cluster), [8, 8, 8]);
     for (const { disk } of cluster.members) assert.equal(await isRefusedByOld(disk), true);
     isFull = false;
   }));
@@ -213,11 +262,11 @@ test("formats-4 a hold delays the format, and its end needs no restart", async (
     await inCluster({ ...OPTIONS, size }, async (cluster) => {
       let isHeld = true;
       await runAll(cluster, { ...NEW, holdsFormat: () => isHeld }, ...Array(size - 1).fill(NEW));
-      assert.deepEqual(formatsOf(cluster), Array(size).fill(6));
+      assert.deepEqual(formatsOf(cluster), Array(size).fill(7));
 
       isHeld = false;
       await cluster.clock.sleep(2000);
-      assert.deepEqual(formatsOf(cluster), Array(size).fill(7));
+      assert.deepEqual(formatsOf(cluster), Array(size).fill(8));
     });
   }
 });
@@ -254,6 +303,6 @@ async function roll(cluster: Cluster, seed: number) {
   cluster.network.heal();
   isOld.fill(false);
   await runAll(cluster, NEW, NEW, NEW);
-  assert.deepEqual(formatsOf(cluster), [7, 7, 7], `seed ${seed}`);
+  assert.deepEqual(formatsOf(cluster), [8, 8, 8], `seed ${seed}`);
   await cluster.agreed();
 }

@@ -15,14 +15,14 @@ import { sortedByKey } from "../store/sort-keys.ts";
 import type { Writer } from "../store/writer.ts";
 
 /** The time to live of the lease of such a mark. */
-export const OLD_MARK_TTL_S: number = 30 * 86_400;
+const OLD_MARK_TTL_S: number = 30 * 86_400;
 
 const VALUE_BYTES_MAX = 300;
 /** Leases or keys that are handled before a pause. It takes a few ms. */
 const PART = 1000;
 
 /** Whether it has the shape of such a mark: a lease, and `"host pid"` as its value. */
-export function hasOldMarkShape(kv: Pick<KeyValue, "key" | "lease" | "value">): boolean {
+function hasOldMarkShape(kv: Pick<KeyValue, "key" | "lease" | "value">): boolean {
   if (kv.lease <= 0n || kv.value.length > VALUE_BYTES_MAX || isOfRecipe(kv)) return false;
   return /^"[^\s"]+ \d+"$/.test(decodeLossyUtf8(kv.value));
 }

@@ -4,9 +4,8 @@
  */
 
 import type { Caller } from "../auth/auth-request.ts";
-import { mayBeMark } from "../guarded-write.ts";
 import { mapPuts } from "../map-puts.ts";
-import type { Command, LeaseGrantRequest } from "../request.ts";
+import type { Command, Compare, LeaseGrantRequest } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
 import { constant, optional, repeated, single } from "./field.ts";
 import { Message } from "./message.ts";
@@ -191,4 +190,13 @@ function withPutValues(txn: Txn, value: Uint8Array | undefined): Txn {
 
 function writeRequest<K extends Kind>(kind: K, request: RequestOf<K>): void {
   MESSAGES[kind].writeFields(output, request);
+}
+
+/** The conditions of such a put: the key has a lease, and its value begins like a JSON string. */
+function mayBeMark(key: Uint8Array): readonly Compare[] {
+  return [
+    { key, result: "greater", target: "lease", operand: 0n },
+    { key, result: "greater", target: "value", operand: Uint8Array.of(0x22) },
+    { key, result: "less", target: "value", operand: Uint8Array.of(0x23) },
+  ];
 }

@@ -162,7 +162,9 @@ class ClientStore implements StorePort {
   }
 
   async execute(command: Command, options: CallOptions = {}): Promise<CommandResponse> {
-    const call: Call = isOfProgram(command) ? ["write", encodeCommand(command)] : executeCall(command);
+    const call: Call = isOfProgram(command)
+      ? ["write", encodeCommand(command)]
+      : executeCall(command);
     const send = (limits: CallOptions) => this.#session.run(call, limits);
     // The start of a watch may be waiting for the member that a hedged command is to get around.
     const sent = options.hedgeMs === undefined ? this.starts.after(options, send) : send(options);

@@ -7,7 +7,7 @@
  * proves that the worker is responsive right now. Safety doesn't depend on any of this.
  *
  * A script may import the service's schedules and end a moment later, which would cut a run short.
- * So both sides say which command has started them, and most offers need the same command.
+ * So both sides say which command has started them, and an offer needs the same command.
  */
 
 import type { Clock } from "@holdfast/replica";
@@ -19,7 +19,7 @@ export interface RunOffer {
   readonly name: string;
   /** The run is for a time of the host's rule, which the worker's rule may lack. */
   readonly isTimed: boolean;
-  /** Identifies the host's entry file and arguments. Release 0.9 doesn't say. */
+  /** Identifies the host's entry file and arguments. A host of 0.11 leaves it out of its pings. */
   readonly command?: string;
 }
 
@@ -33,9 +33,6 @@ export interface WorkerReply {
   readonly buckets?: readonly number[];
   readonly answer?: { readonly id: number; readonly isAccepted: boolean };
 }
-
-/** Which workers may get a run: all that declare its schedule, or those with the host's command. */
-export type Takers = "all" | "alike";
 
 /** The host's end of the connection to one worker. */
 export interface OfferLine {
@@ -93,8 +90,8 @@ export class RunOffers {
   }
 
   /** Whether an offer of this schedule would go to any worker. */
-  hasTakers(name: string, takers: Takers): boolean {
-    return this.#takers(name, takers).length > 0;
+  hasTakers(name: string): boolean {
+    return this.#takers(name).length > 0;
   }
 
   /** Whether this runner was a worker whose connection has ended. */
@@ -103,18 +100,9 @@ export class RunOffers {
   }
 
   /** Resolves with the first worker that accepts, or with undefined if none does in time. */
-  offer(name: string, takers: Takers, isTimed: boolean): Promise<string | undefined> {
+  offer(name: string, isTimed: boolean): Promise<string | undefined> {
     const offer = { id: ++this.#lastId, name, isTimed, command: this.#command };
-    return this.#ask(this.#takers(name, takers), offer);
-  }
-
-  /** Whether this runner doesn't answer. Undefined unless it is a worker that is connected. */
-  async isBlocked(runner: string): Promise<boolean | undefined> {
-    const peer = [...this.#peers].find((one) => one.runner === runner);
-    if (peer === undefined) return undefined;
-    // No schedule has an empty name, so a responsive worker declines.
-    if (!peer.isSilent) await this.#ask([peer], { id: ++this.#lastId, name: "", isTimed: false });
-    return peer.isSilent && this.#peers.has(peer);
+    return this.#ask(this.#takers(name), offer);
   }
 
   #ask(peers: readonly Peer[], offer: RunOffer): Promise<string | undefined> {
@@ -144,11 +132,10 @@ export class RunOffers {
     });
   }
 
-  #takers(name: string, takers: Takers): readonly Peer[] {
+  #takers(name: string): readonly Peer[] {
     const bucket = bucketOf(name);
     return [...this.#peers].filter(
-      ({ buckets, isAlike, isSilent }) =>
-        !isSilent && buckets.has(bucket) && (isAlike || takers === "all"),
+      ({ buckets, isAlike, isSilent }) => isAlike && !isSilent && buckets.has(bucket),
     );
   }
 

@@ -1,17 +1,21 @@
 /** The writes of `kv` and maps, and what their users in one process share. */
 
-import type { Command, CommandResponse, Operation, OperationResponse } from "@holdfast/kv";
-import { STOPPED_BY_GUARD, type TxnRequest, type TxnResponse } from "@holdfast/kv";
-import { NotDone, readFrom } from "../errors.ts";
+import type {
+  Command,
+  CommandResponse,
+  Operation,
+  OperationResponse,
+  TxnRequest,
+  TxnResponse,
+} from "@holdfast/kv";
+import { readFrom } from "../errors.ts";
 import type { Platform } from "../platform.ts";
 import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
-import { OLD_MEMBERS } from "../waiting/retry.ts";
 import { latch } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
-import { Grants } from "./grants.ts";
 import { ReadMemory } from "./read-memory.ts";
-import { answerOf, isRefusal } from "./store-answer.ts";
+import { answerOf } from "./store-answer.ts";
 import { TtlLeases } from "./ttl-leases.ts";
 
 /** A transaction of a program. Its conditions are about single keys. */
@@ -25,13 +29,11 @@ export interface Write {
   readonly sharedValue?: Uint8Array | undefined;
 }
 
-/** Before cluster format 7, `responses` goes on with those of the guards. */
 export type Written = TxnResponse & { readonly revision: number };
 
 /** The memory of a condition or an operation, without its bytes. */
 const PART_BYTES = 256;
 const NONE = [] as const;
-const AFTER_UPGRADE = "try again once all members and workers run Holdfast 0.11";
 
 const spaces = new WeakMap<StorePort, KeySpace>();
 
@@ -52,7 +54,6 @@ export function deletedBy(response: OperationResponse | TxnResponse): number {
 
 export class KeySpace {
   readonly markLeases: TtlLeases;
-  readonly grants: Grants;
   /** The turns that the maps and watches of a process take. */
   readonly turns: Turns;
   readonly memory: ReadMemory;
@@ -65,7 +66,6 @@ export class KeySpace {
     this.#platform = platform;
     this.turns = new Turns(platform.clock);
     this.memory = new ReadMemory(platform.listBytesMax);
-    this.grants = new Grants(platform);
     this.markLeases = new TtlLeases(platform);
   }
 
@@ -95,7 +95,7 @@ export class KeySpace {
     const { leases = NONE } = write;
     // A release doesn't queue behind writes, so it could otherwise overtake this one.
     for (const lease of leases) lease.outlast(answer);
-    return readFrom(answer, leases.length > 0 ? writtenIn : writtenWithoutLeases);
+    return readFrom(answer, writtenIn);
   }
 
   /**
@@ -129,15 +129,7 @@ function commandOf({ txn, ttlsMs = NONE, sharedValue }: Write): Command {
 function writtenIn(response: CommandResponse): Written {
   if (response.kind === "put")
     return { succeeded: true, responses: [response], revision: response.revision };
-  if (!isRefusal(response, STOPPED_BY_GUARD)) return answerOf("txn", response);
-  const problem = "A lock, a job or another key on a lease is in the way of this write";
-  throw new NotDone(OLD_MEMBERS, `${problem}: ${AFTER_UPGRADE}`);
-}
-
-/** A member of 0.10 drops the TTLs until it has heard from its peers, and then misses a lease. */
-function writtenWithoutLeases(response: CommandResponse): Written {
-  if (!isRefusal(response, "lease-not-found")) return writtenIn(response);
-  throw new NotDone(OLD_MEMBERS, "The member has just started, and takes no ttlMs yet: try again");
+  return answerOf("txn", response);
 }
 
 /** The size of the keys and values, with what each part takes as an object. */

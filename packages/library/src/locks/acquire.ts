@@ -7,7 +7,6 @@ import type { Compare, KeyValue, Operation } from "@holdfast/kv";
 import { keyText } from "@holdfast/kv";
 import { assert } from "@holdfast/raft";
 import { NotDone } from "../errors.ts";
-import { keySpaceOf } from "../keyspace/key-space.ts";
 import { keysBelow, queueOf } from "../keyspace/keys.ts";
 import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "../keyspace/queue.ts";
 import type { Read } from "../keyspace/read-keys.ts";
@@ -88,9 +87,11 @@ export class Waiters {
     // Conditions see the state before the put.
     const isEmpty: Compare = { key, rangeEnd, target: "create", result: "equal", operand: 0 };
     const success: Operation[] = [put, { kind: "txn", compare: [isEmpty], failure: [read] }];
-    const { grants } = keySpaceOf(this.#platform);
-    const response = await grants.execute({ kind: "txn", compare, success }, lease, options);
-    const { succeeded, responses, revision } = answerOf("txn", response);
+    // The transaction grants the lease that it uses (locks-15).
+    const grant = { id: lease.id, ttl: lease.ttlS };
+    const answer = this.#platform.store.execute({ kind: "txn", compare, success, grant }, options);
+    lease.requested(answer);
+    const { succeeded, responses, revision } = answerOf("txn", await answer);
     if (!succeeded) return "declined";
     lease.began(revision);
     const look = responses[1];

@@ -86,7 +86,7 @@ export class Jobs {
     if (this.#recent.has(name) || options.signal?.aborted === true) return false;
     if (this.#recent.size === RECENT_MAX) this.#recent.clear();
     this.#recent.add(name);
-    return deadline.canWait && !keySpaceOf(this.#platform).grants.areSeparate;
+    return deadline.canWait;
   }
 
   /** Looks for the mark with the entry that queues (locks-16). Undefined if there may be one. */

@@ -34,7 +34,7 @@ export class LeaseIds {
 }
 
 /** Whether this id is among those of the handle with this first one. */
-export function isLeaseOf(id: bigint, firstLeaseId: bigint): boolean {
+function isLeaseOf(id: bigint, firstLeaseId: bigint): boolean {
   const isTerm = isTermLease(id);
   const nth = id - leaseIdFor(firstLeaseId, isTerm);
   return nth >= 0n && nth < FOUND_MAX[isTerm ? "terms" : "others"];

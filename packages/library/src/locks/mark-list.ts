@@ -50,7 +50,7 @@ export async function forgetMarks(
   prefix: string,
   limits: CallOptions,
 ): Promise<number> {
-  // Up to release 0.10, a mark also had a copy at its name, which processes of 0.10 believe.
+  // Up to release 0.10, a mark also had a copy at its name, which stored data may still have.
   const names = textsFrom(bytesOf(prefix));
   const key = prefix === "" ? Uint8Array.of(0) : names.key;
   for await (const kvs of pagesOf(store, { ...names, key, onlyLeased: true }, limits)) {

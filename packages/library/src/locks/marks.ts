@@ -3,19 +3,18 @@
  */
 
 import type { CommandResponse, Compare, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { hasOldMarkShape, markKey, OLD_MARK_TTL_S, SPARING_FORMAT } from "@holdfast/kv";
-import { NotDone, Unknown } from "../errors.ts";
+import { markKey, SPARING_FORMAT } from "@holdfast/kv";
 import { encodeJson } from "../keyspace/json-value.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { bytesOf, textOf } from "../keyspace/keys.ts";
 import { answerOf, isRefusal } from "../keyspace/store-answer.ts";
 import type { TtlLease } from "../keyspace/ttl-leases.ts";
 import type { Platform } from "../platform.ts";
-import type { StorePort } from "../store-port.ts";
-import type { CallOptions } from "../waiting/deadline.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { lacksFormat, whileMembersAreOld } from "../waiting/old-members.ts";
 import type { HeldLease } from "./lease.ts";
 
-/** A mark as it was read. For one of 0.2 that has no copy yet, `modRevision` is 0. */
+/** A mark as it was read. */
 export type Mark = Pick<KeyValue, "value" | "lease" | "modRevision">;
 
 /** Undefined if the job has no mark. Rejects like `StorePort.range`. */
@@ -24,35 +23,14 @@ export async function findMark(
   name: string,
   options: CallOptions = {},
 ): Promise<Mark | undefined> {
-  const { store } = platform;
-  const limits = keySpaceOf(platform).limits(options);
-  const key = bytesOf(name);
-  const read = () => store.range({ key: markKey(key) }, limits);
-  const { kvs, format = 0 } = await read();
-  if (kvs.length > 0 || format >= SPARING_FORMAT) return kvs[0];
-  // A mark of 0.2 may have been copied and overwritten since the first read.
-  return (await findOldMark(store, key, limits)) ?? (await read()).kvs[0];
-}
-
-/**
- * Before cluster format 7, the marks of 0.2 have no copies yet (keys-3). A member of 0.10 tells the
- * time to live of a lease only in its answer to a renewal.
- */
-async function findOldMark(
-  store: StorePort,
-  key: Uint8Array,
-  limits: CallOptions,
-): Promise<Mark | undefined> {
-  const [kv] = (await store.range({ key }, limits)).kvs;
-  if (kv === undefined || !hasOldMarkShape(kv)) return undefined;
-  const renewed = await store
-    .execute({ kind: "lease-keep-alive", id: kv.lease }, limits)
-    .catch((cause: unknown) => {
-      // The job itself has not begun.
-      throw cause instanceof Unknown ? new NotDone("no-answer", cause.message, { cause }) : cause;
-    });
-  const isMark = renewed.kind === "lease-keep-alive" && renewed.ttl === OLD_MARK_TTL_S;
-  return isMark ? { value: kv.value, lease: kv.lease, modRevision: 0 } : undefined;
+  const { store, clock } = platform;
+  const limits = new Deadline(clock, options, store.timeoutMs);
+  return await whileMembersAreOld(clock, limits, async () => {
+    const { kvs, format = 0 } = await store.range({ key: markKey(bytesOf(name)) }, limits);
+    // The entry of that format brings the marks of 0.2 to their present place (keys-3).
+    if (kvs.length === 0 && format < SPARING_FORMAT) throw lacksFormat();
+    return kvs[0];
+  });
 }
 
 /** If these hold, the job has no mark of any release. Otherwise only `findMark` knows. */
@@ -75,7 +53,7 @@ export function holderOfMark({ value }: Pick<Mark, "value">): string {
 }
 
 /**
- * Marks the job as done until `lease` ends. From cluster format 6 on, that also frees the name.
+ * Marks the job as done until `lease` ends. That also frees the name.
  * Resolves with false if the guard failed: only the holder may do this, so the next one finds the
  * job either done or not begun.
  */
@@ -126,7 +104,8 @@ async function executeWith(
   lease: TtlLease,
   options: CallOptions,
 ): Promise<CommandResponse> {
-  const response = lease.isGranted ? await platform.store.execute(txn, options) : undefined;
+  const { store } = platform;
+  const response = lease.isGranted ? await store.execute(txn, options) : undefined;
   if (response !== undefined && !isRefusal(response, "lease-not-found")) return response;
-  return await keySpaceOf(platform).grants.execute(txn, lease, options);
+  return await store.execute({ grant: { id: lease.id, ttl: lease.ttlS }, ...txn }, options);
 }

@@ -57,7 +57,7 @@ export class Renewals {
     for (const lease of leases) void lease.renewing(this.#isAlive(lease, verdict));
   }
 
-  /** If the batch fails, as it may at a member of 0.10 in a new cluster, renews the lease alone. */
+  /** If the batch fails or has no verdict for the lease, renews the lease alone. */
   async #isAlive(lease: Renewable, batch: Promise<Verdict | undefined>): Promise<Renewed> {
     const store = this.#store;
     const { id } = lease;

@@ -84,8 +84,8 @@ export function encodeFailure(command: string, thrown: unknown): Uint8Array {
 }
 
 /**
- * The answer to a call that its validator has stopped. Throws any other error. Clients of 0.10 read
- * the failure of a validator as that of a command.
+ * The answer to a call that its validator has stopped. Throws any other error. The failure of a
+ * validator has the form of a failed command, with one more detail.
  */
 export function encodeUnvalidated(error: unknown): Uint8Array {
   if (isRefused(error)) return encodeRefusal(error);

@@ -7,12 +7,10 @@
  */
 
 import type { Signal } from "@holdfast/replica";
-import type { RunOffers, Takers } from "../coworkers/run-offers.ts";
-import { TTL_MS } from "../locks/lease.ts";
+import type { RunOffers } from "../coworkers/run-offers.ts";
 import type { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, type ScheduleRecord } from "./record.ts";
 import type { Runner } from "./runner.ts";
-import type { Policy } from "./schedule-options.ts";
 
 /**
  * How an offer has ended:
@@ -26,21 +24,12 @@ export type OfferOutcome = "accepted" | "declined" | "overtaken";
 export interface DelegationParts {
   /** The name of the schedule. */
   readonly name: string;
-  readonly takers: Takers;
   /** Fires when this process no longer has the schedule. */
   readonly unwanted: Signal;
   /** This worker. It has `offers` only while it is the host. */
   readonly coworker: { readonly offers: Pick<RunOffers, "hasTakers" | "offer"> | undefined };
   readonly copy: Pick<FollowedRecord, "record" | "swap">;
   readonly runner: Pick<Runner, "hasReturned">;
-}
-
-/**
- * A program says that its task may block by raising the TTL. Only then is keeping the run out of
- * the host worth the risk that the other worker is a script, which may end during the run.
- */
-export function takersOf({ ttlMs }: Policy): Takers {
-  return ttlMs > TTL_MS ? "all" : "alike";
 }
 
 export class Delegation {
@@ -60,13 +49,13 @@ export class Delegation {
    * must be able to reach the host.
    */
   mayOffer(record: ScheduleRecord | undefined): boolean {
-    const { name, takers, coworker } = this.#parts;
+    const { name, coworker } = this.#parts;
     const { offers } = coworker;
     if (offers === undefined || record === undefined) return false;
     const { run, last } = record;
     const isRetry = run === undefined ? last?.hasFailed === true : run.retryAt !== undefined;
     if (isRetry || this.#parts.runner.hasReturned(record)) return false;
-    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(name, takers);
+    return this.#offered !== nextAttemptIn(record) && offers.hasTakers(name);
   }
 
   /**
@@ -82,9 +71,9 @@ export class Delegation {
 
   /** Offers the next attempt, and records the worker that accepts it. Rejects like the store. */
   async offer(record: ScheduleRecord): Promise<OfferOutcome> {
-    const { name, takers, unwanted, coworker, copy } = this.#parts;
+    const { name, unwanted, coworker, copy } = this.#parts;
     const isTimed = record.run === undefined && record.isRequested !== true && !hasRetries(record);
-    const runner = await coworker.offers?.offer(name, takers, isTimed);
+    const runner = await coworker.offers?.offer(name, isTimed);
     if (copy.record !== record) return "overtaken";
     if (runner !== undefined && runner !== record.runner) {
       // If another process has changed the record first, the attempt is offered again.

@@ -16,7 +16,7 @@ export interface ScheduleRecord {
   readonly next: number | null;
   /** The next times of up to three rules. Absent if they only repeat `after` and `next`. */
   readonly plans?: readonly Plan[] | undefined;
-  /** Processes of 0.10 expect this list, so it stays until 0.12. */
+  /** Release 0.11 can't read a record without this list. */
   readonly rules: readonly { readonly since: number }[];
   /** The process that is expected to make the next attempt: a random id. */
   readonly runner?: string | undefined;
@@ -91,8 +91,8 @@ export interface Run {
   /** The time limit of the newest attempt, if it has one. Absent before version 0.10. */
   readonly timeoutMs?: number | undefined;
   /**
-   * The number of the last attempt whose worker has a lease thread, so that the host needn't renew
-   * for it. A worker of 0.10 leaves the number as it is when it begins the next attempt.
+   * The number of the last attempt whose worker has a lease thread, which only a host of 0.11
+   * reads. Without it, that host would renew the lease of a worker that has stopped.
    */
   readonly selfRenewed?: number | undefined;
   /** Set between a failure and the next attempt. */

@@ -87,7 +87,7 @@ const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end
 
 export class Runner {
   readonly rotation: Rotation = new Rotation();
-  readonly overrun: Overrun = new Overrun();
+  readonly #overrun = new Overrun();
   readonly #host: RunnerHost;
   readonly #parts: ScheduleParts;
   readonly #copy: FollowedRecord;
@@ -249,14 +249,14 @@ export class Runner {
         lease.fire(`has reached its time limit of ${timeoutMs} ms`);
       },
       onPoll: () => {
-        if (this.overrun.isNew(this.#copy.record, run, platform.date())) log.overruns(name, run);
+        if (this.#overrun.isNew(this.#copy.record, run, platform.date())) log.overruns(name, run);
       },
       // A task that has only lost its lease may still finish its run (schedules-2).
       isCanceled: () => lease.over.aborted && this.#copy.record?.run?.id !== run.id,
     }).catch((error: unknown) => ({ error }));
     this.#isInTask = false;
     this.#parts.unwanted.removeEventListener("abort", noteClose);
-    if (ending === "returned") this.overrun.returned(run);
+    if (ending === "returned") this.#overrun.returned(run);
     if (ending === "abandoned") log.abandoned(name, run);
     if (lease.over.aborted && (await this.#wasCanceled(lease, run))) return log.canceled(name, run);
     if (ending === "returned") {

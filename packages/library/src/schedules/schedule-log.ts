@@ -94,19 +94,6 @@ export class ScheduleLog {
     this.#batches.advise("overrun", name, `${problem}: ${remedy}`);
   }
 
-  /** The same as `overruns`, from the worker that renews the lease of a runner that is blocked. */
-  overrunsBlocked(name: string, run: Run): void {
-    const problem = `${blockedIn(name, run)}, so the next run is over 5 minutes late`;
-    const remedy = "if it hangs, run holdfast jobs cancel, and give the schedule a timeoutMs";
-    this.#batches.advise("blocked", name, `${problem}: ${remedy}`);
-  }
-
-  blockedBeyondLimit(name: string, run: Run): void {
-    const problem = `${blockedIn(name, run)} beyond its time limit, so the run will begin again`;
-    const remedy = "if that process hangs, restart it, and otherwise raise timeoutMs";
-    this.#batches.advise("blocked too long", name, `${problem}: ${remedy}`);
-  }
-
   ranElsewhere(name: string, run: Run): void {
     const remedy = "if the task blocks the event loop, raise ttlMs";
     this.#batches.warn(
@@ -229,10 +216,6 @@ export class ScheduleLog {
   #warn(subject: string, text: string, thrown?: unknown): void {
     this.#platform.observe?.({ kind: "task", subject, text, thrown });
   }
-}
-
-function blockedIn(name: string, run: Run): string {
-  return `finds process ${shown(run.holder)} blocked or paused during ${title(name, run)}`;
 }
 
 function title(name: string, run?: Run): string {

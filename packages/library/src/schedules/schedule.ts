@@ -19,8 +19,7 @@ import type { Read } from "../keyspace/read-keys.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, type Latch, latch } from "../waiting/signals.ts";
 import type { Turns } from "../waiting/turns.ts";
-import type { BlockedRunners } from "./blocked-runner.ts";
-import { Delegation, takersOf } from "./delegation.ts";
+import { Delegation } from "./delegation.ts";
 import { FollowedRecord } from "./followed-record.ts";
 import { hasRetries, holderKey, nextAttemptAt, type Run, type ScheduleRecord } from "./record.ts";
 import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
@@ -32,8 +31,6 @@ export interface ScheduleHost extends RunnerHost {
   readonly turns: Turns;
   readonly starts: StartQueue;
   readonly progress: RunnerProgress;
-  /** Undefined unless this process is a worker of `share`. */
-  readonly blocked: BlockedRunners | undefined;
   /** The date. If the clock was set since the last call, all schedules are woken. */
   date(): number;
 }
@@ -94,10 +91,9 @@ export class Schedule {
     this.copy = new FollowedRecord(host.platform, parts.name, () => this.#changed());
     this.#runner = new Runner(host, parts, this.copy);
     const [{ coworker }, { name, unwanted }] = [host.platform, parts];
-    const takers = takersOf(parts.policy);
     this.#delegation =
       coworker &&
-      new Delegation({ name, takers, unwanted, coworker, copy: this.copy, runner: this.#runner });
+      new Delegation({ name, unwanted, coworker, copy: this.copy, runner: this.#runner });
   }
 
   get code(): object {
@@ -124,10 +120,8 @@ export class Schedule {
   }
 
   /** Whether this worker would begin the run at once if it were the runner. */
-  accepts({ isTimed }: RunOffer, isAlike: boolean): boolean {
+  accepts({ isTimed }: RunOffer): boolean {
     const { record } = this.copy;
-    // A host of release 0.9 offers each run to all workers.
-    if (!isAlike && takersOf(this.#parts.policy) === "alike") return false;
     if (record === undefined || this.#failures > 0) return false;
     if (this.#runner.rotation.declined > 0 || this.#runner.isInTask) return false;
     const now = this.#host.date();
@@ -358,15 +352,10 @@ export class Schedule {
   }
 
   async #watchHolder(run: Run, key: Uint8Array, seen: number): Promise<void> {
-    const { name, policy, unwanted } = this.#parts;
-    const watch = new JoinedSignal(unwanted);
+    const watch = new JoinedSignal(this.#parts.unwanted);
     const request = { key, startRevision: seen + 1, noPut: true };
     this.#holder = { token: run.token, watch };
-    const [{ copy }, { overrun }, { timeoutMs }] = [this, this.#runner, policy];
-    const runner = copy.record?.runner;
     try {
-      if (runner !== undefined)
-        this.#host.blocked?.protect(runner, { name, run, timeoutMs, copy, overrun, ended: watch });
       for await (const { events } of this.#host.platform.store.watch(request, watch)) {
         if (events.length > 0) break;
       }

@@ -16,7 +16,6 @@ import type { StoreEvents } from "../store-port.ts";
 import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
-import { BlockedRunners } from "./blocked-runner.ts";
 import { HistoryBudget } from "./history-budget.ts";
 import { Planner } from "./planner.ts";
 import { storedIn } from "./record.ts";
@@ -43,7 +42,6 @@ export class Scheduler implements ScheduleHost {
   readonly turns: Turns;
   readonly starts: StartQueue;
   readonly progress: RunnerProgress;
-  readonly blocked: BlockedRunners | undefined;
   /** Empty until there is a schedule. */
   id = "";
   /** A name has more than one only by mistake. */
@@ -66,7 +64,6 @@ export class Scheduler implements ScheduleHost {
     const count = (): number => this.#byName.size;
     this.budget = new HistoryBudget(platform.store, this.turns, leases.closing, count);
     this.starts = new StartQueue(platform.clock, this.draw);
-    this.blocked = platform.coworker && new BlockedRunners(platform, platform.coworker, this.log);
   }
 
   /**
@@ -107,8 +104,8 @@ export class Scheduler implements ScheduleHost {
   }
 
   /** Whether this worker would begin the run that the host offers. */
-  accepts(offer: RunOffer, isAlike: boolean): boolean {
-    return this.named(offer.name).some((schedule) => schedule.accepts(offer, isAlike));
+  accepts(offer: RunOffer): boolean {
+    return this.named(offer.name).some((schedule) => schedule.accepts(offer));
   }
 
   /** The schedules of this process that have the name. */

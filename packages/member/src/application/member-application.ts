@@ -6,17 +6,14 @@ import {
   type CallOptions,
   copyForQuery,
   copyInput,
-  type Deadline,
   encodeCallAround,
   encodeUnvalidated,
-  firesWithin,
   type Holder,
   inputIn,
   isResult,
   type JoinedSignal,
   NotDone,
   noTimeout,
-  OLD_MEMBERS,
   type PortCallOptions,
   Refused,
   readFrom,
@@ -26,6 +23,7 @@ import {
   upgradeFailed,
   type Valid,
   validated,
+  whileMembersAreOld,
 } from "@holdfast/library";
 import type { Signal } from "@holdfast/replica";
 import { guard } from "../basics/guard.ts";
@@ -46,7 +44,6 @@ export interface MemberApplicationParts {
   readonly date: () => number;
 }
 
-const RETRY_MS = 100;
 const CLOSE_MS = 1000;
 
 export class MemberApplication implements ApplicationPort {
@@ -119,7 +116,8 @@ export class MemberApplication implements ApplicationPort {
         const ticket = this.order.enter(name);
         try {
           const check = () => this.checkKnown(name, this.order, ticket, deadline);
-          await this.#awaitMembers(check, deadline);
+          const patience = { stopped: this.#stopped, reserveMs: 0 };
+          await whileMembersAreOld(this.#calls.clock, deadline, check, patience);
           await this.order.turn(ticket, deadline);
         } finally {
           guard(this.#calls.replica, () => this.order.leave(ticket));
@@ -171,7 +169,8 @@ export class MemberApplication implements ApplicationPort {
     if (!canRun(this.#machine.application.release, version))
       return this.tryToActivate(version, deadline);
     // An attempt without time for its read would time out, and no longer name the missing members.
-    return this.#awaitMembers(() => this.tryToActivate(version, deadline), deadline, 2 * RETRY_MS);
+    const attempt = (): Promise<void> => this.tryToActivate(version, deadline);
+    return whileMembersAreOld(this.#calls.clock, deadline, attempt, { stopped: this.#stopped });
   }
 
   /** Doesn't wait for members. `check` throws if the caller has lost its permission meanwhile. */
@@ -295,25 +294,6 @@ export class MemberApplication implements ApplicationPort {
     const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
     const checked = this.#validated(name, input, caller, options);
     return checked instanceof Promise ? checked.then(encode) : encode(checked);
-  }
-
-  /** Repeats `attempt` for as long as it fails because a member has yet to be upgraded. */
-  async #awaitMembers(
-    attempt: () => Promise<void>,
-    deadline: Deadline,
-    reserveMs = 0,
-  ): Promise<void> {
-    for (;;) {
-      try {
-        return await attempt();
-      } catch (error) {
-        if (!(error instanceof NotDone) || error.reason !== OLD_MEMBERS) throw error;
-        const { signal, timeoutMs } = deadline;
-        const pause = { signal, timeoutMs: Math.min(RETRY_MS, timeoutMs) };
-        if (timeoutMs <= reserveMs || hasFired(signal) || this.#stopped.aborted) throw error;
-        await firesWithin(this.#calls.clock, this.#stopped, pause);
-      }
-    }
   }
 
   async #queryInput(

@@ -1,7 +1,7 @@
 /**
  * What a member tells the others about itself when it connects: its machine, its quota and its
- * priority. Release 0.10 reads nothing but a version and names there, so until 0.12 all other
- * fields travel as more names. Layout: docs/internals/wire-format.md.
+ * priority. The form has only a version and names, so all other fields travel as more names.
+ * Release 0.11 reads no other form. Layout: docs/internals/wire-format.md.
  */
 
 import { decodeRelease, encodeRelease } from "@holdfast/library";

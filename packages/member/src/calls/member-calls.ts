@@ -7,9 +7,11 @@ import {
   gaveUp,
   isBusy,
   JoinedSignal,
+  lacksFormat,
   NotDone,
   noTimeout,
   type WindowSlot,
+  whileMembersAreOld,
 } from "@holdfast/library";
 import {
   backoffMs,
@@ -170,6 +172,21 @@ export class MemberCalls {
         await this.#beforeRetry(error, deadline, tries);
       }
     }
+  }
+
+  /**
+   * Resolves once this member has applied the entry of that cluster format. Rejects with `NotDone`.
+   * A client's call has no deadline here, so it is sent back after a while, and comes again.
+   */
+  untilFormat(format: number, options: CallOptions): Promise<void> {
+    const deadline = this.deadlineOf(options);
+    const { signal, timeoutMs } = deadline;
+    const hasDeadline = Number.isFinite(timeoutMs);
+    const patience = hasDeadline ? deadline : this.deadlineOf({ signal, timeoutMs: RETRY_MS_MAX });
+    return whileMembersAreOld(this.clock, patience, async () => {
+      await this.read(() => {}, deadline);
+      if (this.replica.format < format) throw lacksFormat();
+    });
   }
 
   /**

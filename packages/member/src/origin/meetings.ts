@@ -5,7 +5,6 @@
  */
 
 import type { OperatorRequest } from "@holdfast/library";
-import type { NodeId } from "@holdfast/raft";
 import type { Disk, Replica } from "@holdfast/replica";
 import { isSameAddress, type RestoredNode, type WatchOrigin } from "@holdfast/replica";
 import { errorOf, isFinal, readDefeat } from "./defeat.ts";
@@ -42,8 +41,8 @@ export class Meetings implements WatchOrigin {
   }
 
   /** With discovery, the survey brings the claims. */
-  met(id: NodeId, address: string, isListed: boolean): void {
-    if (this.#host.survey === undefined) this.#rivals.met(id, address, isListed);
+  met(address: string, isListed: boolean): void {
+    if (this.#host.survey === undefined) this.#rivals.met(address, isListed);
   }
 
   async start(replica: Replica<unknown>, node: RestoredNode): Promise<void> {

@@ -150,7 +150,7 @@ export class ClientAnswers {
   ): Promise<unknown> {
     const known = decodeKnownCommand(encoded);
     const plain = valid(known ?? decodeCommand(encoded));
-    // Only `write` may have the fields of format 7, as it leaves them out before that.
+    // Only `write` may have the fields of format 7, as it waits for that format.
     if (isOfProgram(plain) || Object(plain).sharedValue !== undefined) malformed();
     const command =
       plain.kind === "txn" && extras.length > 0 ? { ...extrasIn(extras), ...plain } : plain;
@@ -181,7 +181,7 @@ export class ClientAnswers {
     const command = { ...plain, isOfProgram: true };
     const write = () =>
       this.#write(place, command, known?.kind === "put" ? encoded : undefined, call);
-    const read = store.readAhead(command, store.contextOf(noTimeout(call)));
+    const read = store.prepare(command, store.contextOf(noTimeout(call)));
     this.#order ??= application.newOrder();
     if (read === undefined && this.#order.isEmpty && this.#canPropose(place)) return write();
     return this.#inTurn(this.#order, KEY_WRITE, place, call, () => read, write);
@@ -217,7 +217,7 @@ export class ClientAnswers {
     name: Ticket["name"],
     place: Place,
     call: OpenCall,
-    prepare: (ticket: Ticket) => Promise<void> | undefined,
+    prepare: (ticket: Ticket) => Promise<unknown> | undefined,
     send: () => Promise<unknown>,
   ): Promise<unknown> {
     const { clients } = this.#cluster.calls.replica;

@@ -7,7 +7,6 @@ import type { JoinedSignal } from "@holdfast/library";
 import type { NodeId } from "@holdfast/raft";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { Check } from "../consistency/digests.ts";
-import { DISPUTE_FORMAT } from "../consistency/disputes.ts";
 import type { CheckEntry, LedgerEntry } from "../consistency/ledger-entries.ts";
 import type { Cursor } from "../consistency/state-digest.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -60,7 +59,7 @@ export class CheckWriter {
     const { checks, liveAfter } = digests;
     const writes: Promise<void>[] = [];
     for (const check of checks) {
-      const { index, own, sent, ahead, urgentFor } = check;
+      const { index, own, sent, ahead } = check;
       if (index <= liveAfter || sent.size === own.size || hasNothingYet(check)) continue;
       const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
       for (const aspect of marks.keys()) sent.add(aspect);
@@ -72,8 +71,8 @@ export class CheckWriter {
         marks,
         basis: verdicts.basis,
         past: this.#machine.agreement.past,
-        ...(urgentFor !== undefined && { isUrgent: true }),
-        ...(format >= DISPUTE_FORMAT && { format, ...(isOpaque && { isOpaque }) }),
+        format,
+        ...(isOpaque && { isOpaque }),
       } as const;
       // In an idle cluster no other check would follow.
       writes.push(this.write(report, Number.POSITIVE_INFINITY));

@@ -14,7 +14,6 @@ import { backoffMs, listed } from "@holdfast/replica";
 import { ledgerAwaits } from "../calls/awaited-members.ts";
 import type { MemberCalls } from "../calls/member-calls.ts";
 import type { Halt } from "../consistency/difference.ts";
-import { DISPUTE_FORMAT } from "../consistency/disputes.ts";
 import { ALL, type CopyEntry, type LedgerEntry, PARTS } from "../consistency/ledger-entries.ts";
 import { machineOf } from "../consistency/shadows.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -133,9 +132,7 @@ export class Repairs {
   }
 
   async #begin(entry: CopyEntry): Promise<Index> {
-    // Members of an earlier release would keep their revisions, and so differ again.
-    const startsOver = entry.part === "store" && this.#calls.replica.format >= DISPUTE_FORMAT;
-    const fresh = startsOver && { revision: this.#machine.agreement.freshRevision };
+    const fresh = entry.part === "store" && { revision: this.#machine.agreement.freshRevision };
     return readAnswer(await this.#write({ ...entry, ...fresh })) as Index;
   }
 

@@ -260,9 +260,8 @@ export class Upkeep {
     assert(this.#writer.self !== undefined, "upkeep: compares before the member has caught up");
     const { self, voters, peers } = this.#electorate(this.#writer.self);
     const now = this.#calls.clock.now();
-    const { format } = this.#calls.replica;
     const isOpaque = !current.version.isPlain;
-    const view = { self, voters, peers, now, format, isConverted, isOpaque };
+    const view = { self, voters, peers, now, isConverted, isOpaque };
     const { verdicts, record } = this.#machine.agreement;
     if (!verdicts.halts.has("state")) return view;
     // Timers go on while all members refuse, but a call shows that some member has still served.

@@ -122,7 +122,7 @@ export class StoreReads {
       const readRevision = this.#machine.store.revisionAt(readIndex);
       const { format } = this.#calls.replica;
       // A job that finds no mark needs to know whether the marks of 0.2 have been copied.
-      const hasFormat = request.countOnly || request.key[0] === JOB_PREFIX[0];
+      const hasFormat = request.key[0] === JOB_PREFIX[0];
       return { answer, origin: hasFormat ? { readRevision, format } : { readRevision } };
     };
     const peek = () => {

@@ -19,7 +19,7 @@ import {
   readMessages,
   writeMessage,
 } from "./notices.ts";
-import { COMMAND, PROGRAM } from "./side-program.ts";
+import { COMMAND } from "./side-program.ts";
 
 export interface Announced {
   readonly notice: () => MemberNotice;
@@ -143,9 +143,7 @@ export class Announcer {
   #add(socket: Socket): void {
     const listener: Listener = {};
     const { pid } = process;
-    const offers = this.offers.connect((offer) =>
-      writeMessage(socket, { pid, rank: 0, offer, program: PROGRAM }),
-    );
+    const offers = this.offers.connect((offer) => writeMessage(socket, { pid, rank: 0, offer }));
     socket.once("close", offers.close);
     const onHello = (hello: Hello): void => {
       if (hello.dial !== undefined && this.#passOn(socket, hello.dial, stopReading)) return;

@@ -53,8 +53,6 @@ export interface Notice {
   readonly metrics?: string | undefined;
   /** If set, the other fields mean nothing. Only workers that have sent `schedules` get it. */
   readonly offer?: RunOffer;
-  /** Comes with an offer: the host's `PROGRAM`. */
-  readonly program?: string;
   /** From here on, the connection is like one to the member's port. */
   readonly isPassedOn?: true;
 }

@@ -4,24 +4,10 @@
  */
 
 import { createHash } from "node:crypto";
-import { basename, relative } from "node:path";
-
-/** The file that Node has started. Under pm2 that is its wrapper, as release 0.9 expects. */
-export const PROGRAM: string = relativePath(process.argv[1] ?? "");
+import { basename } from "node:path";
 
 /** Identifies the entry file and the arguments of this process. */
 export const COMMAND: string = commandOf(process.argv, process.env["pm_exec_path"]);
-
-/** A program other than the host's counts as a service once it has lived this long. */
-const SERVICE_MS = 30_000;
-
-/**
- * Whether this worker takes runs with a raised TTL from a host that has another command. `ageMs` is
- * the time since it has called `share`.
- */
-export function isService(hostsProgram: string | undefined, ageMs: number): boolean {
-  return hostsProgram === PROGRAM || ageMs >= SERVICE_MS;
-}
 
 /**
  * Returns a hash of the entry file and the arguments, which may be long or secret. The file's path
@@ -36,14 +22,4 @@ export function commandOf([, file = "", ...args]: readonly string[], pm2File?: s
   return createHash("sha256")
     .update(JSON.stringify([files, args]))
     .digest("base64url");
-}
-
-/** The path is relative, because each release of a program may have its own folder. */
-function relativePath(file: string): string {
-  try {
-    return relative(process.cwd(), file);
-  } catch {
-    // The working directory has been deleted.
-    return file;
-  }
 }

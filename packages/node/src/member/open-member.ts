@@ -12,6 +12,7 @@ import {
   freeFormerLeases,
   type HostedBackups,
   LOG_BYTES_MIN,
+  type Member,
   type MemberHost,
   type MemberSettings,
   Restorer,
@@ -180,12 +181,22 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     throw earlyFailure;
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
-  const isAlone = node.members.list().length === 1;
-  await freeDeadWorkers(disk.dir, member, isAlone);
-  // A script that is alone on its directory must run its first command in the newest format.
-  if (isAlone && parts.replica.formatAwaits.length > 0) await announcer.untilWorkersHaveCome();
-  await waysIn.fronts.add(() => tidyDeadWorkers(disk.dir, member)).catch(() => {});
+  await succeedWorkers(disk.dir, member, node, waysIn);
   return running;
+}
+
+/** Frees the names of dead workers, and lets the living ones find a member that is alone. */
+async function succeedWorkers(
+  dir: string,
+  member: Pick<Member, "store" | "replica">,
+  node: HoldfastNode<unknown>,
+  { fronts, announcer }: { readonly fronts: Fronts; readonly announcer: Announcer },
+): Promise<void> {
+  const isAlone = node.members.list().length === 1;
+  await freeDeadWorkers(dir, member, isAlone);
+  await fronts.add(() => tidyDeadWorkers(dir, member)).catch(() => {});
+  // A script that is alone on its directory must run its first command in the newest format.
+  if (isAlone && member.replica.formatAwaits.length > 0) await announcer.untilWorkersHaveCome();
 }
 
 function platformIn(dir: string): ReturnType<typeof systemPlatform> {

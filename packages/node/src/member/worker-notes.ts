@@ -8,15 +8,12 @@
  * machine's uptime. Both have the prefix of the lock, so earlier releases simply remove them.
  *
  * The work of a dead holder may still be in flight elsewhere, so a lease is freed only after its
- * whole TTL. If either file is missing or unreadable, the lease ends by log time. The worker that
- * runs the member uses that rule when it renews the leases of a blocked worker of 0.10
- * (schedules-8): it removes the outdated note, and that worker writes a new one once it goes on.
+ * whole TTL. If either file is missing or unreadable, the lease ends by log time.
  */
 
 import {
   closeSync,
   existsSync,
-  fstatSync,
   ftruncateSync,
   openSync,
   readdirSync,
@@ -28,7 +25,7 @@ import {
 import { createServer, type Server } from "node:net";
 import { uptime } from "node:os";
 import { join } from "node:path";
-import { isLeaseOf, type LeaseOwner, leasesOf, type WorkerFiles } from "@holdfast/library";
+import { type LeaseOwner, leasesOf } from "@holdfast/library";
 import { freeFormerLeases, type Member } from "@holdfast/member";
 import { createForOwner } from "../disk/data-owner.ts";
 import {
@@ -128,7 +125,7 @@ export class WorkerNote {
         Math.abs(Number(uptimes[at]) - ms) < REWRITE_MS;
       if (this.#writtenAt?.every(isRecent) === true) return;
       this.#writtenAt = uptimes;
-      const { fd, rest } = this.#restored(this.#file);
+      const { fd, rest } = this.#file;
       writeSync(fd, `${uptimesText(uptimes)} ${rest}\n`, 0);
     } catch {
       // An outdated note would free the names early.
@@ -153,28 +150,14 @@ export class WorkerNote {
     }
   }
 
-  /** Creates the note again if it alone was removed. */
-  #restored(file: NoteFile): NoteFile {
-    if (fstatSync(file.fd).nlink > 0 || !existsSync(join(this.#dir, this.#name))) return file;
-    const created = this.#create(file.rest);
-    closeSync(file.fd);
-    return created;
-  }
-
-  #create(rest: string): NoteFile {
-    const { path } = this;
-    createForOwner(path);
-    this.#file = { fd: openSync(path, "w", FILE_MODE), rest };
-    return this.#file;
-  }
-
   async #open(): Promise<void> {
     const [dir, { holder, firstLeaseId }] = [this.#dir, this.#owner];
     if (process.platform === "win32" || firstLeaseId === undefined) return;
     const place = placeOf(dir, this.#kernel.id());
     const rest = `${newSignature()} ${firstLeaseId.toString(16)} ${holder} ${place}`;
     // The note comes first, so that it exists however soon the worker crashes.
-    this.#create(rest);
+    createForOwner(this.path);
+    this.#file = { fd: openSync(this.path, "w", FILE_MODE), rest };
     const server = createServer((socket) => socket.destroy()).on("error", () => {});
     const short = shortPathTo(dir);
     const failure = await publish(server, dir, short, this.#name).finally(() => {
@@ -201,54 +184,6 @@ export function touchNote(path: string, kernel: Kernel = KERNEL): void {
     writeFileSync(path, uptimesText(kernel.uptimes()), { flag: "r+" });
   } catch (error) {
     if (codeOf(error) !== "ENOENT") unlinkSync(path);
-  }
-}
-
-/** For the worker that runs the member, and renews the leases of blocked workers of 0.10. */
-export class CoworkerFiles implements WorkerFiles {
-  readonly #dir: string;
-  /** The notes that this process has removed. Only its note identifies a worker of 0.9. */
-  readonly #removed = new Map<string, readonly string[]>();
-
-  constructor(dir: string) {
-    this.#dir = dir;
-  }
-
-  isAlive(lease: bigint): Promise<boolean> {
-    return this.#isListening(this.#ownerOf(lease)).catch(() => false);
-  }
-
-  removeNote(lease: bigint): void {
-    const name = this.#ownerOf(lease);
-    if (name === undefined) return;
-    this.#removed.set(name, this.#noteOf(name));
-    removeClaim(this.#dir, name + NOTE);
-  }
-
-  async #isListening(name: string | undefined): Promise<boolean> {
-    if (name === undefined) return false;
-    const [, , , signature = ""] = this.#noteOf(name);
-    const short = shortPathTo(this.#dir);
-    return await isListening(join(short.path, name), signature).finally(() => short.close());
-  }
-
-  /** The name of the socket of the worker that has this lease. Never throws. */
-  #ownerOf(lease: bigint): string | undefined {
-    try {
-      const names = namesIn(this.#dir);
-      for (const name of this.#removed.keys())
-        if (!names.includes(name)) this.#removed.delete(name);
-      return names.find((name) => {
-        const [, , , , id = name.slice(WORKER_PREFIX.length)] = this.#noteOf(name);
-        return /^[\da-f]+$/.test(id) && isLeaseOf(lease, BigInt(`0x${id}`));
-      });
-    } catch {
-      return undefined;
-    }
-  }
-
-  #noteOf(name: string): readonly string[] {
-    return this.#removed.get(name) ?? noteIn(this.#dir, name);
   }
 }
 

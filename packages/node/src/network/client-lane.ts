@@ -5,7 +5,14 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import { type Dialer, encodePacket, type Line, type LineEvents, SIGN_OF_LIFE, TOO_OLD } from "@holdfast/library";
+import {
+  type Dialer,
+  encodePacket,
+  type Line,
+  type LineEvents,
+  SIGN_OF_LIFE,
+  TOO_OLD,
+} from "@holdfast/library";
 import type { Certificate, PeerPort } from "@holdfast/member";
 import { EMPTY } from "@holdfast/raft";
 import { FRAME_HEADER_BYTES, FrameReader, useNativeCrc32, writeFrame } from "@holdfast/replica";

@@ -42,7 +42,7 @@ const TLS_CRL = "HOLDFAST_TLS_CRL";
 const MAKE_ONE = "make one with `openssl rand -hex 32`";
 const MISSING =
   `is not set, but a member with an address needs a secret or TLS: ${MAKE_ONE}, and give the same ` +
-  "one to all members and clients; a running cluster of 0.10 begins with none,SECRET, and none " +
+  "one to all members and clients; a running cluster without one begins with none,SECRET, and none " +
   "alone lets in everyone who can reach the port";
 
 /** Applies the defaults from the environment. Throws `NodeConfigError`. */

@@ -22,7 +22,7 @@ export interface HostEvents {
   readonly onFree?: (forMs: number) => Promise<boolean>;
   /** `isSilent` has become true. */
   readonly onSilent?: () => void;
-  readonly onOffer?: (offer: RunOffer, hostsProgram: string | undefined) => void;
+  readonly onOffer?: (offer: RunOffer) => void;
   /** This user may not read the directory. */
   readonly onDenied?: (error: Error) => void;
 }
@@ -113,7 +113,7 @@ export class HostWatch {
     if (socket === undefined) return false;
     let isHeard = false;
     readMessages<Notice>(socket, (notice) => {
-      if (notice.offer) return this.#events.onOffer?.(notice.offer, notice.program);
+      if (notice.offer) return this.#events.onOffer?.(notice.offer);
       isHeard = true;
       this.#heard();
       this.#events.onNotice(notice);

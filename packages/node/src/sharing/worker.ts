@@ -13,9 +13,8 @@ import { NodeConfigError } from "../errors.ts";
 import { BLOCKED_REMEDY } from "../host/blocked-host.ts";
 import { WorkerFailures } from "../host/failures.ts";
 import { type Hello, type MemberNotice, type Notice, secretsOf } from "../host/notices.ts";
-import { COMMAND, isService } from "../host/side-program.ts";
+import { COMMAND } from "../host/side-program.ts";
 import { RunningMember } from "../member/running-member.ts";
-import { CoworkerFiles } from "../member/worker-notes.ts";
 import { type OpenOptions, openAs } from "../open.ts";
 import { NO_SECRET } from "../settings/access.ts";
 import { systemClock } from "../system/clock.ts";
@@ -84,7 +83,6 @@ export class Worker {
     this.coworker = new Coworker({
       clock: this.#clock,
       command: COMMAND,
-      files: keepsNotes(settings) ? new CoworkerFiles(settings.dir) : undefined,
       send: (schedules) => this.#watch.greet({ schedules }),
       offers: () => RunningMember.partsOf(this.#takeover.member)?.announcer.offers,
     });
@@ -100,7 +98,8 @@ export class Worker {
       onNotice: (notice) => this.#onNotice(notice),
       onFree: (forMs) => this.#takeover.onFree(forMs),
       onSilent: () => this.#useOthers(),
-      onOffer: (offer, program) => this.coworker.hear(offer, this.#takesRunsOf(program)),
+      // A task that ran as root could leave files that the service can't use.
+      onOffer: (offer) => this.coworker.hear(offer, otherOwnerOf(settings.dir) === undefined),
       onDenied: (error) => this.#fail(error),
     });
   }
@@ -200,13 +199,6 @@ export class Worker {
     const kind = { isRoot: otherOwnerOf(dir) !== undefined, hasBackup: backup !== undefined };
     const [since, version] = [this.#since, this.#version];
     return { candidate: { since, version, isClosing, hasFailed, ...kind } };
-  }
-
-  /** A task that ran as root could leave files that the service can't use. */
-  #takesRunsOf(hostsProgram: string | undefined): "all" | "alike" | "none" {
-    if (otherOwnerOf(this.#settings.dir) !== undefined) return "none";
-    const ageMs = performance.timeOrigin + performance.now() - this.#since;
-    return isService(hostsProgram, ageMs) ? "all" : "alike";
   }
 
   #onNotice(notice: Notice | undefined): void {

@@ -300,7 +300,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (hello.founding === undefined) return this.#judgeEmpty(hello);
     if (founding.clusterId !== hello.founding.clusterId) {
       if (this.#restored.isRival(hello)) {
-        this.#restored.rivals?.met(hello.from, hello.address, false);
+        this.#restored.rivals?.met(hello.address, false);
         return "restored-too";
       }
       this.#restored.calledBy(hello, this.#contacts.ownAddress);

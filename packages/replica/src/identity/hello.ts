@@ -71,8 +71,8 @@ export interface Answer {
 }
 
 /**
- * Release 0.10 can't read the verdict `unproven`. So it is sent as `name-in-use`, with this code
- * instead of the record in the listing, which that release reads as `none`.
+ * The verdict `unproven` has no byte of its own. It is sent as `name-in-use`, with this code
+ * instead of the record in the listing. Release 0.11 reads no other form.
  */
 const UNPROVEN = RECORDS.length;
 
@@ -142,7 +142,7 @@ function putHello(writer: ByteWriter, hello: Hello): void {
   if (hello.release !== undefined) writer.span(hello.release);
 }
 
-/** A sender with a cluster sends a place instead of the members, as release 0.10 expects. */
+/** A sender with a cluster sends a place instead of the members. */
 function countsOf({ address, vacantMs }: Place): readonly number[] {
   return [vacantMs === undefined ? 0 : vacantMs + 1, ...codesOf(address)];
 }

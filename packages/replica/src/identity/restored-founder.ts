@@ -32,7 +32,7 @@ export interface Rivals {
   /** A rival may have the better claim, so this node must not add any other yet. */
   readonly isContested: boolean;
   /** A handshake has shown a rival. `isListed`: this node has called it, at a listed address. */
-  met(id: NodeId, address: string, isListed: boolean): void;
+  met(address: string, isListed: boolean): void;
 }
 
 /** What the watch for the earlier cluster needs of a node. */
@@ -167,7 +167,7 @@ export class RestoredFounder {
   /** A node that stops must not have added any other, so it first waits until all have answered. */
   answered(peer: NodeId, { verdict, hello }: Answer, haveAllAnswered: boolean): void {
     const isRival = verdict === "restored-too";
-    if (isRival) this.rivals?.met(peer, this.#options.addresses[numberOf(peer)] ?? "", true);
+    if (isRival) this.rivals?.met(this.#options.addresses[numberOf(peer)] ?? "", true);
     if (!this.isAlone || this.rivals?.isContested) return;
     if (isRival && this.rivals === undefined) {
       this.entrance.moveTo({ kind: "leaving" });

@@ -16,7 +16,7 @@ import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { type CommandId, type ServiceCommand, withAfter } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
-import { type LogEntrance, ORDER_FORMAT, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 import { SessionOrders } from "./session-orders.ts";
 import { withoutStack } from "./without-stack.ts";
 
@@ -308,8 +308,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   #send(batch: readonly Pending<R>[], bytes: number, leader: NodeId): void {
-    const isChecked =
-      leader !== this.#core.raft.config.id && this.#known.sessions.format >= ORDER_FORMAT;
+    const isChecked = leader !== this.#core.raft.config.id;
     const commands = batch.map(({ command, inOrder }) => {
       const after = isChecked ? inOrder?.previous?.value : undefined;
       return after === undefined || command.kind !== "apply" ? command : withAfter(command, after);

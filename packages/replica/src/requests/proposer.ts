@@ -15,7 +15,7 @@ import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";
-import { type LogEntrance, ORDER_FORMAT, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 
 /** What is sent with each command, at most. */
 const COMMAND_OVERHEAD_BYTES = 32;
@@ -201,9 +201,8 @@ export class Proposer<R> {
   /** False if the batch was certainly not sent. */
   #forwardBatch(batch: readonly Proposal<R>[], bytes: number, leader: NodeId): boolean {
     const { session } = this.#proposals;
-    const isChecked = this.#entrance.sessions.format >= ORDER_FORMAT;
     const commands = batch.map((proposal) =>
-      session.commandFor(proposal, (isChecked && proposal.inOrder.previous?.value.seq) || 0),
+      session.commandFor(proposal, proposal.inOrder.previous?.value.seq ?? 0),
     );
     const isSent = this.#send(commands, leader);
     if (isSent) {

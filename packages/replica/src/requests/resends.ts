@@ -11,14 +11,9 @@ import type { LoggedCommands } from "./logged-commands.ts";
 
 /** What the commands of sessions pass on their way into the log. */
 export interface LogEntrance {
-  /** `format` is the cluster format at the last applied entry. */
-  readonly sessions: { readonly format: number };
   readonly logged: Pick<LoggedCommands, "toSend">;
   readonly admission: Pick<AdmissionQueue, "admits" | "submit">;
 }
-
-/** The cluster format from which on a leader keeps forwarded commands in order (sessions-15). */
-export const ORDER_FORMAT = 7;
 
 /** The longest wait for an answer, in the longest election timeouts. */
 const RESEND_MAX = 8;

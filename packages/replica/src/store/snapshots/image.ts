@@ -164,7 +164,11 @@ function decodeHeader(
   const version = bytes[MAGIC.length] ?? VERSION;
   const format = UNRECORDED_FORMAT + Math.floor((version - VERSION) / FORMAT_STEP);
   const hasPacks = version === raised(CHECKPOINT_VERSION, format);
-  return { ...header, ...(hasPacks && { hasPacks }), ...(format > UNRECORDED_FORMAT && { format }) };
+  return {
+    ...header,
+    ...(hasPacks && { hasPacks }),
+    ...(format > UNRECORDED_FORMAT && { format }),
+  };
 }
 
 /** The version of a file with this layout whose payload may be of this cluster format. */
