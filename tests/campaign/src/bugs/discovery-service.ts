@@ -81,7 +81,7 @@ const OWN: readonly PlantedBug[] = [
     [
       "format-entry-in-old-directory",
       "formats-2",
-      "The entry is stored in a directory that 0.10 opens",
+      "The entry is stored in a directory that 0.11 opens",
     ],
     ["deploy", "format: the directory"],
     [

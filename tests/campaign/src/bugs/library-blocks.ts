@@ -60,12 +60,6 @@ export const LIBRARY_BLOCK_BUGS: readonly PlantedBug[] = [
     "a holder that has lost",
   ),
   bug(
-    "host-renews-for-stopped-worker",
-    "The host also renews for a worker that has a thread, and is stopped",
-    ["schedules/blocked-runner", " || run.selfRenewed === run.attempts", ""],
-    FREES,
-  ),
-  bug(
     "blocking-task-is-never-done",
     "A task that has lost its lease by its own block runs again",
     ["locks/lease", " && !this.#hasLapsedInBlock", ""],

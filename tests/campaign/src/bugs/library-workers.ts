@@ -15,52 +15,17 @@ function bug(
   return { name, title, cites: ["schedules-8"], changes, ...found };
 }
 
-const BLOCKED = "schedules/blocked-runner";
-const FREES = "a hung worker's names become free";
-
 export const LIBRARY_WORKER_BUGS: readonly PlantedBug[] = [
-  bug(
-    "worker-hangs-beyond-limit",
-    "The host renews the leases of a hung worker beyond the time limit of its run",
-    [BLOCKED, "restMs + GRACE_MS", "Infinity"],
-    FREES,
-  ),
-  bug(
-    "worker-limit-lost-beside-other-run",
-    "A hung worker's run without a limit also keeps its later run that has one",
-    [BLOCKED, "leasesAfter(lease, spared) }", "leasesAfter(lease, []) }"],
-    FREES,
-  ),
-  bug(
-    "worker-hangs-in-silence",
-    "The host renews the run of a hung worker without a warning",
-    [BLOCKED, "this.#log.overrunsBlocked(", "void ("],
-    "the host names a hung worker",
-  ),
-  bug(
-    "worker-keeps-outdated-note",
-    "The host renews for a worker, and leaves the note with the worker's own last renewal",
-    [BLOCKED, "this.#coworker.removeNote(", "void ("],
-    "a worker has no note",
-  ),
-  bug(
-    "worker-unknown-to-new-host",
-    "A new host doesn't protect a runner that is too blocked to connect to it",
-    ["coworkers/coworker", "this.#parts.files?.isAlive(lease)", "false"],
-    "a hung worker keeps",
-  ),
-  bug(
-    "worker-dead-is-protected",
-    "A new host protects a runner that never connects to it, also after its death",
-    ["coworkers/coworker", "this.#parts.files?.isAlive(lease)", "true"],
-    FREES,
-  ),
-  bug(
-    "script-gets-any-run",
-    "A script that imports a schedule gets its runs although the TTL isn't raised",
-    ["schedules/delegation", "ttlMs > TTL_MS", "true"],
-    "a script gets runs",
-  ),
+  {
+    name: "script-gets-any-run",
+    title: "A script that imports a schedule gets its runs",
+    cites: ["schedules-8"],
+    changes: [
+      { file: "library/coworkers/run-offers.js", find: "command === this.#command", put: "true" },
+      { file: "library/coworkers/coworker.js", find: "=== this.#parts.command", put: "!== ''" },
+    ],
+    ...inLibrary("workers", ["workers: a script gets no runs"]),
+  },
   bug(
     "reload-counts-as-crash",
     "A process that closes during a run doesn't note that, so the next runner warns",

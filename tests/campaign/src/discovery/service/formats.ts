@@ -1,5 +1,5 @@
 /**
- * Lets the first release of a deployment act as Holdfast 0.10, which lacks cluster format 7, and
+ * Lets the first release of a deployment act as Holdfast 0.11, which lacks cluster format 8, and
  * checks how the cluster moves to that format (formats-1, formats-2).
  */
 
@@ -10,8 +10,8 @@ import type { Fleet } from "../fleet.ts";
 import type { Instance } from "../instance.ts";
 import type { Caller, ServiceJudge } from "./context.ts";
 
-/** The place and the value of the version that 0.10 refuses in an identity file. */
-const [VERSION_AT, RAISED_VERSION] = [4, 5];
+/** The place and the value of the version that 0.11 refuses in an identity file. */
+const [VERSION_AT, RAISED_VERSION] = [4, 6];
 
 export class FormatWatch {
   readonly #fleet: Fleet;
@@ -40,7 +40,7 @@ export class FormatWatch {
       writing: (write) => void (hasEntry(write) && this.#checkMembers(pod)),
       durable: (write) => void (hasEntry(write) && this.#checkVersion(pod)),
       applied: (entry) => {
-        if (formatBegunBy(entry) === 0) return;
+        if (formatBegunBy(entry) < FORMATS.newest) return;
         const { clusterId } = own();
         this.#begunAt.set(
           clusterId,
@@ -89,5 +89,5 @@ export class FormatWatch {
 }
 
 function hasEntry({ entries }: Write): boolean {
-  return entries.some((entry) => formatBegunBy(entry) > 0);
+  return entries.some((entry) => formatBegunBy(entry) === FORMATS.newest);
 }

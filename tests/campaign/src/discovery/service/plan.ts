@@ -17,7 +17,7 @@ export interface ServicePlan {
   readonly episodes: readonly ServiceEpisode[];
   /** What the next release adds. */
   readonly change: "command" | "version";
-  /** The first release runs Holdfast 0.10, so the cluster lacks format 7 until a `deploy`. */
+  /** The first release runs Holdfast 0.11, so the cluster lacks format 8 until a `deploy`. */
   readonly upgradesHoldfast?: boolean;
   readonly everyMs: number;
   readonly missed: "latest" | "all";

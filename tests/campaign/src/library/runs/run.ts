@@ -13,7 +13,10 @@ const EPISODES = [olderVersion, failures, timeLimit, cancellation, secondRollout
 
 export async function playRuns(setting: Setting): Promise<void> {
   const sharing = new Sharing();
-  const cluster = new ScriptedCluster(setting, { coworkerOf: (program) => sharing.join(program) });
+  const cluster = new ScriptedCluster(setting, {
+    coworkerOf: (program) => sharing.join(program),
+    hasLeaseThreads: true,
+  });
   const { world } = cluster;
   await cluster.settle();
   await Promise.all(world.programs.map((one) => one.cluster.kv.put("ready", "", PATIENT)));

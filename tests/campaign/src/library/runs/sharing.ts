@@ -10,14 +10,10 @@ type Line = ReturnType<RunOffers["connect"]>;
 
 const LATENCY_MS = 1;
 const SERVICE = "service";
-/** No worker of a run takes more leases. */
-const LEASES_MAX = 1n << 20n;
 
 export class Sharing {
   /** The workers that start while this is set have another entry file than the service. */
   startsScripts = false;
-  /** The workers whose notes a host has removed. */
-  readonly withoutNote: Set<Program> = new Set();
   readonly #workers = new Map<Program, Coworker>();
   readonly #lines = new Map<Program, Line>();
   #host: { readonly program: Program; readonly offers: RunOffers } | undefined;
@@ -30,13 +26,6 @@ export class Sharing {
       send: (reply) => {
         const line = this.#lines.get(program);
         this.#host?.program.after(LATENCY_MS, () => line?.hear(reply));
-      },
-      files: {
-        isAlive: async (lease) => this.#ownerOf(lease)?.process.isAlive === true,
-        removeNote: (lease) => {
-          const owner = this.#ownerOf(lease);
-          if (owner !== undefined) this.withoutNote.add(owner);
-        },
       },
     });
     this.#workers.set(program, coworker);
@@ -60,17 +49,10 @@ export class Sharing {
         host.program.after(LATENCY_MS, () => line?.close());
       } else if (line === undefined && program !== host.program) {
         const hear: Parameters<RunOffers["connect"]>[0] = (offer) =>
-          program.after(LATENCY_MS, () => coworker.hear(offer, "all"));
+          program.after(LATENCY_MS, () => coworker.hear(offer, true));
         this.#lines.set(program, host.offers.connect(hear));
         program.after(LATENCY_MS, () => coworker.greet());
       }
     }
-  }
-
-  #ownerOf(lease: bigint): Program | undefined {
-    return [...this.#workers.keys()].find(
-      ({ platform: { firstLeaseId } }) =>
-        firstLeaseId <= lease && lease < firstLeaseId + LEASES_MAX,
-    );
   }
 }

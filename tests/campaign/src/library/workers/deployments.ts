@@ -7,7 +7,7 @@ import type { Service } from "./service.ts";
 const DEFAULT_TTL_MS = 10_000;
 const INTERRUPTED = /interrupted \d+ times/;
 
-/** The other workers are scripts with the schedule. They get runs only with a raised TTL. */
+/** The other workers are scripts with the schedule. They get no runs, whatever its TTL. */
 export async function scripts(service: Service): Promise<void> {
   const { cluster, sharing } = service;
   sharing.startsScripts = true;
@@ -17,8 +17,7 @@ export async function scripts(service: Service): Promise<void> {
     await service.start({ ttlMs, signal: stop.signal });
     for (const _ of [1, 2, 3]) {
       const { host, holder } = await service.next();
-      const isRight = (host !== service.host) === ttlMs > DEFAULT_TTL_MS;
-      cluster.expect("a script gets runs only if the TTL is raised", isRight, { holder, ttlMs });
+      cluster.expect("a script gets no runs", host === service.host, { holder, ttlMs });
     }
     await cluster.clock.sleep(200);
     stop.abort();

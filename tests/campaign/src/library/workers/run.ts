@@ -6,18 +6,10 @@ import { Sharing } from "../runs/sharing.ts";
 import { ScriptedCluster } from "../world/scripted-cluster.ts";
 import { busyRunner } from "./busy-runner.ts";
 import { reloads, scripts } from "./deployments.ts";
-import { hangsWithLimit, hangsWithoutLimit, hangsWithTwoRuns } from "./hangs.ts";
 import { Service } from "./service.ts";
 
 /** Consecutive seeds go through all of them. */
-const EPISODES = [
-  busyRunner,
-  hangsWithLimit,
-  hangsWithoutLimit,
-  hangsWithTwoRuns,
-  scripts,
-  reloads,
-];
+const EPISODES = [busyRunner, scripts, reloads];
 
 export async function playWorkers(setting: Setting): Promise<void> {
   const sharing = new Sharing();
@@ -25,7 +17,7 @@ export async function playWorkers(setting: Setting): Promise<void> {
   const { world } = cluster;
   await cluster.settle();
   await Promise.all(world.programs.map((one) => one.cluster.kv.put("ready", "", PATIENT)));
-  const episode = EPISODES[Number(world.plan.seed) % EPISODES.length] ?? hangsWithLimit;
+  const episode = EPISODES[Number(world.plan.seed) % EPISODES.length] ?? busyRunner;
   await episode(new Service(new Schedule(cluster), sharing));
   world.end();
 }

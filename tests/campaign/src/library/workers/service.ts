@@ -1,7 +1,6 @@
 /** Three workers that declare one schedule. One of them is the host, which runs the member. */
 
 import type { ScheduledRun, ScheduleOptions } from "@holdfast/library";
-import { assert } from "@holdfast/raft";
 import type { Attempt, Schedule } from "../runs/schedule.ts";
 import type { Sharing } from "../runs/sharing.ts";
 import type { Program } from "../world/program.ts";
@@ -62,16 +61,6 @@ export class Service {
   async replace(host: Host, end: "close" | "crash"): Promise<void> {
     await this.cluster.inject(host, end);
     this.declare(host);
-  }
-
-  /** The host ends, and the worker that is neither the host nor `runner` takes the member over. */
-  async changeHost(runner: Host): Promise<void> {
-    const [old, next] = [this.host, this.others.find((one) => one !== runner)];
-    assert(next !== undefined, "workers: no third worker");
-    await this.cluster.inject(old, this.cluster.dice.pick(["close", "crash"] as const));
-    this.host = next;
-    this.sharing.moveTo(programOf(next));
-    this.declare(old);
   }
 
   /** Resolves soon after the next attempt has begun. */

@@ -116,7 +116,7 @@ export interface WorldEvents {
   leaving?(program: Program): void;
   /** Makes a client a worker of `share`. */
   coworkerOf?(program: Program): NonNullable<HandlePlatform["coworker"]>;
-  /** Each process gets a lease thread. Without one, it is like a process of release 0.10. */
+  /** Each process gets a lease thread. Without one, a block of its event loop ends its leases. */
   readonly hasLeaseThreads?: boolean;
   /** What the host adds to the platform of each process. */
   readonly platform?: Partial<HandlePlatform>;
