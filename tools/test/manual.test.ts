@@ -82,7 +82,8 @@ test("only the pages on upgrades and formats name a release", () => {
 test("the README and the benchmarks have the figures of one release", () => {
   const text = read("README.md") + read("docs/benchmarks.md");
   const releases = new Set(text.match(RELEASE)?.map((words) => words.split(/\s+/).at(-1)));
-  // The page may also say how the current version compares with the one that was measured.
-  if (releases.size > 1) releases.delete(/"version": "(\d+\.\d+)/.exec(read("package.json"))?.[1]);
+  // The page may also say how the newest release compares with the one before it.
+  const [, minor, dev] = /"version": "0\.(\d+)\.\d+(-dev)?"/.exec(read("package.json")) ?? [];
+  if (releases.size > 1) releases.delete(`0.${Number(minor) - (dev ? 1 : 0)}`);
   assert.equal(releases.size, 1, `They name the releases ${[...releases].join(", ")}`);
 });
