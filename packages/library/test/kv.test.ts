@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MARK_LEASE_MIN } from "@holdfast/kv";
 import { Unknown } from "../src/errors.ts";
-import { Kv } from "../src/handle/kv.ts";
+import { type Kv, KvHandle } from "../src/handle/kv.ts";
 import { Publisher } from "../src/handle/publisher.ts";
 import { slotKey } from "../src/schedules/record-keys.ts";
 import type { StorePort } from "../src/store-port.ts";
@@ -21,7 +21,7 @@ function open(stage: Scene, wrap = (port: StorePort): StorePort => port): Kv {
     drawLeaseId: () => ++leaseId,
     holder: "test",
   };
-  return new Kv(platform, new AbortController().signal, recipes, new Publisher(undefined));
+  return new KvHandle(platform, new AbortController().signal, recipes, new Publisher(undefined));
 }
 
 test("keys and values are text or bytes", () =>

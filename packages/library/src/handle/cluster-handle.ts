@@ -20,11 +20,11 @@ import { CallShare } from "../waiting/call-memory.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { type Contexts, NO_CONTEXTS } from "./contexts.ts";
-import { Kv, throwFailure } from "./kv.ts";
+import { type Kv, KvHandle, throwFailure } from "./kv.ts";
 import { heldLease } from "./kv-requests.ts";
 import { type OpenChannel, Publisher } from "./publisher.ts";
 import { GRACE_MS, type NameHolder, Recipes } from "./recipes.ts";
-import { Schedules } from "./schedules.ts";
+import { type Schedules, SchedulesHandle } from "./schedules.ts";
 import { UpgradeGate } from "./upgrade-gate.ts";
 
 /** What a handle needs of its host. Without `tracingChannel`, nothing is published. */
@@ -81,8 +81,8 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const withStore = { ...platform, failures, store: port.store, detach, commands: this.#gate };
     this.#recipes = new Recipes(withStore);
     this.#publisher = new Publisher(platform.tracingChannel, this.#contexts, failures);
-    this.kv = new Kv(withStore, this.#end.signal, this.#recipes, this.#publisher);
-    this.schedules = new Schedules(withStore, this.#recipes.scheduler, this.#publisher);
+    this.kv = new KvHandle(withStore, this.#end.signal, this.#recipes, this.#publisher);
+    this.schedules = new SchedulesHandle(withStore, this.#recipes.scheduler, this.#publisher);
     const calls = this.with({});
     this.do = calls.do;
     this.ask = calls.ask;

@@ -13,6 +13,14 @@ export type Text = string | Uint8Array;
 /** One key, or all that begin with a prefix. */
 export type Keys = Text | { readonly prefix: Text };
 
+/** The fields of a `KeyValue` that an item needs. Programs must not reach the store's own type. */
+interface ItemSource {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly modRevision: number;
+  readonly createRevision: number;
+}
+
 /** A key and its value. */
 export class KvItem {
   /** The change that has set this value: each change of the store has a higher number. */
@@ -22,8 +30,7 @@ export class KvItem {
   readonly keyBytes: Uint8Array;
   readonly bytes: Uint8Array;
 
-  /** @internal */
-  constructor({ key, value, modRevision, createRevision }: KeyValue) {
+  constructor({ key, value, modRevision, createRevision }: ItemSource) {
     this.keyBytes = key;
     this.bytes = value;
     this.revision = modRevision;

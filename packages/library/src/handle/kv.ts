@@ -55,7 +55,81 @@ const WATCHES_SHARE = 3 / 4;
  * reject like commands: with `Refused`, `NotDone` or `Unknown`. They leave the keys of locks,
  * `once` and jobs alone.
  */
-export class Kv {
+export interface Kv {
+  /** Resolves with the item of this key, or with undefined if the key doesn't exist. */
+  get(key: Text, options?: KvCallOptions): Promise<KvItem | undefined>;
+  /**
+   * The items in the order of their keys; at most `limit`, unless that is 0. With `after`, only
+   * those after that key: pass the last `keyBytes` of one page to get the next. Rejects with
+   * `NotDone` if the items don't fit the memory of this process.
+   *
+   * @example
+   * ```ts
+   * const users = await cluster.kv.list({ prefix: "users/" });
+   * for (const { key, value } of users) console.log(key, value);
+   * ```
+   */
+  list(
+    keys: Keys,
+    options?: {
+      readonly limit?: number | undefined;
+      readonly after?: Text | undefined;
+    } & KvCallOptions,
+  ): Promise<KvItem[]>;
+  /** Resolves with the revision of the change. */
+  put(key: Text, value: Text, options?: KvPutOptions & KvCallOptions): Promise<number>;
+  /** Resolves with the number of keys that were deleted. */
+  delete(keys: Keys, options?: KvCallOptions): Promise<number>;
+  /**
+   * Checks conditions and carries out operations, with no change in between.
+   *
+   * @example
+   * ```ts
+   * const { succeeded } = await cluster.kv.txn({
+   *   if: [{ key: "owner", revision: 0 }],
+   *   do: [{ put: "owner", value: "ann" }],
+   * });
+   * ```
+   */
+  txn(transaction: KvTransaction, options?: KvCallOptions): Promise<KvOutcome>;
+  /**
+   * Forgets the history before `revision`, by default the current one, and resolves with that
+   * revision. Keys keep their values and running watches go on, but none can start or resume before
+   * it. The leader also does this by itself: see `historyBytesMax`. Rejects with `Refused` for a
+   * future revision.
+   *
+   * @example
+   * ```ts
+   * await cluster.kv.delete({ prefix: "imports/" });
+   * await cluster.kv.compact();
+   * ```
+   */
+  compact(revision?: number, options?: KvCallOptions): Promise<number>;
+  /**
+   * Grants a lease, for keys that must not outlive this process. It is kept alive until you dispose
+   * of it, or the process dies or loses the cluster: then its keys are deleted. Rejects with
+   * `NotDone`.
+   *
+   * @example
+   * ```ts
+   * const lease = await cluster.kv.lease({ ttlMs: 5000 });
+   * await cluster.kv.put("workers/7", "10.0.0.7", { lease });
+   * ```
+   */
+  lease(options?: LeaseOptions): Promise<Lease>;
+  /**
+   * Yields each change in order, from `revision` on; default: from this call on. Ends when the
+   * signal fires. Rejects with `NotDone` if the store has forgotten what is next: then `list`
+   * again.
+   */
+  watch(
+    keys: Keys,
+    options?: { readonly revision?: number | undefined; readonly signal?: Signal | undefined },
+  ): AsyncGenerator<KvChange, void>;
+}
+
+/** Checks the arguments of these calls, and turns the calls into requests to the store. */
+export class KvHandle implements Kv {
   readonly #store: StorePort;
   readonly #space: KeySpace;
   readonly #memory: Platform["callMemory"];
@@ -63,7 +137,6 @@ export class Kv {
   readonly #recipes: Pick<Recipes, "lease" | "log">;
   readonly #publisher: Publisher;
 
-  /** @internal */
   constructor(
     platform: Platform,
     closed: LeaseSignal,
@@ -87,17 +160,6 @@ export class Kv {
     return this.#publisher.call("kv.get", args[0], read, (items) => items[0]);
   }
 
-  /**
-   * The items in the order of their keys; at most `limit`, unless that is 0. With `after`, only
-   * those after that key: pass the last `keyBytes` of one page to get the next. Rejects with
-   * `NotDone` if the items don't fit the memory of this process.
-   *
-   * @example
-   * ```ts
-   * const users = await cluster.kv.list({ prefix: "users/" });
-   * for (const { key, value } of users) console.log(key, value);
-   * ```
-   */
   list(
     ...args: [
       keys: Keys,
@@ -116,7 +178,6 @@ export class Kv {
     });
   }
 
-  /** Resolves with the revision of the change. */
   put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number> {
     return this.#publisher.call("kv.put", args[0], () => {
       const [key, value, options = {}] = knownArguments("put", args, 3);
@@ -128,7 +189,6 @@ export class Kv {
     });
   }
 
-  /** Resolves with the number of keys that were deleted. */
   delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number> {
     return this.#publisher.call("kv.delete", args[0], () => {
       const [keys, options = {}] = knownArguments("delete", args, 2);
@@ -139,17 +199,6 @@ export class Kv {
     });
   }
 
-  /**
-   * Checks conditions and carries out operations, with no change in between.
-   *
-   * @example
-   * ```ts
-   * const { succeeded } = await cluster.kv.txn({
-   *   if: [{ key: "owner", revision: 0 }],
-   *   do: [{ put: "owner", value: "ann" }],
-   * });
-   * ```
-   */
   txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome> {
     return this.#publisher.call("kv.txn", "", () => {
       const [transaction, options = {}] = knownArguments("txn", args, 2);
@@ -160,18 +209,6 @@ export class Kv {
     });
   }
 
-  /**
-   * Forgets the history before `revision`, by default the current one, and resolves with that
-   * revision. Keys keep their values and running watches go on, but none can start or resume before
-   * it. The leader also does this by itself: see `historyBytesMax`. Rejects with `Refused` for a
-   * future revision.
-   *
-   * @example
-   * ```ts
-   * await cluster.kv.delete({ prefix: "imports/" });
-   * await cluster.kv.compact();
-   * ```
-   */
   compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number> {
     return this.#publisher.call("kv.compact", "", async () => {
       const [given, options = {}] = knownArguments("compact", args, 2);
@@ -189,28 +226,12 @@ export class Kv {
     });
   }
 
-  /**
-   * Grants a lease, for keys that must not outlive this process. It is kept alive until you dispose
-   * of it, or the process dies or loses the cluster: then its keys are deleted. Rejects with
-   * `NotDone`.
-   *
-   * @example
-   * ```ts
-   * const lease = await cluster.kv.lease({ ttlMs: 5000 });
-   * await cluster.kv.put("workers/7", "10.0.0.7", { lease });
-   * ```
-   */
   lease(...args: [options?: LeaseOptions]): Promise<Lease> {
     return this.#publisher.call("kv.lease", "", () =>
       this.#recipes.lease(...knownArguments("lease", args, 1)),
     );
   }
 
-  /**
-   * Yields each change in order, from `revision` on; default: from this call on. Ends when the
-   * signal fires. Rejects with `NotDone` if the store has forgotten what is next: then `list`
-   * again.
-   */
   watch(
     ...args: [
       keys: Keys,

@@ -56,18 +56,7 @@ interface Scan {
  * and those that write also with `Unknown`. It is safe to repeat `pause`, `resume`, `remove` and
  * `repair`, and `retry` with a `dueAt`.
  */
-export class Schedules {
-  readonly #platform: Platform;
-  readonly #scheduler: Scheduler;
-  readonly #publisher: Publisher;
-
-  /** @internal */
-  constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher) {
-    this.#platform = platform;
-    this.#scheduler = scheduler;
-    this.#publisher = publisher;
-  }
-
+export interface Schedules {
   /**
    * All schedules, in the order of their names. Removed ones that are still running come last.
    *
@@ -76,6 +65,119 @@ export class Schedules {
    * for (const { name, state } of await cluster.schedules.list()) console.log(name, state);
    * ```
    */
+  list(options?: KvCallOptions): Promise<ScheduleStatus[]>;
+  /**
+   * The runs that have ended and the times that were left out, newest first: up to 30 rows, and
+   * older failures. Up to 200 open ones follow of which only the due time is left. Rejects with
+   * `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * for (const { dueAt, outcome, error } of await cluster.schedules.history("backup")) {
+   *   console.log(new Date(dueAt), outcome, error);
+   * }
+   * ```
+   */
+  history(name: string, options?: KvCallOptions): Promise<PastRun[]>;
+  /**
+   * Runs the last failed time again, with its own `dueAt` and fresh attempts, after the run that is
+   * in progress. Doesn't wait for it, and resolves with that time. Rejects with `Refused` if there
+   * is no such schedule, or no failure to retry.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.retry("backup").catch((error) => console.log(String(error)));
+   * ```
+   */
+  retry(name: string, options?: RetryOptions): Promise<number>;
+  /**
+   * Closes the open failures of a schedule without a retry, and resolves with their due times.
+   * Their rows get `dismissedAt`, and `retry` with such a `dueAt` still works. Rejects with
+   * `Refused` if there is no such schedule, or no open failure.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.dismiss("backup").catch((error) => console.log(String(error)));
+   * ```
+   */
+  dismiss(name: string, options?: DismissOptions): Promise<number[]>;
+  /**
+   * Keeps due times and further attempts from beginning until `resume`, also after a restart. A
+   * task that is working goes on, and `run` and `retry` still work. Resolves with false if it was
+   * paused already. Rejects with `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.pause("backup");
+   * ```
+   */
+  pause(name: string, options?: KvCallOptions): Promise<boolean>;
+  /**
+   * Ends a pause. The option `missed` decides which of its times still run. Resolves with false if
+   * it wasn't paused. Rejects with `Refused` if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.resume("backup");
+   * ```
+   */
+  resume(name: string, options?: KvCallOptions): Promise<boolean>;
+  /**
+   * Asks for a run now, or after the one that is running, and doesn't wait for it. A run that waits
+   * for its next attempt makes that now instead. Resolves with false if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * if (!(await cluster.schedules.run("backup"))) console.log("There is no such schedule");
+   * ```
+   */
+  run(name: string, options?: KvCallOptions): Promise<boolean>;
+  /**
+   * Ends the current run as failed, without further attempts. Its task loses the name at once, and
+   * its signal fires. Later times still run. Resolves with false if there is no such run.
+   *
+   * @example
+   * ```ts
+   * if (!(await cluster.schedules.cancel("backup"))) console.log("It wasn't running");
+   * ```
+   */
+  cancel(name: string, options?: KvCallOptions): Promise<boolean>;
+  /**
+   * Deletes a schedule with its history. A process that still has it starts it as a new one at its
+   * next due time, so first abort the `signal` in its options. A task that is running stays in
+   * `list` until it ends or is canceled. Resolves with false if there is no such schedule. Rejects
+   * with `Refused` if it is paused.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.remove("old report");
+   * ```
+   */
+  remove(name: string, options?: KvCallOptions): Promise<boolean>;
+  /**
+   * Moves all schedules that are stuck in the future back to the present, by the clock of this
+   * process, and resolves with their names. Times that have run too early will run again.
+   *
+   * @example
+   * ```ts
+   * console.log(await cluster.schedules.repair());
+   * ```
+   */
+  repair(options?: KvCallOptions): Promise<string[]>;
+}
+
+/** Checks the arguments of these calls, and reads or changes the records of the schedules. */
+export class SchedulesHandle implements Schedules {
+  readonly #platform: Platform;
+  readonly #scheduler: Scheduler;
+  readonly #publisher: Publisher;
+
+  constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher) {
+    this.#platform = platform;
+    this.#scheduler = scheduler;
+    this.#publisher = publisher;
+  }
+
   list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]> {
     return this.#publisher.call("schedules.list", "", async () => {
       const [options = {}] = knownArguments("schedules.list", args, 1);
@@ -91,18 +193,6 @@ export class Schedules {
     });
   }
 
-  /**
-   * The runs that have ended and the times that were left out, newest first: up to 30 rows, and
-   * older failures. Up to 200 open ones follow of which only the due time is left. Rejects with
-   * `Refused` if there is no such schedule.
-   *
-   * @example
-   * ```ts
-   * for (const { dueAt, outcome, error } of await cluster.schedules.history("backup")) {
-   *   console.log(new Date(dueAt), outcome, error);
-   * }
-   * ```
-   */
   history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]> {
     return this.#callOn("schedules.history", args, async (name, limits) => {
       const history = await readHistory(this.#platform.store, name, limits);
@@ -111,93 +201,36 @@ export class Schedules {
     });
   }
 
-  /**
-   * Runs the last failed time again, with its own `dueAt` and fresh attempts, after the run that is
-   * in progress. Doesn't wait for it, and resolves with that time. Rejects with `Refused` if there
-   * is no such schedule, or no failure to retry.
-   *
-   * @example
-   * ```ts
-   * await cluster.schedules.retry("backup").catch((error) => console.log(String(error)));
-   * ```
-   */
   retry(...args: [name: string, options?: RetryOptions]): Promise<number> {
     const retry = (name: string, limits: Deadline): Promise<number> =>
       requestRetry(this.#platform, name, dueAtOf(args[1]?.dueAt), limits);
     return this.#callOn("schedules.retry", args, retry, "dueAt");
   }
 
-  /**
-   * Closes the open failures of a schedule without a retry, and resolves with their due times.
-   * Their rows get `dismissedAt`, and `retry` with such a `dueAt` still works. Rejects with
-   * `Refused` if there is no such schedule, or no open failure.
-   *
-   * @example
-   * ```ts
-   * await cluster.schedules.dismiss("backup").catch((error) => console.log(String(error)));
-   * ```
-   */
   dismiss(...args: [name: string, options?: DismissOptions]): Promise<number[]> {
     const dismiss = (name: string, limits: Deadline): Promise<number[]> =>
       requestDismissal(this.#platform, name, dueAtOf(args[1]?.dueAt), limits);
     return this.#callOn("schedules.dismiss", args, dismiss, "dueAt");
   }
 
-  /**
-   * Keeps due times and further attempts from beginning until `resume`, also after a restart. A
-   * task that is working goes on, and `run` and `retry` still work. Resolves with false if it was
-   * paused already. Rejects with `Refused` if there is no such schedule.
-   *
-   * @example
-   * ```ts
-   * await cluster.schedules.pause("backup");
-   * ```
-   */
   pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#callOn("schedules.pause", args, (name, limits) =>
       setPaused(this.#platform, name, true, limits),
     );
   }
 
-  /**
-   * Ends a pause. The option `missed` decides which of its times still run. Resolves with false if
-   * it wasn't paused. Rejects with `Refused` if there is no such schedule.
-   *
-   * @example
-   * ```ts
-   * await cluster.schedules.resume("backup");
-   * ```
-   */
   resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#callOn("schedules.resume", args, (name, limits) =>
       setPaused(this.#platform, name, false, limits),
     );
   }
 
-  /**
-   * Asks for a run now, or after the one that is running, and doesn't wait for it. A run that waits
-   * for its next attempt makes that now instead. Resolves with false if there is no such schedule.
-   *
-   * @example
-   * ```ts
-   * if (!(await cluster.schedules.run("backup"))) console.log("There is no such schedule");
-   * ```
-   */
   run(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#callOn("schedules.run", args, (name, limits) =>
       requestRun(this.#platform, name, limits),
     );
   }
 
-  /**
-   * Ends the current run as failed, without further attempts. Its task loses the name at once, and
-   * its signal fires. Later times still run. Resolves with false if there is no such run.
-   *
-   * @example
-   * ```ts
-   * if (!(await cluster.schedules.cancel("backup"))) console.log("It wasn't running");
-   * ```
-   */
   cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#publisher.call("schedules.cancel", args[0], async () => {
       const [name, options = {}] = knownArguments("schedules.cancel", args, 2);
@@ -206,17 +239,6 @@ export class Schedules {
     });
   }
 
-  /**
-   * Deletes a schedule with its history. A process that still has it starts it as a new one at its
-   * next due time, so first abort the `signal` in its options. A task that is running stays in
-   * `list` until it ends or is canceled. Resolves with false if there is no such schedule. Rejects
-   * with `Refused` if it is paused.
-   *
-   * @example
-   * ```ts
-   * await cluster.schedules.remove("old report");
-   * ```
-   */
   remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
     return this.#callOn("schedules.remove", args, async (name, limits) => {
       const isRemoved = await removeRecord(this.#platform.store, name, limits);
@@ -225,15 +247,6 @@ export class Schedules {
     });
   }
 
-  /**
-   * Moves all schedules that are stuck in the future back to the present, by the clock of this
-   * process, and resolves with their names. Times that have run too early will run again.
-   *
-   * @example
-   * ```ts
-   * console.log(await cluster.schedules.repair());
-   * ```
-   */
   repair(...args: [options?: KvCallOptions]): Promise<string[]> {
     return this.#publisher.call("schedules.repair", "", async () => {
       const [options = {}] = knownArguments("schedules.repair", args, 1);
