@@ -211,6 +211,7 @@ export {
   decodeState,
   decodeValue,
   encodeChunks,
+  encodeChunksFor,
   encodeUpTo,
   encodeValue,
 } from "./values/value-codec.ts";

@@ -8,7 +8,7 @@ import { readSmallValue } from "../src/values/small-value.ts";
 import {
   decodeChunks,
   decodeValue,
-  encodeChunks,
+  encodeChunksFor,
   encodeUpTo,
   encodeValue,
 } from "../src/values/value-codec.ts";
@@ -132,7 +132,7 @@ function change(one: unknown, place: number): boolean {
 test("chunks together are the bytes of the value, and can be split anywhere", async () => {
   await fc.assert(
     fc.asyncProperty(value, fc.array(fc.integer({ min: 0, max: 40 })), async (one, sizes) => {
-      const bytes = Buffer.concat([...encodeChunks(one, ANY)]);
+      const bytes = Buffer.concat([...encodeChunksFor(one, ANY)]);
       assert.deepEqual([...bytes], [...encode(one)]);
       assert.equal(describe(await decodeChunks(cut(bytes, sizes))), describe(one));
       assert.equal(describe(await decodeChunks(cut(bytes, [1]))), describe(one));

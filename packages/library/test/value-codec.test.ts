@@ -10,7 +10,7 @@ import {
   decodeChunks,
   decodeState,
   decodeValue,
-  encodeChunks,
+  encodeChunksFor,
   encodeUpTo,
   encodeValue,
 } from "../src/values/value-codec.ts";
@@ -343,7 +343,7 @@ function large(): unknown {
 
 test("a large value has the same bytes in chunks, which stay small", async () => {
   const one = large();
-  const chunks = [...encodeChunks(one, STATE)];
+  const chunks = [...encodeChunksFor(one, STATE)];
   assert.ok(chunks.length > 4, `${chunks.length} chunks`);
   const longestText = 160_000;
   for (const { length } of chunks) assert.ok(length < longestText + 70_000, `${length} bytes`);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeChunks, STATE } from "@holdfast/library";
+import { encodeChunksFor, STATE } from "@holdfast/library";
 import { type Outline, outlineOf } from "../src/inspect/outline.ts";
 
 const BYTES_MAX = 64 << 10;
@@ -105,7 +105,7 @@ test("an outline doesn't list a wide object whose names a snapshot or a look has
   const wide = (): Record<string, number> =>
     Object.fromEntries(Array.from({ length: 3000 }, (_, at) => [`id${at}`, at]));
   const [stored, seen] = [wide(), wide()];
-  Array.from(encodeChunks(stored, STATE));
+  Array.from(encodeChunksFor(stored, STATE));
   outlineOf(seen, BYTES_MAX);
   for (const object of [stored, seen]) {
     delete object["id0"];
@@ -118,6 +118,6 @@ test("an outline doesn't list a wide object whose names a snapshot or a look has
   }
 
   for (const name of Object.keys(stored).slice(2)) delete stored[name];
-  Array.from(encodeChunks(stored, STATE));
+  Array.from(encodeChunksFor(stored, STATE));
   assert.equal(outlineOf(stored, BYTES_MAX).more, undefined, "it is narrow again");
 });

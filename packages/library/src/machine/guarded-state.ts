@@ -1,6 +1,6 @@
 /** The state of a machine, with what guards it against failed commands and careless queries. */
 
-import { encodeChunks, encodeUpTo } from "../values/value-codec.ts";
+import { encodeChunksFor, encodeUpTo } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
 import { KeyOrders } from "./atomic/key-orders.ts";
 import { QueryGuard } from "./atomic/query-guard.ts";
@@ -35,7 +35,7 @@ export class GuardedState {
   /** Why the state can't be stored. Reads at most 64 KiB of it. */
   flaw(): ValueError | undefined {
     try {
-      if (this.version.isPlain) encodeChunks(this.value, STATE).next();
+      if (this.version.isPlain) encodeChunksFor(this.value, STATE).next();
       return undefined;
     } catch (error) {
       if (error instanceof ValueError) return error;

@@ -1,7 +1,7 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
 import { shown } from "../known-options.ts";
-import { decodeChunks, decodeState, encodeChunks, encodeValue } from "../values/value-codec.ts";
+import { decodeChunks, decodeState, encodeChunksFor, encodeValue } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
 import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
@@ -91,7 +91,7 @@ export async function copyInTurns(
 ): Promise<GuardedState | undefined> {
   const outdated = new Error("The state has changed");
   async function* chunks(): AsyncGenerator<Uint8Array, void> {
-    for (const chunk of encodeChunks(value, STATE)) {
+    for (const chunk of encodeChunksFor(value, STATE)) {
       yield chunk;
       if (!(await pause())) throw outdated;
     }

@@ -1,6 +1,6 @@
 /** The versions of a declared machine: itself, and those that it names as `previous`. */
 
-import { decodeChunks, encodeAhead, encodeChunks } from "../values/value-codec.ts";
+import { decodeChunks, encodeAhead, encodeChunksFor } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { withAmbient } from "./ambient.ts";
 import { type AnyMachine, checkState } from "./check-machine.ts";
@@ -149,7 +149,7 @@ export class Version {
   ): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
     const { snapshot } = this.declared;
     const own = snapshot?.(state, resume);
-    if (pause === undefined || !purpose.isState) return own ?? encodeChunks(state, purpose);
+    if (pause === undefined || !purpose.isState) return own ?? encodeChunksFor(state, purpose);
     return own ?? encodeAhead(state, purpose, { resume, pause, bytesMax });
   }
 

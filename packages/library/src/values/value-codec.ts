@@ -85,9 +85,14 @@ export function decodeState(bytes: Uint8Array): unknown {
  * const chunks = [...encodeChunks({ since: new Date(), names: new Set(["ann"]) })];
  * ```
  */
-export function* encodeChunks(
+export function encodeChunks(value: unknown): Generator<Uint8Array, void, void> {
+  return encodeChunksFor(value, PLAIN);
+}
+
+/** Does the work of `encodeChunks`, by the rules of a purpose. Programs can't choose one. */
+export function* encodeChunksFor(
   value: unknown,
-  purpose: Purpose = PLAIN,
+  purpose: Purpose,
 ): Generator<Uint8Array, void, void> {
   const writer = new ValueWriter(purpose);
   const walker = new ValueWalker(value, purpose, writer);

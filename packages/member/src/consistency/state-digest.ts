@@ -4,7 +4,7 @@
  */
 
 import {
-  encodeChunks,
+  encodeChunksFor,
   valueFormat as format,
   Hash,
   noteNames,
@@ -314,7 +314,7 @@ function skip(frame: Frame, count: number): void {
 /** What the codec says about the last of `values`, each of which contains the next one. */
 function flawIn(values: readonly unknown[]): string | undefined {
   try {
-    for (const _chunk of encodeChunks(values.at(-1), STATE)) {
+    for (const _chunk of encodeChunksFor(values.at(-1), STATE)) {
       // Only the error matters.
     }
     return undefined;

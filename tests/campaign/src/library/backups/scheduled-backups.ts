@@ -1,6 +1,6 @@
 /** The backups that members write by themselves: faults of their targets, and what they contain. */
 
-import { encodeChunks, type MachineEvent, STATE } from "@holdfast/library";
+import { encodeChunksFor, type MachineEvent, STATE } from "@holdfast/library";
 import type { HostedBackups } from "@holdfast/member";
 import { crc32, numberOf, type Stored } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim";
@@ -93,7 +93,7 @@ export class ScheduledBackups {
   applied({ state, store, machine }: Member, index: number): void {
     if (this.#data.has(index)) return;
     const { timers, agreed, savedVersion } = machine.application;
-    const crc = [...encodeChunks(state, STATE)].reduce((sum, chunk) => crc32(chunk, sum), 0);
+    const crc = [...encodeChunksFor(state, STATE)].reduce((sum, chunk) => crc32(chunk, sum), 0);
     const ofStore = [store.revision, JSON.stringify([store.auth.state, store.alarms])];
     this.#states.set(index, `${crc} ${timers.digest}`);
     this.#sharedData.set(index, [state.lines.length, ...ofStore].join());
