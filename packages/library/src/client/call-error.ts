@@ -14,12 +14,11 @@ import { shareClasses } from "@holdfast/raft";
  */
 export class CallError extends Error {
   readonly code: "CALL_REFUSED" | "NOT_REACHED";
-  /**
-   * @internal With `CALL_REFUSED`, the reason that the node has sent. With `NOT_REACHED`:
-   * - `unsent`, or a `LineFault`: there was no connection, so the node hasn't got the request.
-   * - `lost`: there was no answer, or not all of it.
-   * - `outcome-unknown`: see `unknownOutcome`.
-   */
+  // With `CALL_REFUSED`, the reason that the node has sent. With `NOT_REACHED`:
+  // - `unsent`, or a `LineFault`: there was no connection, so the node hasn't got the request.
+  // - `lost`: there was no answer, or not all of it.
+  // - `outcome-unknown`: see `unknownOutcome`.
+  /** A word for the cause, for logs. These words may change in any release, so test `code`. */
   readonly reason: string;
 
   constructor(

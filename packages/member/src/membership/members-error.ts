@@ -32,7 +32,7 @@ export type MembersReason = (typeof MEMBERS_REASONS)[number];
  */
 export class MembersError extends Error {
   readonly code = "MEMBERS_REFUSED";
-  /** @internal */
+  /** Why the change was refused. */
   readonly reason: MembersReason;
 
   constructor(message: string, reason: MembersReason = "other") {
