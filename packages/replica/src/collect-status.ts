@@ -8,7 +8,7 @@ import type { ReplicaParts } from "./replica-parts.ts";
 import { spareVotersOf } from "./spare-voters.ts";
 import {
   type CoreStatus,
-  type ReplicaStatus,
+  type InternalStatus,
   type StatusDraft,
   snapshotProgress,
 } from "./status.ts";
@@ -34,7 +34,7 @@ export function collectStatus<R>(
   parts: ReplicaParts<R>,
   options: FilledOptions<R>,
   { store, failure, lostData }: StoreAndErrors,
-): ReplicaStatus {
+): InternalStatus {
   const { identity, wal, snapshots } = store;
   const { damage } = parts.scrubber;
   const { raft, catchUp } = parts.driver;

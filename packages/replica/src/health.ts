@@ -13,7 +13,7 @@ import type { Listing } from "./identity/waits.ts";
 import { replacementsIn, silenceMsOf } from "./identity/withdrawals.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";
 import type { Network } from "./ports.ts";
-import type { ReplicaStatus } from "./status.ts";
+import type { InternalStatus } from "./status.ts";
 
 /**
  * How long committed entries may wait for the state machine before the node reports trouble. Long
@@ -84,11 +84,11 @@ export interface Circumstances {
   readonly pump: Pick<ApplyPump<unknown>, "busySince" | "restoring" | "lastSlice">;
 }
 
-type Trouble = readonly [code: NonNullable<ReplicaStatus["troubleCode"]>, text: string];
+type Trouble = readonly [code: NonNullable<InternalStatus["troubleCode"]>, text: string];
 
 /** What `status().trouble` says, as the predicate of a sentence about this node, and its code. */
 export function troubleOf(
-  status: Omit<ReplicaStatus, "trouble">,
+  status: Omit<InternalStatus, "trouble">,
   circumstances: Circumstances,
 ): Trouble | undefined {
   const { state, failure, leader, applied, isDiskFull, diskWaitMs } = status;

@@ -7,7 +7,6 @@ import {
   NO_NODE,
   type NodeId,
   type Raft,
-  type Role,
   type Term,
 } from "@holdfast/raft";
 import { isOutside, isRemoved } from "./identity/member-records.ts";
@@ -60,11 +59,7 @@ export interface ReplicaStatus {
    * committed. After a start it is present until the node has caught up.
    */
   readonly trouble?: string;
-  /** @internal The kind of `trouble`, by which a member lists it among its conditions. */
-  readonly troubleCode?:
-    | ("stopped" | "closed" | "disk-full" | "disk-silent" | "busy" | "behind")
-    | ("no-cluster" | "no-leader" | "no-quorum" | "not-a-member" | "joining" | "replacing");
-  readonly role: Role["kind"];
+  readonly role: "follower" | "pre-candidate" | "candidate" | "leader";
   readonly term: Term;
   /** Id of the leader, which may be this node; 0 if unknown. */
   readonly leader: NodeId;
@@ -146,6 +141,14 @@ export interface ReplicaStatus {
   readonly peers: readonly PeerStatus[];
 }
 
+/** The status as a member gets it from its replica. Programs get only `ReplicaStatus`. */
+export interface InternalStatus extends ReplicaStatus {
+  /** The kind of `trouble`, by which a member lists it among its conditions. */
+  readonly troubleCode?:
+    | ("stopped" | "closed" | "disk-full" | "disk-silent" | "busy" | "behind")
+    | ("no-cluster" | "no-leader" | "no-quorum" | "not-a-member" | "joining" | "replacing");
+}
+
 /** The part of the status that takes no work to find out. */
 export type CoreStatus = Pick<
   ReplicaStatus,
@@ -165,7 +168,7 @@ export type CoreStatus = Pick<
 >;
 
 /** A status that is being put together. */
-export type StatusDraft = { -readonly [K in keyof ReplicaStatus]: ReplicaStatus[K] };
+export type StatusDraft = { -readonly [K in keyof InternalStatus]: InternalStatus[K] };
 
 export function coreStatus(
   raft: Raft,

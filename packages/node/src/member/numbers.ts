@@ -4,7 +4,7 @@
  */
 
 import type { RaftEvent } from "@holdfast/raft";
-import type { ReplicaStatus } from "@holdfast/replica";
+import type { InternalStatus, ReplicaStatus } from "@holdfast/replica";
 import { numberOf, numbersOf } from "@holdfast/replica";
 
 export function numberedEvent(event: RaftEvent): RaftEvent {
@@ -37,7 +37,7 @@ export function numberedEvent(event: RaftEvent): RaftEvent {
   }
 }
 
-export function numberedStatus({ troubleCode: _, ...status }: ReplicaStatus): ReplicaStatus {
+export function numberedStatus({ troubleCode: _, ...status }: InternalStatus): ReplicaStatus {
   const { id, leader, refusedBy, peers } = status;
   return {
     ...status,

@@ -11,8 +11,12 @@ export interface CallOptions {
   readonly signal?: Signal | undefined;
   /** Maximum time to wait for the result, in milliseconds. Default 5000. */
   readonly timeoutMs?: number | undefined;
+}
+
+/** The options of a command that a member proposes. Programs can set only `CallOptions`. */
+export interface InternalCallOptions extends CallOptions {
   /**
-   * @internal The command takes effect after the earlier ones of its session that have this option,
+   * The command takes effect after the earlier ones of its session that have this option,
    * unless those have been given up (sessions-15).
    */
   readonly isOrdered?: boolean | undefined;

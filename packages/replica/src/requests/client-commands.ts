@@ -15,8 +15,8 @@ import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { type CommandId, type ServiceCommand, withAfter } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
-import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { CHECK_INTERVAL_MS, type InternalCallOptions, TIMEOUT_MS } from "./call-options.ts";
 import { SessionOrders } from "./session-orders.ts";
 import { withoutStack } from "./without-stack.ts";
 
@@ -111,7 +111,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
    */
   propose(
     command: ClientCommand,
-    { signal, timeoutMs = TIMEOUT_MS, isOrdered = false }: CallOptions = {},
+    { signal, timeoutMs = TIMEOUT_MS, isOrdered = false }: InternalCallOptions = {},
   ): Promise<ClientAnswer<R>> {
     return new Promise((resolve, reject) => {
       // The command is encoded in a later turn, where a bad field would stop the replica.

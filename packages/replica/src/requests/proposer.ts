@@ -12,7 +12,12 @@ import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import type { ServiceCommand } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
-import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
+import {
+  badTimeout,
+  CHECK_INTERVAL_MS,
+  type InternalCallOptions,
+  TIMEOUT_MS,
+} from "./call-options.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";
 import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
@@ -57,7 +62,7 @@ export class Proposer<R> {
   }
 
   /** See `Replica.propose`. */
-  propose(command: Uint8Array, options: CallOptions): Promise<Applied<R>> {
+  propose(command: Uint8Array, options: InternalCallOptions): Promise<Applied<R>> {
     const { timeoutMs = TIMEOUT_MS, isOrdered = false } = options;
     const refusal = this.#refusalOf(command) ?? (isOrdered ? this.#overload : undefined);
     if (isOrdered && refusal !== undefined) this.#noteRefusal(refusal);
