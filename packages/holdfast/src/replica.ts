@@ -53,6 +53,5 @@ export {
   type ResultCodec,
   ResultLostError,
   type SnapshotProgress,
-  type TermRun,
   type VersionedMachine,
 } from "@holdfast/replica";

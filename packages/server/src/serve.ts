@@ -1,6 +1,6 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
-import type { HoldfastNode, Member, NodeStatus } from "@holdfast/node";
+import type { Member, NodeStatus, RunningNode } from "@holdfast/node";
 import {
   checkOptionsOf,
   contexts,
@@ -61,12 +61,12 @@ const CLOSE_GRACE_MS = 1000;
 
 /** A running server. Created by {@link serve} or `openServer`. */
 export class HoldfastServer {
-  readonly #node: HoldfastNode<unknown>;
+  readonly #node: RunningNode<unknown>;
   readonly #address: string;
   readonly #close: () => Promise<void>;
 
   /** Use {@link serve} or `openServer` instead. */
-  constructor(node: HoldfastNode<unknown>, address: string, close: () => Promise<void>) {
+  constructor(node: RunningNode<unknown>, address: string, close: () => Promise<void>) {
     this.#node = node;
     this.#address = address;
     this.#close = close;

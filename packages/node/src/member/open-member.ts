@@ -32,7 +32,7 @@ import type { TcpNetwork } from "../network/network.ts";
 import { type Access, requireAccess, withAccess } from "../settings/access.ts";
 import { checkBackup } from "../settings/backup-settings.ts";
 import { optionsFor } from "../settings/check-options.ts";
-import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
+import type { InternalNodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
 import { contexts } from "../system/contexts.ts";
 import { scheduleNotes } from "../system/declared-schedules.ts";
 import {
@@ -47,15 +47,15 @@ import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
 import { copyFolderIn } from "./copy-folder.ts";
 import { Fronts } from "./fronts.ts";
-import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
 import { openParts } from "./open-node.ts";
 import { forgetOwners, succeedOwners } from "./owners-file.ts";
 import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
+import { type NodeParts, RunningNode } from "./running-node.ts";
 import { freeDeadWorkers, tidyDeadWorkers } from "./worker-notes.ts";
 
 export interface MemberOptions<S, C, Q>
-  extends Omit<NodeOptions<unknown>, "machine">,
+  extends Omit<InternalNodeOptions<unknown>, "machine">,
     MemberSettings {
   readonly machine?: Machine<S, C, Q> | undefined;
   readonly backup?: BackupOptions | undefined;
@@ -164,7 +164,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     throw nodeConfigError(error);
   });
   assert(parts !== undefined, "openMember: no replica was opened");
-  const node = new HoldfastNode(parts, { member, application });
+  const node = new RunningNode(parts, { member, application });
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), peers } = options;
@@ -220,7 +220,7 @@ async function listenIn(
 
 /** The clients of the other members that keep this one's names after `close`, and in a block. */
 function nameKeepersOf(
-  node: HoldfastNode<unknown>,
+  node: RunningNode<unknown>,
   disk: Parameters<typeof forgetOwners>[0],
   access: Access,
   observe: Observe,
@@ -239,7 +239,7 @@ function nameKeepersOf(
   };
 }
 
-function otherAddressesOf(node: HoldfastNode<unknown>): readonly string[] {
+function otherAddressesOf(node: RunningNode<unknown>): readonly string[] {
   const own = node.status().id;
   return node.members.list().flatMap(({ id, address }) => (id === own || !address ? [] : address));
 }

@@ -26,16 +26,17 @@ import { type Access, requireAccess } from "../settings/access.ts";
 import { buildOutputWarning } from "../settings/build-output.ts";
 import { checkOptions, numbersFor } from "../settings/check-options.ts";
 import { checkFirstStart } from "../settings/deployed-folder.ts";
-import type { NodeOptions } from "../settings/node-options.ts";
+import type { InternalNodeOptions, NodeOptions } from "../settings/node-options.ts";
 import { readOptions } from "../settings/written-options.ts";
 import { systemClock } from "../system/clock.ts";
 import { contexts } from "../system/contexts.ts";
 import { logMemoryBytes } from "../system/memory.ts";
 import { performance } from "../system/performance.ts";
 import { requireRealTimers, setImmediate } from "../system/timers.ts";
-import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
+import type { HoldfastNode } from "./bare-node.ts";
 import { numberedEvent } from "./numbers.ts";
 import { peerAccess } from "./peer-access.ts";
+import { type NodeParts, RunningNode } from "./running-node.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
 const FRAME_OVERHEAD_BYTES = 1 << 20;
@@ -64,12 +65,12 @@ const FIRST_ANSWERS_MS = 1000;
 export async function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
 ): Promise<HoldfastNode<R, M>> {
-  return await contexts.detach(async () => new HoldfastNode<R, M>(await openParts<R, M>(options)));
+  return await contexts.detach(async () => new RunningNode<R, M>(await openParts<R, M>(options)));
 }
 
 /** Opens what a node runs on. Rejects like `openNode`. */
 export async function openParts<R, M extends Machine<R>>(
-  options: NodeOptions<M & Machine<R>>,
+  options: InternalNodeOptions<M & Machine<R>>,
   hooks: ReplicaHooks & ReplayHook & Pick<ReplicaOptions<R>, "segmentBytes"> = {},
   onLocked?: (disk: DirectoryDisk) => Promise<void>,
 ): Promise<NodeParts<R, M>> {
@@ -203,7 +204,7 @@ function listen(
 }
 
 function replicaOptions<R>(
-  options: NodeOptions<unknown>,
+  options: InternalNodeOptions<unknown>,
   config: RaftConfig,
   parts: Pick<ReplicaOptions<R>, "machine" | "disk" | "network"> & {
     readonly probe: TraceProbe | undefined;

@@ -18,8 +18,8 @@ import type { NodeStatus } from "../observing/node-status.ts";
 import type { Access } from "../settings/access.ts";
 import { checkObject } from "../settings/check-options.ts";
 import type { Fronts } from "./fronts.ts";
-import type { HoldfastNode } from "./holdfast-node.ts";
 import type { ClusterMembers } from "./members.ts";
+import type { RunningNode } from "./running-node.ts";
 
 /** The queries of a machine, answered at once. */
 export type Peeks<F> = {
@@ -57,7 +57,7 @@ export interface Member<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q> {
 
 /** What a member is made of. */
 export interface MemberParts {
-  readonly node: HoldfastNode<unknown>;
+  readonly node: RunningNode<unknown>;
   readonly port: MemberPort;
   readonly inspector: Inspector;
   readonly fronts: Fronts;

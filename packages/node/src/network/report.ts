@@ -26,8 +26,6 @@ export type NetworkEvent =
       readonly peer: NodeId;
       readonly lane: Lane;
       readonly why: string;
-      /** @internal The peer's answer, if there was one. */
-      readonly verdict?: Verdict;
     }
   /** This node no longer connects to `peer`, which is not a member any more. */
   | { readonly kind: "forgotten"; readonly peer: NodeId }
@@ -64,6 +62,12 @@ export type NetworkEvent =
 /** An event, and the number of similar events suppressed since the last report. */
 export type NetworkReport = NetworkEvent & { readonly repeats: number };
 
+/** What an event has for the node's log, besides the fields that programs may read. */
+export interface InternalDetails {
+  /** With `unconnected`: the peer's answer, if there was one. */
+  readonly verdict?: Verdict;
+}
+
 const REPORT_INTERVAL_MS = 1000;
 
 /**
@@ -81,7 +85,7 @@ export class Reporter {
     this.now = now;
   }
 
-  report(event: NetworkEvent): void {
+  report(event: NetworkEvent & InternalDetails): void {
     const key = limitKey(event);
     if (key === undefined) {
       this.onReport({ ...event, repeats: 0 });

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { clientFault, nameFault, namesHost, serverNameOf } from "../tls/certificate.ts";
 import { allowsServer, chainOf, fromDer, presentedBy } from "../tls/chain.ts";
-import { type Credentials, makeCredentials, type TlsOptions } from "../tls/credentials.ts";
+import { type Credentials, type InternalTlsOptions, makeCredentials } from "../tls/credentials.ts";
 import { SECRET_DOMAIN } from "../tls/secret-certificate.ts";
 import { WatchedTls } from "../tls/watched-tls.ts";
 import { ALERTS } from "./handshake.ts";
@@ -15,10 +15,10 @@ import type { Acceptance, MemberCheck, Target, Transport } from "./transport.ts"
 export class TlsTransport implements Transport {
   readonly dialsWith = "certificate";
   readonly #tls: WatchedTls<Credentials>;
-  /** See `TlsOptions.sharedName`. Empty without one. */
+  /** See `InternalTlsOptions.sharedName`. Empty without one. */
   readonly #sharedNames: readonly string[];
 
-  private constructor(tls: WatchedTls<Credentials>, { sharedName }: TlsOptions) {
+  private constructor(tls: WatchedTls<Credentials>, { sharedName }: InternalTlsOptions) {
     this.#tls = tls;
     this.#sharedNames = sharedName === undefined ? [] : [sharedName];
   }
@@ -27,7 +27,7 @@ export class TlsTransport implements Transport {
    * `host` is the one that other nodes use for this node; undefined for a client. Rejects with
    * `TlsError`.
    */
-  static async open(files: TlsOptions, host: string | undefined): Promise<TlsTransport> {
+  static async open(files: InternalTlsOptions, host: string | undefined): Promise<TlsTransport> {
     return new TlsTransport(
       await WatchedTls.open(files, (pem) => makeCredentials(pem, files, host)),
       files,

@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { parseAddress } from "../basics/address.ts";
 import { itemsIn, trimmed } from "../basics/written.ts";
 import { NodeConfigError } from "../errors.ts";
-import type { TlsOptions } from "../tls/credentials.ts";
+import type { InternalTlsOptions, TlsOptions } from "../tls/credentials.ts";
 import { type Env, variableIn } from "./variable-names.ts";
 
 /** The options that say who may connect. */
@@ -29,7 +29,7 @@ export interface AccessOptions {
 /** These options with their defaults. At most one is set. A client with neither dials plain TCP. */
 export interface Access {
   readonly secret?: readonly string[];
-  readonly tls?: TlsOptions;
+  readonly tls?: InternalTlsOptions;
 }
 
 /** The entry of a list of secrets that stands for plain TCP. */

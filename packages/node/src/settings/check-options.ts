@@ -8,7 +8,7 @@ import { parseAddress } from "../basics/address.ts";
 import { HAS_KEY, hasKey } from "../basics/key-text.ts";
 import { isLogger } from "../basics/logger.ts";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
-import type { PemFiles, TlsOptions } from "../tls/credentials.ts";
+import type { InternalTlsOptions, PemFiles, TlsOptions } from "../tls/credentials.ts";
 import { protocolFault, type TlsRules } from "../tls/rules.ts";
 import { type NodeOptions, OPTIONS, type Taker } from "./node-options.ts";
 
@@ -159,7 +159,7 @@ function checkAddress(field: string, address: string): void {
   }
 }
 
-export function checkTls(tls: TlsOptions): void {
+export function checkTls(tls: InternalTlsOptions): void {
   // The text may be a secret, so it isn't shown.
   if (typeof tls === "string") throw new NodeConfigError("tls", "must be an object, got text");
   const { sharedName, ...given } = tls ?? {};

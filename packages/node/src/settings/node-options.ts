@@ -101,10 +101,6 @@ export interface NodeOptions<M> extends AccessOptions {
   readonly peers: Readonly<Record<NodeId, string>>;
   /** The state machine. Its commands and snapshots are bytes. */
   readonly machine: M;
-  /** See `ReplicaOptions.release`. `open` sets it. */
-  readonly release?: Uint8Array | undefined;
-  /** @internal See `ReplicaOptions.foundingMark`. */
-  readonly foundingMark?: number | undefined;
   readonly timing?: TimingOptions | undefined;
   readonly limits?: LimitOptions | undefined;
   readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -128,6 +124,14 @@ export interface NodeOptions<M> extends AccessOptions {
   readonly trace?: string | undefined;
   /** Closes the node when aborted. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of a node, with those that only a member or `holdfast serve` sets. */
+export interface InternalNodeOptions<M> extends NodeOptions<M> {
+  /** See `ReplicaOptions.release`. `open` sets it. */
+  readonly release?: Uint8Array | undefined;
+  /** See `ReplicaOptions.foundingMark`. */
+  readonly foundingMark?: number | undefined;
 }
 
 /** The functions that take options. */
@@ -261,4 +265,4 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   advertise: SERVER,
   clientTls: SERVER,
   etcd: SERVER,
-} satisfies Record<keyof NodeOptions<unknown>, Option> & Record<string, Option>;
+} satisfies Record<keyof InternalNodeOptions<unknown>, Option> & Record<string, Option>;

@@ -71,7 +71,11 @@ export interface TlsOptions extends TlsRules {
   readonly clientCertificateFile?: string | undefined;
   /** The private key of that certificate. */
   readonly clientKeyFile?: string | undefined;
-  /** @internal With discovery: a certificate for this name is that of a member on any host. */
+}
+
+/** The option `tls` as the network gets it. Programs can set only `TlsOptions`. */
+export interface InternalTlsOptions extends TlsOptions {
+  /** With discovery: a certificate for this name is that of a member on any host. */
   readonly sharedName?: string | undefined;
 }
 

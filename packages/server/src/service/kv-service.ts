@@ -20,7 +20,7 @@ import type {
   SizeLimit,
   StreamedRange,
 } from "@holdfast/member";
-import type { HoldfastNode, Inspector } from "@holdfast/node";
+import type { Inspector, RunningNode } from "@holdfast/node";
 import { assert } from "@holdfast/raft";
 import type { Clock, Signal } from "@holdfast/replica";
 import { Backlog } from "../rpc/backlog.ts";
@@ -55,11 +55,11 @@ const SMALL_RESPONSE_BYTES = 128 << 10;
 
 /** What a server reports about its member. */
 export type ServedNode = Pick<
-  HoldfastNode<unknown>,
+  RunningNode<unknown>,
   "status" | "standing" | "term" | "logTimeMs" | "metrics" | "eventLog" | "hasDiscovery"
 > & {
-  readonly members: Pick<HoldfastNode<unknown>["members"], "list">;
-  readonly replica: Pick<HoldfastNode<unknown>["replica"], "backup">;
+  readonly members: Pick<RunningNode<unknown>["members"], "list">;
+  readonly replica: Pick<RunningNode<unknown>["replica"], "backup">;
 };
 
 export interface KvServiceOptions {

@@ -1,4 +1,4 @@
-/** The running node that `openNode` returns. */
+/** The running node that `openNode` returns, and that a member runs on. */
 
 import {
   type Administration,
@@ -46,7 +46,8 @@ import { performance } from "../system/performance.ts";
 import { isWaitingForPool } from "../system/thread-pool.ts";
 import { clearInterval, setInterval } from "../system/timers.ts";
 import type { ApplicationHost } from "./application-host.ts";
-import { ClusterMembers } from "./members.ts";
+import type { HoldfastNode } from "./bare-node.ts";
+import { type ClusterMembers, MembersHandle } from "./members.ts";
 import { numbered, numberedStatus } from "./numbers.ts";
 import { peerAccess } from "./peer-access.ts";
 import { Roster } from "./roster.ts";
@@ -84,10 +85,9 @@ const POOL_FULL =
   "waits for libuv's thread pool, which other work in this process fills: limit that work, or " +
   "raise UV_THREADPOOL_SIZE";
 
-/** A running node with the state machine `M` and its results `R`. Created by `openNode`. */
-export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
+/** A node with all its parts. Programs see only the calls that `HoldfastNode` documents. */
+export class RunningNode<R, M extends Machine<R> = Machine<R>> implements HoldfastNode<R, M> {
   readonly #parts: NodeParts<R, M>;
-  /** The members of the cluster. */
   readonly members: ClusterMembers;
   /** @internal */
   readonly membership: Membership;
@@ -146,7 +146,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       },
     });
     this.membership = this.administration.membership;
-    this.members = new ClusterMembers(this.membership);
+    this.members = new MembersHandle(this.membership);
     network.serveClients(this.host);
     log.started(replica.status());
     const watch = new StallWatch({
@@ -211,49 +211,24 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#removeAbortListener = () => signal.removeEventListener("abort", close);
   }
 
-  /**
-   * Proposes a command, on any node. Resolves once this node has applied it. Rejects with
-   * `NotCommittedError` (never applied), `OutcomeUnknownError` (may or may not be applied) or
-   * `ResultLostError` (applied). `signal` and `timeoutMs` (default 5000) end the wait. What became
-   * of the command then is what `outcome` returns.
-   */
   propose(command: Uint8Array, options: CallOptions = {}): Promise<Applied<R>> {
     return this.#parts.replica.propose(command, options);
   }
 
-  /**
-   * Makes an unknown outcome certain: pass the error of `propose`. Ends like `propose` would have,
-   * as soon as the cluster knows. After `NotCommittedError` it is safe to propose it again.
-   * Rejects with `OutcomeUnknownError` only if the node stops, or the cluster has forgotten the
-   * command.
-   */
   outcome(error: OutcomeUnknownError): Promise<Applied<R>> {
     return this.#parts.replica.outcome(error);
   }
 
-  /**
-   * Calls `look` with the state machine, on any node, and resolves with what it returns. The state
-   * includes every command that was acknowledged anywhere before this call. `look` must not change
-   * the state or keep a reference to it. Rejects with `NotCommittedError`; it is always safe to ask
-   * again.
-   */
   ask<T>(look: (machine: M) => T, options: CallOptions = {}): Promise<T> {
     const { machine, replica } = this.#parts;
     return replica.read(() => look(machine), options);
   }
 
-  /**
-   * Calls `look` with the state machine of this node at once, even without a leader, and returns
-   * what it returns. The state may be old: see {@link ask}. `look` must not change it or keep a
-   * reference. Throws `NotCommittedError` while the node joins a cluster, or doesn't know which
-   * state it had before its start.
-   */
   peek<T>(look: (machine: M) => T): T {
     const { machine, replica } = this.#parts;
     return replica.peek(() => look(machine));
   }
 
-  /** Takes a snapshot of the current state. Resolves with its index once it is on disk. */
   snapshot(): Promise<Index> {
     return this.#parts.replica.snapshot();
   }
@@ -286,15 +261,10 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     };
   }
 
-  /** What is wrong with this node and why, in sentences for people. Empty if all is well. */
   explain(): readonly string[] {
     return explain(this.status());
   }
 
-  /**
-   * What happens to this node from now on: elections, snapshots, problems and their ends. Ends when
-   * the node is closed or `signal` is aborted.
-   */
   events({
     signal,
   }: {
@@ -333,7 +303,6 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return this.#parts.replica.standing;
   }
 
-  /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
   metrics(): string {
     const { metrics, replica } = this.#parts;
     const own = metricsText({
@@ -361,11 +330,6 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#parts.network.setCutOff(isCutOff);
   }
 
-  /**
-   * Stops accepting commands, hands leadership over, and waits up to the longest election timeout
-   * for pending commands and reads. Then finishes queued disk writes, closes all connections and
-   * releases the directory. Further calls return the same promise.
-   */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
