@@ -1,6 +1,6 @@
 /** A server on one engine of HTTP/2, with some keys. Reports its memory and CPU time. */
 
-import { serve } from "@holdfast/server";
+import { serveInternally } from "@holdfast/server";
 import { open } from "holdfast";
 import { processorMs } from "../harness/processor-time.ts";
 
@@ -20,7 +20,7 @@ await Promise.all(
   Array.from({ length: 200 }, (_, at) => member.kv.put(`list/${at}`, new Uint8Array(10_000))),
 );
 const etcd = { http2: engine === "node" ? "node" : "own" } as const;
-const server = await serve(member, { listen: "127.0.0.1:0", etcd });
+const server = await serveInternally(member, { listen: "127.0.0.1:0", etcd });
 process.on("message", () => {
   const usage: Usage = { memoryMb: process.resourceUsage().maxRSS / 1024, cpuMs: processorMs() };
   process.send?.(usage);

@@ -7,7 +7,7 @@ export {
   fetchStatus,
   hasHungUp,
   NEEDS_AUTH,
-  openServer,
+  openServerInternally,
   PageServer,
   SERVER_VERSION,
 } from "@holdfast/server";

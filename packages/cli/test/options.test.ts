@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { ServerOptions } from "@holdfast/server";
+import type { InternalServerOptions } from "@holdfast/server";
 import { tmpDir } from "@holdfast/testkit";
 import {
   CLUSTER_FLAGS,
@@ -18,8 +18,9 @@ import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
 const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";
 const GOOD = ["--id=2", "--dir=d", "--client=http://127.0.0.1:7002", `--peers=${PEERS}`];
 
-function serve(...argv: string[]): ServerOptions {
-  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv)).server as ServerOptions;
+function serve(...argv: string[]): InternalServerOptions {
+  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv))
+    .server as InternalServerOptions;
 }
 
 function usage(message: string | RegExp): object {

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { serve } from "@holdfast/server";
+import { serve, serveInternally } from "@holdfast/server";
 import { eventually, freeAddresses, httpCall } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { holdfast } from "./in-process.ts";
@@ -128,7 +128,7 @@ test("recovery-6 a watch can't resume among recovered entries that the lost memb
   for (let more = 0; more < 5; more++) await survivor.kv.put("other", "value");
   const committed = await survivor.kv.put("flag", "second");
   await survivor.members.lead(1);
-  const server = await serve(other, { listen: http });
+  const server = await serveInternally(other, { listen: http });
   await survivor.kv.get("flag");
   server.setCutOff(true);
   const { lastIndex } = survivor.status();

@@ -1,7 +1,7 @@
 /** Like `holdfast serve`, in the process of the test, where a start costs almost nothing. */
 
 import type { TestContext } from "node:test";
-import { type HoldfastServer, openServer } from "@holdfast/server";
+import { openServerInternally, type RunningServer } from "@holdfast/server";
 import { type Exit, killAfter, type Running } from "@holdfast/testkit";
 import { lineOf } from "../src/program/cli-error.ts";
 import { parseArguments } from "../src/program/flags.ts";
@@ -52,13 +52,13 @@ class ServerHere implements Running {
     if (typeof reason !== "string") throw reason;
   }
 
-  async #open(args: string[]): Promise<HoldfastServer> {
+  async #open(args: string[]): Promise<RunningServer> {
     const { settings } = parseArguments("holdfast serve", SERVE_FLAGS, args);
     const { server, machineFile: machine } = serveOptions(settings);
     const print = (_fields: object, text: string): void => {
       this.stdout += `${text}\n`;
     };
-    return await openServer({
+    return await openServerInternally({
       ...server,
       ...(machine !== undefined && { machine: await loadMachine(machine) }),
       log: { debug() {}, info: print, warn: print, error: print },

@@ -52,7 +52,12 @@ export {
 } from "./etcd/remotes.ts";
 export { SERVER_VERSION } from "./etcd/standing.ts";
 export { GrpcClient, GrpcStatusError, type GrpcStream, type Remote } from "./grpc/grpc-client.ts";
-export { openServer, type ServerOptions } from "./open-server.ts";
+export {
+  type InternalServerOptions,
+  openServer,
+  openServerInternally,
+  type ServerOptions,
+} from "./open-server.ts";
 export type { ClusterControls, ServerAction } from "./page/cluster-controls.ts";
 export { fetchStatus, hasHungUp, NEEDS_AUTH } from "./page/fetch-status.ts";
 export { PAGE_POLICY, pageFile } from "./page/page-files.ts";
@@ -69,7 +74,13 @@ export type {
 export { Call } from "./rpc/call.ts";
 export { Calls } from "./rpc/calls.ts";
 export type { Method } from "./rpc/method.ts";
-export { type HoldfastServer, type ServeOptions, serve } from "./serve.ts";
+export {
+  type HoldfastServer,
+  type RunningServer,
+  type ServeOptions,
+  serve,
+  serveInternally,
+} from "./serve.ts";
 export type { Host } from "./service/host.ts";
 export { DEFAULT_LIMITS, KvService, type KvServiceOptions } from "./service/kv-service.ts";
 export { RpcError } from "./service/rpc-error.ts";

@@ -1,6 +1,6 @@
 /** Opens a server: a member, and the API for clients in front of it. */
 
-import type { BackupOptions, Machine, NodeOptions } from "@holdfast/node";
+import type { BackupOptions, InternalNodeOptions, Machine, NodeOptions } from "@holdfast/node";
 import {
   announce,
   checkOptionsOf,
@@ -11,7 +11,14 @@ import {
   optionsFor,
   readOptions,
 } from "@holdfast/node";
-import { checkServeOptions, type HoldfastServer, type ServeOptions, startServer } from "./serve.ts";
+import {
+  checkServeOptions,
+  type HoldfastServer,
+  type InternalServeOptions,
+  type RunningServer,
+  type ServeOptions,
+  startServer,
+} from "./serve.ts";
 
 /** The options of `openNode`, and those for clients. */
 export interface ServerOptions
@@ -26,19 +33,33 @@ export interface ServerOptions
   readonly backup?: BackupOptions | undefined;
 }
 
+/** The options of `openServer`, with those that only `holdfast serve` sets. */
+export interface InternalServerOptions
+  extends ServerOptions,
+    Pick<InternalServeOptions, "etcd">,
+    Pick<InternalNodeOptions<unknown>, "foundingMark"> {}
+
+/** The options of a server that finds its peers by a DNS name, in place of a list. */
+type Discovering<Options> = Omit<Options, "id" | "peers" | "listen"> & {
+  readonly discover: string;
+  readonly id?: number | undefined;
+  readonly listen?: string | undefined;
+};
+
 /**
  * Opens a member and serves it. Closing the server closes both. Rejects like `open` and `serve`,
  * and leaves nothing open then. As in `open`, `discover` may take the place of the list.
  */
-export async function openServer(
-  options:
-    | ServerOptions
-    | (Omit<ServerOptions, "id" | "peers" | "listen"> & {
-        readonly discover: string;
-        readonly id?: number | undefined;
-        readonly listen?: string | undefined;
-      }),
+export function openServer(
+  options: ServerOptions | Discovering<ServerOptions>,
 ): Promise<HoldfastServer> {
+  return openServerInternally(options);
+}
+
+/** Does the work of `openServer`, with the options and the calls that `holdfast serve` needs. */
+export async function openServerInternally(
+  options: InternalServerOptions | Discovering<InternalServerOptions>,
+): Promise<RunningServer> {
   checkOptionsOf("openServer", options);
   const given = readOptions(options);
   const served = optionsFor("serve", { ...given, listen: given.client });

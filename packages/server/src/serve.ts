@@ -33,7 +33,11 @@ export interface ServeOptions {
   readonly advertise?: readonly string[] | undefined;
   /** For the addresses in `listen` that begin with `https://`. */
   readonly clientTls?: ClientTls | undefined;
-  /** @internal What only `holdfast serve` sets, mostly from the settings of etcd. */
+}
+
+/** The options of `serve`, with those that programs can't set. */
+export interface InternalServeOptions extends ServeOptions {
+  /** What only `holdfast serve` sets, mostly from the settings of etcd. */
   readonly etcd?: EtcdSettings | undefined;
 }
 
@@ -50,7 +54,7 @@ export interface EtcdSettings {
   readonly ignoresCertificateNames?: boolean | undefined;
 }
 
-interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
+interface Settings extends Pick<InternalServeOptions, "advertise" | "etcd"> {
   /** Undefined for a server that has only its peer port. */
   readonly listening: Listening | undefined;
   readonly limits: ServiceLimits;
@@ -60,19 +64,30 @@ interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
 const CLOSE_GRACE_MS = 1000;
 
 /** A running server. Created by {@link serve} or `openServer`. */
-export class HoldfastServer {
+export interface HoldfastServer {
+  /** The first address for clients as `host:port`, with the actual port. Empty if it has none. */
+  readonly address: string;
+  /** Returns the status of its member. */
+  status(): NodeStatus;
+  /**
+   * Rejects new requests, and waits up to a second for running ones. A member that was given to
+   * `serve` keeps running.
+   */
+  close(): Promise<void>;
+}
+
+/** A server with the call that `holdfast serve` needs besides those of programs. */
+export class RunningServer implements HoldfastServer {
   readonly #node: RunningNode<unknown>;
   readonly #address: string;
   readonly #close: () => Promise<void>;
 
-  /** Use {@link serve} or `openServer` instead. */
   constructor(node: RunningNode<unknown>, address: string, close: () => Promise<void>) {
     this.#node = node;
     this.#address = address;
     this.#close = close;
   }
 
-  /** The first address for clients as `host:port`, with the actual port. Empty if it has none. */
   get address(): string {
     return this.#address;
   }
@@ -81,18 +96,11 @@ export class HoldfastServer {
     return this.#node.status();
   }
 
-  /**
-   * @internal Cuts the server off from its peers, or lets it join them again. For tests and
-   * demonstrations.
-   */
+  /** Cuts the server off from its peers, or lets it join again. For tests and demonstrations. */
   setCutOff(isCutOff: boolean): void {
     this.#node.setCutOff(isCutOff);
   }
 
-  /**
-   * Rejects new requests, and waits up to a second for running ones. A member that was given to
-   * `serve` keeps running.
-   */
   close(): Promise<void> {
     return this.#close();
   }
@@ -108,13 +116,21 @@ export class HoldfastServer {
  * await serve(cluster, { listen: "127.0.0.1:7001" });
  * ```
  */
-export async function serve(member: Member, options: ServeOptions): Promise<HoldfastServer> {
+export function serve(member: Member, options: ServeOptions): Promise<HoldfastServer> {
+  return serveInternally(member, options);
+}
+
+/** Does the work of `serve`, with the options and the calls that only this repository may use. */
+export async function serveInternally(
+  member: Member,
+  options: InternalServeOptions,
+): Promise<RunningServer> {
   return await contexts.detach(() => startServer(member, checkServeOptions(options)));
 }
 
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
 export function checkServeOptions(
-  options: Omit<ServeOptions, "listen"> & { readonly listen: unknown },
+  options: Omit<InternalServeOptions, "listen"> & { readonly listen: unknown },
   field = "listen",
 ): Settings {
   checkOptionsOf("serve", options);
@@ -129,7 +145,7 @@ export async function startServer(
   member: Member,
   { listening, limits, advertise, etcd }: Settings,
   close?: () => Promise<void>,
-): Promise<HoldfastServer> {
+): Promise<RunningServer> {
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) {
     wrong("member", "the result of await open() in this copy of holdfast, not a client", member);
@@ -155,7 +171,7 @@ export async function startServer(
     stopCompaction?.();
     await Promise.all([page.close(), api?.close(CLOSE_GRACE_MS)]);
   });
-  return new HoldfastServer(node, bound, close ?? stop);
+  return new RunningServer(node, bound, close ?? stop);
 }
 
 /** The address in the member's options, and the one that its cluster has recorded. */

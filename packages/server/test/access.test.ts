@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { callAt, parseAddress } from "@holdfast/node";
-import { GrpcClient, PageServer, PUT, serve } from "@holdfast/server";
+import { GrpcClient, PageServer, PUT, serve, serveInternally } from "@holdfast/server";
 import { CertificateAuthority, eventually, freePorts, TEST_SECRET } from "@holdfast/testkit";
 import { connect, machine, open, share, type TlsOptions } from "holdfast";
 import { Gate } from "../src/auth/gate.ts";
@@ -182,7 +182,10 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   const cluster = await openTwo(t);
   const { one, two, first, dir } = cluster;
   const metrics = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  const server = await serve(one, { listen: "127.0.0.1:0", etcd: { listenMetrics: [metrics] } });
+  const server = await serveInternally(one, {
+    listen: "127.0.0.1:0",
+    etcd: { listenMetrics: [metrics] },
+  });
   const url = `http://${server.address}`;
   const other = `http://${(await serve(two, { listen: "127.0.0.1:0" })).address}`;
   const early = await connect({ members: [first], machine: counter, log: QUIET, ...PLAIN });
@@ -257,7 +260,7 @@ test("a member that catches up with auth drops the changes that strangers have a
   await (await open({ ...founder, members: { 1: first } })).close();
   const one = await open({ ...founder, members: { 1: first, 2: second } });
   t.after(() => one.close());
-  const server = await serve(one, { listen: "127.0.0.1:0" });
+  const server = await serveInternally(one, { listen: "127.0.0.1:0" });
   const post = gateway(`http://${server.address}`);
   await succeed(post, "auth/user/add", { name: "root", options: { no_password: true } });
   await succeed(post, "auth/user/grant", { user: "root", role: "root" });

@@ -5,7 +5,11 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv";
 import { callAt } from "@holdfast/node";
-import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
+import {
+  type HoldfastServer,
+  type InternalServerOptions,
+  openServerInternally,
+} from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { connect } from "holdfast";
 import { GrpcClient } from "../src/grpc/grpc-client.ts";
@@ -33,8 +37,12 @@ async function scene(t: TestContext) {
   const ports = await freePorts(5);
   const at = (place: number): string => `127.0.0.1:${ports[place - 1]}`;
   const servers = new Map<number, HoldfastServer>();
-  const start = async (id: number, knows: readonly number[], more: Partial<ServerOptions> = {}) => {
-    const server = await openServer({
+  const start = async (
+    id: number,
+    knows: readonly number[],
+    more: Partial<InternalServerOptions> = {},
+  ) => {
+    const server = await openServerInternally({
       id,
       dir: join(home, `${id}`),
       listen: at(id),

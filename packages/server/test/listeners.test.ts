@@ -6,7 +6,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { connect as connectTls } from "node:tls";
-import { GrpcClient, PUT, type ServeOptions, serve } from "@holdfast/server";
+import { GrpcClient, PUT, type ServeOptions, serve, serveInternally } from "@holdfast/server";
 import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { withApi } from "./api-scene.ts";
@@ -30,7 +30,7 @@ test("a member serves plain, mutual TLS and metrics ports, and renews its certif
   const [plain = "", secure = "", metrics = ""] = (await freePorts(3)).map(
     (port, at) => `http${at === 1 ? "s" : ""}://127.0.0.1:${port}`,
   );
-  await serve(member, {
+  await serveInternally(member, {
     listen: [secure, plain.replace("127.0.0.1", "localhost"), plain],
     advertise: ["http://db1.example:2379"],
     clientTls,

@@ -1,7 +1,7 @@
 /** A real server in a new directory, as the only member of its cluster. */
 
 import type { TestContext } from "node:test";
-import { openServer, type ServerOptions } from "@holdfast/server";
+import { type InternalServerOptions, openServerInternally } from "@holdfast/server";
 import { eventually, tmpDir } from "@holdfast/testkit";
 import type { Logger } from "holdfast";
 
@@ -16,9 +16,9 @@ export function newDir(t: TestContext): string {
 /** Resolves with its URL once it leads. */
 export async function openAlone(
   t: TestContext,
-  options: Partial<ServerOptions> = {},
+  options: Partial<InternalServerOptions> = {},
 ): Promise<string> {
-  const server = await openServer({
+  const server = await openServerInternally({
     id: 1,
     dir: newDir(t),
     listen: "127.0.0.1:0",

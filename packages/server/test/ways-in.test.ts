@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { RunningMember } from "@holdfast/node";
-import { serve } from "@holdfast/server";
+import { serveInternally } from "@holdfast/server";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { gateway, SILENT, type Target, WAYS, type Way } from "./ways-in.ts";
@@ -208,7 +208,7 @@ async function start(t: TestContext, rule: Rule): Promise<Target[]> {
       t.after(async () => {
         for (const one of [...clients, member]) await one.close({ graceMs: 0 });
       });
-      const server = await serve(member, { listen: "127.0.0.1:0" });
+      const server = await serveInternally(member, { listen: "127.0.0.1:0" });
       await member.kv.get("ready");
       return {
         member,

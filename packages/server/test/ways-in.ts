@@ -3,7 +3,7 @@
 import type { TestContext } from "node:test";
 import * as kv from "@holdfast/kv";
 import type { Cluster } from "@holdfast/library";
-import type { HoldfastServer } from "@holdfast/server";
+import type { RunningServer } from "@holdfast/server";
 import { runCli, startCli } from "@holdfast/testkit";
 import { connect, type Member } from "holdfast";
 import * as cluster from "../src/etcd/cluster-messages.ts";
@@ -14,7 +14,7 @@ import { readJson, toBase64 } from "../src/http/request-json.ts";
 /** A member, with its addresses. */
 export interface Target {
   readonly member: Member<object, object>;
-  readonly server: HoldfastServer;
+  readonly server: RunningServer;
   readonly peer: string;
   readonly url: string;
   /** To be closed before the member. */

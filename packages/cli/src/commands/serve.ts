@@ -79,7 +79,7 @@ async function start(launch: AnyLaunch): Promise<number> {
 async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   const { server: options, machineFile, logLevel } = launch;
   const { id, dir, listen } = options;
-  const { openServer } = await import("../server-code.ts");
+  const { openServerInternally } = await import("../server-code.ts");
   const machine = machineFile === undefined ? undefined : await loadMachine(machineFile);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};
@@ -87,7 +87,7 @@ async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
     fail = resolve;
   });
   if (machine === undefined) claimPool();
-  const server = await openServer({
+  const server = await openServerInternally({
     ...options,
     ...(machine === undefined ? {} : { machine }),
     log: logFrom(logLevel),

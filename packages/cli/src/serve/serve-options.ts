@@ -15,7 +15,7 @@ import {
   shown,
   variableIn,
 } from "@holdfast/node";
-import type { openServer, ServerOptions } from "@holdfast/server";
+import type { InternalServerOptions, openServerInternally } from "@holdfast/server";
 import { address, refusing } from "../program/addresses.ts";
 import { asUsage, UsageError } from "../program/cli-error.ts";
 import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";
@@ -30,14 +30,16 @@ import { priorityVariable } from "./priority-variable.ts";
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 
 /** What `holdfast serve` starts, whether its settings are those of Holdfast or of etcd. */
-export interface Launch<Options = ServerOptions> {
+export interface Launch<Options = InternalServerOptions> {
   readonly server: Options;
   readonly machineFile: string | undefined;
   readonly logLevel: (typeof LOG_LEVELS)[number];
 }
 
 /** With a list of peers, or with discovery. */
-export type AnyLaunch = Launch<Parameters<typeof openServer>[0] & { readonly id: number }>;
+export type AnyLaunch = Launch<
+  Parameters<typeof openServerInternally>[0] & { readonly id: number }
+>;
 
 export const CLIENT_NAMES_FLAG: Flag = {
   name: "client-names",
@@ -105,7 +107,9 @@ export function serveOptions(flags: Settings): AnyLaunch {
   return { server: numbered, machineFile, logLevel: "info" };
 }
 
-function listedPlace(settings: Settings): Pick<ServerOptions, "id" | "dir" | "listen" | "peers"> {
+function listedPlace(
+  settings: Settings,
+): Pick<InternalServerOptions, "id" | "dir" | "listen" | "peers"> {
   const id = wholeNumber(settings, "id", { min: 1, max: ID_MAX });
   const peers = parsePeers(required(settings, "peers"));
   const own = peers.get(id);

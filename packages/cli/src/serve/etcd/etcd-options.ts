@@ -1,14 +1,14 @@
 /** Turns etcd's settings into the options of a server, with etcd's defaults. */
 
 import { DEFAULTS } from "@holdfast/raft";
-import type { ServerOptions } from "@holdfast/server";
+import type { InternalServerOptions } from "@holdfast/server";
 import { attempt, readAll } from "../../program/refusals.ts";
 import { type EtcdSettings, urlText } from "./etcd-settings.ts";
 import { clientTlsIn, hasHttps } from "./tls-settings.ts";
 
 /** All but those that say which member this is, and how its peers connect. */
-export type EtcdOptions = Omit<ServerOptions, "id" | "peers" | "listen" | "tls">;
-type ForEtcd = NonNullable<ServerOptions["etcd"]>;
+export type EtcdOptions = Omit<InternalServerOptions, "id" | "peers" | "listen" | "tls">;
+type ForEtcd = NonNullable<InternalServerOptions["etcd"]>;
 type Note = (line: string) => void;
 
 const CLIENT_URL = "http://localhost:2379";
@@ -64,7 +64,7 @@ export function dataDirIn(settings: EtcdSettings): string {
   return settings.path("data-dir") ?? `${nameIn(settings)}.etcd`;
 }
 
-function timingIn(settings: EtcdSettings): NonNullable<ServerOptions["timing"]> {
+function timingIn(settings: EtcdSettings): NonNullable<InternalServerOptions["timing"]> {
   const electionIn = (): number => settings.integer("election-timeout", 10, HOUR_MS) ?? 1000;
   // If the election timeout is wrong, the heartbeat is checked against the longest one.
   const heartbeatMsMax = Math.floor((attempt(electionIn, []) ?? HOUR_MS) / 2);
