@@ -10,10 +10,7 @@ export {
   type Failure,
   type FaultKind,
   type Knobs,
-  type Plan,
   PlanError,
-  planFromJson,
-  planToJson,
   RECIPE_NAMES,
   type RunFigures,
   SimulateOptionError,
@@ -26,4 +23,6 @@ export {
   type TestClusterOptions,
   testCluster,
   type UserMachine,
+  type UserPlan as Plan,
 } from "@holdfast/sim";
+export { planFromJson, planToJson } from "./plans.ts";

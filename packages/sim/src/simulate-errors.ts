@@ -2,8 +2,8 @@
 
 import { shareClasses } from "@holdfast/raft";
 import type { Failure } from "./outcome.ts";
-import type { Plan } from "./plan/plan.ts";
 import { canonical } from "./user/canonical.ts";
+import type { Plan } from "./user/user-plan.ts";
 
 /** An option of `simulate` is wrong, and nothing was run. Correct the option that `field` names. */
 export class SimulateOptionError extends Error {

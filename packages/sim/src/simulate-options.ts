@@ -1,7 +1,7 @@
 /** Checks the options of `simulate`, and draws the plan. */
 
 import { ConfigError } from "@holdfast/raft";
-import { hostPump, type Pump, Random } from "@holdfast/virtual";
+import { hostPump, type Pump, Random, type RandomStream } from "@holdfast/virtual";
 import type { FaultKind } from "./faults/faults.ts";
 import { Dice } from "./plan/dice.ts";
 import { drawPlan } from "./plan/draw.ts";
@@ -16,7 +16,7 @@ import {
   shape,
   whole,
 } from "./plan/fields.ts";
-import type { Plan } from "./plan/plan.ts";
+import type { Plan as WholePlan } from "./plan/plan.ts";
 import { PlanError } from "./plan/plan-error.ts";
 import { checkPlan, planFromJson } from "./plan/plan-json.ts";
 import type { Knobs } from "./plan/settings.ts";
@@ -30,6 +30,7 @@ import type {
   SubjectOf,
   UserMachine,
 } from "./user/user-machine.ts";
+import type { Plan } from "./user/user-plan.ts";
 import type { UserCode } from "./user/user-run.ts";
 
 /** What to simulate, and how. Wrong values are rejected with `SimulateOptionError`. */
@@ -43,7 +44,7 @@ export interface SimulateOptions<M extends UserMachine | DeclaredMachine> {
    * Returns the next call, such as `{ add: 5 }`. `nth` counts from 0, and `earlier` has the calls
    * that have succeeded so far. Use no randomness except `random`, and keep nothing between calls.
    */
-  readonly workload: (random: Random, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
+  readonly workload: (random: RandomStream, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
   /**
    * Workloads for earlier versions, by their numbers. They fill the state that `upgrade` gets.
    * Default: a version gets those calls of the next version's workload that a rollout would run.
@@ -84,11 +85,11 @@ export interface SimulateOptions<M extends UserMachine | DeclaredMachine> {
 
 /** The type of a machine doesn't have its earlier versions, so their calls aren't checked. */
 // biome-ignore lint/suspicious/noExplicitAny: The workload of any machine must fit.
-type OldWorkload = (random: Random, nth: number, earlier: any) => object;
+type OldWorkload = (random: RandomStream, nth: number, earlier: any) => object;
 
 /** Everything that is needed for a run. */
 export interface Setup {
-  readonly plan: Plan;
+  readonly plan: WholePlan;
   /** The seed as given. */
   readonly seed: number | string;
   readonly code: UserCode;
@@ -189,7 +190,7 @@ function sizeOf(ask: UserCode["ask"]): number {
   return most;
 }
 
-function planOf(options: AnyOptions, valueBytes: number): Plan {
+function planOf(options: AnyOptions, valueBytes: number): WholePlan {
   const { plan, seed = "", nodes, faults, recipe, clients, thinkMs, knobs = {} } = options;
   const fixed = Object.entries(knobs).filter(([, value]) => value !== undefined);
   try {

@@ -2,7 +2,7 @@
 
 import type { RunFigures } from "./outcome.ts";
 import { describePlan } from "./plan/describe.ts";
-import type { Plan } from "./plan/plan.ts";
+import type { Plan as WholePlan } from "./plan/plan.ts";
 import { shrink } from "./shrink/shrink.ts";
 import { SimulationFailedError } from "./simulate-errors.ts";
 import {
@@ -14,6 +14,7 @@ import {
 import { reportUntested } from "./user/untested.ts";
 import { runUpgrades } from "./user/upgrade-run.ts";
 import type { DeclaredMachine, UserMachine } from "./user/user-machine.ts";
+import type { Plan } from "./user/user-plan.ts";
 import { runUserCode, type UserRun } from "./user/user-run.ts";
 
 /** What a successful run did. */
@@ -89,7 +90,7 @@ async function failed(
   const { failure } = first;
   if (failure === undefined) throw new RangeError("A run that passed can't be made smaller");
   // Find the run of the shrunk plan again, for what the user's code threw in it.
-  const kept = new Map<Plan, UserRun>([[plan, first]]);
+  const kept = new Map<WholePlan, UserRun>([[plan, first]]);
   const shrunk = await shrink({
     plan,
     failure,
@@ -115,7 +116,7 @@ async function failed(
   return new SimulationFailedError(text, shrunk.failure, shrunk.plan, record.thrown);
 }
 
-function smallest(before: Plan, after: Plan, runs: number): string {
+function smallest(before: WholePlan, after: WholePlan, runs: number): string {
   if (runs === 0) return "The schedule:";
   const faults = `${before.faults.length} faults became ${after.faults.length}`;
   return `The smallest schedule that fails like this (${faults}, in ${runs} runs):`;

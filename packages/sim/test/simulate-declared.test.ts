@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { machine, nextVersion, Refused, simulated } from "@holdfast/library";
 import { type EarlierCalls, type SimulationFailedError, simulate } from "@holdfast/sim";
-import type { Random } from "@holdfast/virtual";
+import type { RandomStream } from "@holdfast/virtual";
 import { encode, FleetingShop, order } from "./user-machines.ts";
 
 const DAY_MS = 86_400_000;
@@ -31,7 +31,11 @@ const hall = machine({
   },
 });
 
-function holdAndPay(random: Random, _nth: number, earlier: EarlierCalls<typeof hall.commands>) {
+function holdAndPay(
+  random: RandomStream,
+  _nth: number,
+  earlier: EarlierCalls<typeof hall.commands>,
+) {
   const held = random.chance(1, 3) ? earlier.hold.shift() : undefined;
   return held === undefined ? { hold: random.below(3) } : { pay: held.result };
 }
@@ -45,7 +49,7 @@ const counter = machine({
     },
   },
 });
-const add = (random: Random) => ({ add: 1 + random.below(9) });
+const add = (random: RandomStream) => ({ add: 1 + random.below(9) });
 
 /** A validator that accepts every input. */
 const anyCents = {
@@ -211,7 +215,7 @@ test("a machine over bytes gets its last deadline too", async () => {
       throw new RangeError("Too late");
     }
   }
-  const workload = (random: Random): Uint8Array => encode(order(random));
+  const workload = (random: RandomStream): Uint8Array => encode(order(random));
 
   const error = await failureOf(simulate({ machine: () => new LateShop(), workload, ...QUICK }));
 

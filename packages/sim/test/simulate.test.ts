@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { combineMachines } from "@holdfast/replica";
 import {
+  checkPlan,
   planToJson,
   SimulateOptionError,
   type SimulateOptions,
@@ -361,7 +362,7 @@ test("the plan of a failure is shrunk and repeats it, as an object and as text",
   const error = await failureOf({ ...options, shrinkRuns: 60 });
   assert.match(error.message, /smallest schedule .* in \d+ runs/);
 
-  for (const plan of [error.plan, planToJson(error.plan)]) {
+  for (const plan of [error.plan, planToJson(checkPlan(error.plan))]) {
     const again = simulate({ ...options, plan, shrinkRuns: 0 });
     await assert.rejects(again, (other: SimulationFailedError) => {
       assert.equal(other.code, "SIM_FAILED");

@@ -2,7 +2,7 @@
 
 import type { Machine, Moment } from "@holdfast/replica";
 import type { BoundMachine } from "@holdfast/sim";
-import { Random } from "@holdfast/virtual";
+import { Random, type RandomStream } from "@holdfast/virtual";
 
 /** Commands of a small shop. */
 export interface Order {
@@ -10,7 +10,7 @@ export interface Order {
   readonly pieces: number;
 }
 
-export function order(random: Random): Order {
+export function order(random: RandomStream): Order {
   return { item: `item ${random.below(5)}`, pieces: 1 + random.below(9) };
 }
 

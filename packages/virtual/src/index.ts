@@ -28,7 +28,7 @@ export type { Loss, NetworkFigures, NetworkObserver } from "./network/observer.t
 export type { Carrying, NetworkOptions, PacketFilter } from "./network/options.ts";
 export { allLinks, linksOf, type Resolve, type Shape, type Who } from "./network/shapes.ts";
 export { FAIR, type Weather } from "./network/weather.ts";
-export { Random } from "./random.ts";
+export { Random, type RandomStream } from "./random.ts";
 export { TimedEvent } from "./time/event-queue.ts";
 export { checkPump, hostPump, isPumpYielding, PUMPS, PumpError } from "./time/host-pump.ts";
 export { type ClockSkew, NodeClock, type NodeClockOptions } from "./time/node-clock.ts";

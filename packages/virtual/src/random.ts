@@ -3,12 +3,28 @@
  * every machine.
  */
 
+/** The calls that the workload of a program may make on its random numbers. */
+export interface RandomStream {
+  /** An independent stream for one purpose. */
+  fork(name: string | number): RandomStream;
+  /** An integer in [0, 2^32). */
+  word(): number;
+  /** A number in [0, 1) with 53 random bits. */
+  fraction(): number;
+  /** An integer in [0, limit). `limit` is at most 2^32. */
+  below(limit: number): number;
+  /** True with a probability of `part / whole`. */
+  chance(part: number, whole: number): boolean;
+  /** Random bytes. */
+  bytes(count: number): Uint8Array;
+}
+
 /**
  * A small, fast generator (sfc32). A stream made by {@link Random.fork} depends only on the seed
  * and the names, not on how many numbers were drawn before. So an additional draw in one place
  * changes nothing elsewhere.
  */
-export class Random {
+export class Random implements RandomStream {
   readonly #path: string;
   #a: number;
   #b: number;
@@ -24,12 +40,10 @@ export class Random {
     for (let i = 0; i < 12; i++) this.word();
   }
 
-  /** An independent stream for one purpose. */
   fork(name: string | number): Random {
     return new Random(`${this.#path}/${name}`);
   }
 
-  /** An integer in [0, 2^32). */
   word(): number {
     const sum = (this.#a + this.#b + this.#count) | 0;
     this.#count = (this.#count + 1) | 0;
@@ -39,22 +53,18 @@ export class Random {
     return sum >>> 0;
   }
 
-  /** A number in [0, 1) with 53 random bits. */
   fraction(): number {
     return ((this.word() >>> 5) * 67108864 + (this.word() >>> 6)) / 9007199254740992;
   }
 
-  /** An integer in [0, limit). `limit` is at most 2^32. */
   below(limit: number): number {
     return Math.floor((this.word() / 4294967296) * limit);
   }
 
-  /** True with a probability of `part / whole`. */
   chance(part: number, whole: number): boolean {
     return this.below(whole) < part;
   }
 
-  /** Random bytes. */
   bytes(count: number): Uint8Array {
     const bytes = new Uint8Array(count);
     for (let i = 0; i < count; i++) bytes[i] = this.word() & 0xff;

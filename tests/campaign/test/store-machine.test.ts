@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { type Command, type CommandResponse, encodeCommand, StoreMachine } from "@holdfast/kv";
 import { combineMachines, type VersionedMachine } from "@holdfast/replica";
 import { simulate } from "@holdfast/sim";
-import type { Random } from "@holdfast/virtual";
+import type { Random, RandomStream } from "@holdfast/virtual";
 import { RequestDraw } from "../src/etcd/draw-request.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -46,8 +46,9 @@ function contentOf({ store }: StoreMachine): unknown {
 }
 
 /** The next command that enters the log. Revisions are near those that the store has by then. */
-function nextCommand(random: Random, nth: number): Uint8Array {
-  const draw = new RequestDraw(random);
+function nextCommand(random: RandomStream, nth: number): Uint8Array {
+  // The simulator gives each workload a `Random`.
+  const draw = new RequestDraw(random as Random);
   for (;;) {
     const [request] = draw.next(nth);
     if (request !== undefined && isCommand(request)) return encodeCommand(request);
@@ -110,7 +111,7 @@ test("the store shares its log and snapshots with the machine of an application"
   for (const seed of [1, 2, 3]) {
     const report = await simulate({
       machine,
-      workload: (random: Random, nth: number) =>
+      workload: (random: RandomStream, nth: number) =>
         random.chance(1, 2)
           ? combined.command("app", Uint8Array.of())
           : combined.command("store", nextCommand(random, nth)),

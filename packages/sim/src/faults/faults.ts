@@ -23,7 +23,42 @@ type What =
   | DiskRot
   | OldFault;
 
-export type FaultKind = What["kind"];
+/**
+ * The kinds of `What`. They are spelled out, so that programs don't reach the fields of each fault.
+ * `faultType` and `describeFault` compile only if both types have the same kinds.
+ */
+export type FaultKind =
+  | "crash"
+  | "crash-on"
+  | "outage"
+  | "pause"
+  | "stop"
+  | "clock-jump"
+  | "clock-drift"
+  | "wrong-list"
+  | "transfer"
+  | "members"
+  | "weather"
+  | "partition"
+  | "flap"
+  | "clog"
+  | "break"
+  | "false-hint"
+  | "corrupt"
+  | "filter"
+  | "disk-error"
+  | "disk-slow"
+  | "disk-hang"
+  | "disk-full"
+  | "disk-dead"
+  | "disk-damage"
+  | "disk-loss"
+  | "disk-clone"
+  | "disk-rollback"
+  | "founder-wiped"
+  | "disk-rot"
+  | "crash-loop"
+  | "slow-link";
 
 /** A fault before it gets its id. `at`: ms since the start of the run. */
 export type Draft = { readonly at: number } & What;

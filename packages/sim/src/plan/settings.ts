@@ -1,26 +1,37 @@
 /** Everything in a plan except its faults: the cluster, its environment, and its clients. */
 
 import type { NodeId, RaftConfig } from "@holdfast/raft";
-import type { ReplicaOptions } from "@holdfast/replica";
 import type { ClockSkew, Weather } from "@holdfast/virtual";
 
 /** Options of the core and the replica that plans set. */
-export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> &
-  Partial<
-    Pick<
-      ReplicaOptions<never>,
-      | "segmentBytes"
-      | "preallocate"
-      | "snapshotChunkBytes"
-      | "snapshotEveryEntries"
-      | "snapshotEveryBytes"
-      | "snapshotsKept"
-      | "logMemoryBytes"
-      | "scrubEveryMs"
-      | "applySliceMs"
-      | "proposalsMax"
-    >
-  >;
+export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & ReplicaKnobs;
+
+/**
+ * The fields of `ReplicaOptions` that plans set. They are spelled out, because the other fields
+ * would let programs reach the replica's disk, network and core.
+ */
+interface ReplicaKnobs {
+  /** Size at which the log continues in a new file, in bytes. */
+  readonly segmentBytes?: number;
+  /** Whether the log allocates disk space ahead of time. */
+  readonly preallocate?: boolean;
+  /** Size of the chunks in which snapshots are sent, in bytes. */
+  readonly snapshotChunkBytes?: number;
+  /** Applied entries between automatic snapshots, or 0 to turn this trigger off. */
+  readonly snapshotEveryEntries?: number;
+  /** Bytes of applied entries between automatic snapshots, or 0 to turn this trigger off. */
+  readonly snapshotEveryBytes?: number;
+  /** Number of snapshots that are kept on disk. */
+  readonly snapshotsKept?: number;
+  /** Memory for the newest entries of the log, in bytes. */
+  readonly logMemoryBytes?: number;
+  /** Pause between two background checks of all files, in ms, or 0 for no checks. */
+  readonly scrubEveryMs?: number;
+  /** Time that the state machine may run before other work gets a turn, in ms. */
+  readonly applySliceMs?: number;
+  /** Maximum number of commands whose outcome isn't known yet, and of pending reads. */
+  readonly proposalsMax?: number;
+}
 
 export interface DiskTiming {
   /** Duration of a sync, in ms; `syncJitterMs` is the maximum that is added at random. */
