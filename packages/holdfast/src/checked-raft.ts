@@ -14,16 +14,15 @@
 import type {
   ConfigOptions,
   Effects,
-  Input,
   Members,
   Message,
   NodeId,
-  Raft,
   RaftConfig,
-  Restored,
+  StepResult,
 } from "@holdfast/raft";
 import * as core from "@holdfast/raft";
 import { ConfigError } from "@holdfast/raft";
+import type { Input, Raft, Restored } from "./raft-types.ts";
 
 /** Throws `ConfigError` if the value has the wrong type. `field` names the value in the message. */
 type Check = (value: unknown, field: string) => void;
@@ -71,11 +70,11 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
  * a refusal if the input can't be carried out. Throws `ConfigError` for a value of the wrong type
  * or an unknown field, and then leaves `raft` as it was.
  */
-export function step(raft: Raft, input: Input, now: number): core.StepResult {
-  RAFT(raft, "raft");
+export function step(raft: Raft, input: Input, now: number): StepResult {
+  const state = stateOf(raft);
   INPUT(input, "input");
   NUMBER(now, "now");
-  return core.step(raft, input, now);
+  return core.step(state, input, now);
 }
 
 /**
@@ -83,8 +82,7 @@ export function step(raft: Raft, input: Input, now: number): core.StepResult {
  * then share one write, and one message per peer. Throws `ConfigError` if `raft` is not a member.
  */
 export function takeEffects(raft: Raft): Effects {
-  RAFT(raft, "raft");
-  return core.takeEffects(raft);
+  return core.takeEffects(stateOf(raft));
 }
 
 /**
@@ -92,8 +90,7 @@ export function takeEffects(raft: Raft): Effects {
  * after each `takeEffects`. Throws `ConfigError` if `raft` is not a member.
  */
 export function deadlineOf(raft: Raft): number {
-  RAFT(raft, "raft");
-  return core.deadlineOf(raft);
+  return core.deadlineOf(stateOf(raft));
 }
 
 /**
@@ -101,8 +98,13 @@ export function deadlineOf(raft: Raft): number {
  * `ConfigError` if `raft` is not a member.
  */
 export function leaderOf(raft: Raft): NodeId {
+  return core.leaderOf(stateOf(raft));
+}
+
+/** Returns the same object with the core's type, which has all fields. Throws `ConfigError`. */
+function stateOf(raft: Raft): core.Raft {
   RAFT(raft, "raft");
-  return core.leaderOf(raft);
+  return raft as core.Raft;
 }
 
 function checkFounders(value: unknown, field: string): void {
@@ -237,7 +239,7 @@ const MESSAGE = unionOf<Message>({
   "snapshot-response": { installed: FLAG },
 });
 
-const INPUT = unionOf<Input>(
+const INPUT = unionOf<core.Input>(
   {
     received: { message: MESSAGE },
     tick: {},

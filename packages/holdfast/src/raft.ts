@@ -9,7 +9,6 @@ export {
   type Entry,
   type HardState,
   type Index,
-  type Input,
   InvariantError,
   type Members,
   type Message,
@@ -17,11 +16,9 @@ export {
   type NodeId,
   narrate,
   narrateMessage,
-  type Raft,
   type RaftConfig,
   type RaftEvent,
   type Refusal,
-  type Restored,
   type SnapshotChunk,
   type SnapshotMeta,
   type StepResult,
@@ -38,3 +35,4 @@ export {
   step,
   takeEffects,
 } from "./checked-raft.ts";
+export type { Input, Raft, Restored } from "./raft-types.ts";

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Raft as WholeRaft } from "@holdfast/raft";
 import {
   createRaft,
   deadlineOf,
@@ -46,7 +47,7 @@ test("an option that is undefined gets its default", () => {
 test("createRaft refuses a missing time, and stored data that is incomplete or contradictory", () => {
   const stored = { ...NOTHING_RESTORED, hardState: { term: 1, vote: 0 }, entries: [entry] };
   const start = (restored: unknown) => () => createRaft(config, restored as never, 0);
-  assert.equal(start(stored)().log.lastIndex, 1);
+  assert.equal((start(stored)() as WholeRaft).log.lastIndex, 1);
 
   refuses(() => createRaft(config, stored, undefined as never), /^now: must be a finite number/);
   refuses(start({ ...stored, hardState: undefined }), /^restored\.hardState: must be an object/);
