@@ -61,19 +61,14 @@ export type Input =
 }
  | {
     readonly kind: "tick";
-    readonly successors?: readonly NodeId[];
 }
  | {
     readonly kind: "propose";
     readonly commands: readonly Uint8Array[];
-    readonly entryKind?: "command" | "service";
-    readonly forwardedBy?: NodeId;
-    readonly isUrgent?: boolean;
 }
  | {
     readonly kind: "read";
     readonly id: number;
-    readonly from?: NodeId | undefined;
 }
  | {
     readonly kind: "persisted";
@@ -86,8 +81,6 @@ export type Input =
  | {
     readonly kind: "snapshot-taken";
     readonly index: Index;
-    readonly neededAfter?: Index;
-    readonly time?: number;
 }
  | {
     readonly kind: "snapshot-checked";
@@ -110,7 +103,6 @@ export type Input =
     readonly voters: readonly NodeId[];
     readonly learners: readonly NodeId[];
     readonly nodes: readonly NodeRecord[];
-    readonly ifVersion?: Index;
 }
  | {
     readonly kind: "transfer";
@@ -141,31 +133,15 @@ export const NO_NODE: NodeId;
 export type NodeId = number;
 
 export interface Raft {
-    config: RaftConfig;
-    term: Term;
-    vote: NodeId;
-    isElectionOpen: boolean;
-    role: Role;
-    suspicion: Suspicion | undefined;
-    losses: readonly Loss[];
-    readonly log: Log;
-    commit: Index;
-    removedAt: Index;
-    handed: Index;
-    applied: Index;
-    snapshot: SnapshotMeta | undefined;
-    compactableTo: Index;
-    readonly reads: WaitingRead[];
-    durableTerm: Term;
-    durableVote: NodeId;
-    writtenTerm: Term;
-    writtenVote: NodeId;
-    written: Index;
-    readonly inFlight: WriteInFlight[];
-    writeSeq: number;
-    now: number;
-    random: number;
-    readonly outbox: Outbox;
+    readonly config: RaftConfig;
+    readonly term: Term;
+    readonly commit: Index;
+    readonly role: {
+        readonly kind: "follower" | "pre-candidate" | "candidate" | "leader";
+    };
+    readonly log: {
+        readonly members: Members;
+    };
 }
 
 export interface RaftConfig {
@@ -279,7 +255,6 @@ export interface Restored {
         readonly term: Term;
     };
     readonly entries: readonly Entry[];
-    readonly unloaded?: Unloaded | undefined;
     readonly random: number;
 }
 
@@ -336,119 +311,11 @@ export function narrate(event: RaftEvent): string;
 
 export function narrateMessage(message: Message): string;
 
-export function step(raft: Raft, input: Input, now: number): core.StepResult;
+export function step(raft: Raft, input: Input, now: number): StepResult;
 
 export function takeEffects(raft: Raft): Effects;
 
 // Used above, but not exported:
-
-class Log {
-    startIndex: Index;
-    startTerm: Term;
-    startTime: number;
-    lastIndex: Index;
-    lastTerm: Term;
-    lastTime: number;
-    members: Members;
-    membersIndex: Index;
-    unloadedTo: Index;
-    unreadable: Index;
-    outline: LogOutline | undefined;
-    loaded: readonly (readonly Entry[])[];
-    readonly packed: PackedEntries;
-    packedCount: number;
-    readonly recent: Entry[];
-    durable: Index;
-    readonly configurations: Configuration[];
-    constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded);
-    get entries(): Entry[];
-    get inMemoryAfter(): Index;
-    membersAt(index: Index): Members;
-    at(index: Index): Entry;
-    termAt(index: Index): Term;
-    loadedUpTo(from: Index): Index;
-    matches(index: Index, term: Term): boolean;
-    push(entry: Entry): void;
-    pack(index: Index, entriesMin: number): void;
-    unload(index: Index): void;
-    setLoaded(runs: Log["loaded"]): void;
-    markUnreadable(index: Index): void;
-    truncateFrom(from: Index): void;
-    compactTo(index: Index): void;
-    reset({ index, term, time, members }: LogStart): void;
-    slice(from: Index, last: Index): readonly Entry[];
-    sliceBytes(from: Index, end: Index, bytesMax: number): readonly Entry[];
-    bytesAfter(index: Index, last: Index): number;
-    startOfTail(index: Index, entriesMax: number, bytesMax: number): Index;
-    lastIndexUpTo(index: Index, term: Term): Index;
-}
-
-class LogOutline {
-    #private;
-    readonly landmarks: Landmark[];
-    constructor(landmarks?: readonly Landmark[]);
-    get meanBytes(): number;
-    add(entry: Entry): void;
-    termAt(index: Index): Term;
-    truncateFrom(from: Index): void;
-    dropBefore(index: Index): void;
-}
-
-class PackedEntries {
-    #private;
-    add(entries: readonly Entry[]): void;
-    at(index: Index): Entry;
-    dropUpTo(index: Index): void;
-}
-
-class Progress {
-    readonly id: NodeId;
-    match: Index;
-    next: Index;
-    flow: Flow;
-    outgoing: Outgoing | undefined;
-    receivedBytes: number | undefined;
-    floorSeq: number;
-    matchSeq: number;
-    answered: number;
-    asked: number;
-    silent: boolean;
-    overdueSeq: number;
-    sentAt: number;
-    commitIndexDueAt: number;
-    heardAt: number;
-    lostAt: number;
-    losingSince: number;
-    hasVote: boolean;
-    roundEnd: Index;
-    roundAt: number;
-    roundMs: number;
-    commitSent: Index;
-    awaited: Index;
-    watchedUntil: number;
-    readonly windowSeq: number[];
-    readonly windowFirst: Index[];
-    readonly windowLast: Index[];
-    readonly windowBytes: number[];
-    readonly windowSentAt: number[];
-    bytesInWindow: number;
-    windowMovedAt: number;
-    constructor(id: NodeId, next: Index, now: number);
-    get messagesInWindow(): number;
-    get firstUnanswered(): Index;
-    canSendEntries(windowMessages: number, windowBytes: number): boolean;
-    sent(seq: number, last: Index, bytes: number, now: number): void;
-    oldestSentAt(): number;
-    waitingSince(): number;
-    accepted(seq: number, index: Index, lastSeq: number): boolean;
-    refused(next: Index, floorSeq: number): void;
-    lost(floorSeq: number): void;
-    stream(): void;
-    beginSnapshot(meta: SnapshotMeta, floorSeq: number): void;
-    private probe;
-    private isOldestAnswered;
-    private dropOldest;
-}
 
 interface AppendRequest extends Envelope {
     readonly kind: "append-request";
@@ -468,73 +335,10 @@ interface AppendResponse extends Envelope {
     readonly hintTerm: Term;
 }
 
-interface Candidate {
-    readonly kind: "candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly asked: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly forced: boolean;
-}
-
-interface Configuration {
-    readonly index: Index;
-    readonly members: Members;
-}
-
 interface Envelope {
     readonly from: NodeId;
     readonly to: NodeId;
     readonly term: Term;
-}
-
-interface Follower {
-    readonly kind: "follower";
-    leader: NodeId;
-    heardAt: number;
-    electionAt: number;
-    incoming: Incoming | undefined;
-}
-
-interface Incoming {
-    readonly from: NodeId;
-    readonly term: Term;
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    checking: boolean;
-}
-
-interface Landmark {
-    readonly index: Index;
-    readonly term: Term;
-    readonly members: Members | undefined;
-}
-
-interface Leader {
-    readonly kind: "leader";
-    readonly peers: Progress[];
-    seq: number;
-    readonly firstIndex: Index;
-    quorumCheckAt: number;
-    uncommittedBytes: number;
-    time: number;
-    transfer: Transfer | undefined;
-    failedTransferAt: number;
-    successors?: readonly NodeId[] | undefined;
-}
-
-interface LogStart {
-    readonly index: Index;
-    readonly term: Term;
-    readonly time: number;
-    readonly members: Members;
-}
-
-interface Loss {
-    readonly peer: NodeId;
-    readonly at: number;
 }
 
 interface MemberLists {
@@ -549,38 +353,6 @@ interface NodeRecord {
     readonly storeId: number;
     readonly name: string;
     readonly address: string;
-}
-
-interface Outbox {
-    send: Message[];
-    afterWrite: Message[];
-    truncateFrom: Index;
-    snapshot: SnapshotMeta | undefined;
-    restore: SnapshotMeta | undefined;
-    compactTo: Index;
-    sendChunks: ChunkRequest[];
-    keepChunks: SnapshotChunk[];
-    reads: ConfirmedRead[];
-    failedReads: number[];
-    events: RaftEvent[];
-}
-
-interface Outgoing {
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    sentAt: number;
-    dueAt: number;
-}
-
-interface PreCandidate {
-    readonly kind: "pre-candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly votes: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly incoming: Incoming | undefined;
 }
 
 interface SnapshotRequest extends Envelope {
@@ -604,30 +376,10 @@ interface SnapshotResponse extends Envelope {
     readonly matchIndex: Index;
 }
 
-interface Suspicion {
-    readonly leader: NodeId;
-    readonly heardAt: number;
-    turnAt: number;
-    readonly placeMs: number;
-    roundMs: number;
-    granted: readonly VoteRequest[];
-}
-
 interface TimeoutNow extends Envelope {
     readonly kind: "timeout-now";
     readonly lastIndex: Index;
     readonly lastTerm: Term;
-}
-
-interface Transfer {
-    readonly to: NodeId;
-    until: number;
-    sentAt: number;
-}
-
-interface Unloaded {
-    readonly last: Index;
-    readonly outline: LogOutline;
 }
 
 interface VoteRequest extends Envelope {
@@ -647,26 +399,7 @@ interface VoteResponse extends Envelope {
     readonly removedAt: Index;
 }
 
-interface WaitingRead {
-    readonly id: number;
-    readonly index: Index;
-    readonly after: number;
-}
-
-interface WriteInFlight {
-    readonly seq: number;
-    last: Index;
-    readonly term: Term;
-    readonly vote: NodeId;
-    readonly snapshot: Index;
-    readonly since: number;
-}
-
 type EntryKind = "command" | "noop" | "members" | "service";
-
-type Flow = "probe" | "stream" | "snapshot";
-
-type Role = Follower | PreCandidate | Candidate | Leader;
 
 type StepDownReason = "higher-term" | "lost-quorum" | "other-leader" | "slow-disk" | "handed-over" | "removed";
 

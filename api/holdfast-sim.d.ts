@@ -32,14 +32,17 @@ export interface Failure {
     readonly stack: string;
 }
 
-export type FaultKind = What["kind"];
+export type FaultKind = "crash" | "crash-on" | "outage" | "pause" | "stop" | "clock-jump" | "clock-drift" | "wrong-list" | "transfer" | "members" | "weather" | "partition" | "flap" | "clog" | "break" | "false-hint" | "corrupt" | "filter" | "disk-error" | "disk-slow" | "disk-hang" | "disk-full" | "disk-dead" | "disk-damage" | "disk-loss" | "disk-clone" | "disk-rollback" | "founder-wiped" | "disk-rot" | "crash-loop" | "slow-link";
 
-export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & Partial<Pick<ReplicaOptions<never>, "segmentBytes" | "preallocate" | "snapshotChunkBytes" | "snapshotEveryEntries" | "snapshotEveryBytes" | "snapshotsKept" | "logMemoryBytes" | "scrubEveryMs" | "applySliceMs" | "proposalsMax">>;
+export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & ReplicaKnobs;
 
-export interface Plan extends Settings {
+export interface Plan {
     readonly format: "holdfast-plan";
-    readonly version: typeof PLAN_VERSION;
-    readonly faults: readonly Fault[];
+    readonly seed: string;
+    readonly faults: readonly {
+        readonly kind: FaultKind;
+        readonly at: number;
+    }[];
 }
 
 export class PlanError extends Error {
@@ -87,7 +90,7 @@ export class SimulateOptionError extends Error {
 
 export interface SimulateOptions<M extends UserMachine | DeclaredMachine> {
     readonly machine: M | (() => M);
-    readonly workload: (random: Random, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
+    readonly workload: (random: RandomStream, nth: number, earlier: EarlierOf<M>) => CommandOf<M>;
     readonly oldWorkloads?: Readonly<Record<number, OldWorkload | undefined>> | undefined;
     readonly seed?: number | string | undefined;
     readonly plan?: Plan | string | undefined;
@@ -159,197 +162,14 @@ export function testCluster<S extends object, C extends object = NoCalls, Q exte
 
 // Used above, but not exported:
 
-class Kv {
-    #private;
-    constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease" | "log">, publisher: Publisher);
-    get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined>;
-    list(...args: [
-        keys: Keys,
-        options?: {
-            readonly limit?: number | undefined;
-            readonly after?: Text | undefined;
-        } & KvCallOptions
-    ]): Promise<KvItem[]>;
-    put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number>;
-    delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number>;
-    txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;
-    compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number>;
-    lease(...args: [options?: LeaseOptions]): Promise<Lease>;
-    watch(...args: [
-        keys: Keys,
-        options?: {
-            readonly revision?: number | undefined;
-            readonly signal?: Signal | undefined;
-        }
-    ]): AsyncGenerator<KvChange, void>;
-}
-
 class KvItem {
     readonly revision: number;
     readonly createRevision: number;
     readonly keyBytes: Uint8Array;
     readonly bytes: Uint8Array;
-    constructor({ key, value, modRevision, createRevision }: KeyValue);
+    constructor({ key, value, modRevision, createRevision }: ItemSource);
     get key(): string;
     get value(): string;
-}
-
-class Log {
-    startIndex: Index;
-    startTerm: Term;
-    startTime: number;
-    lastIndex: Index;
-    lastTerm: Term;
-    lastTime: number;
-    members: Members;
-    membersIndex: Index;
-    unloadedTo: Index;
-    unreadable: Index;
-    outline: LogOutline | undefined;
-    loaded: readonly (readonly Entry[])[];
-    readonly packed: PackedEntries;
-    packedCount: number;
-    readonly recent: Entry[];
-    durable: Index;
-    readonly configurations: Configuration[];
-    constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded);
-    get entries(): Entry[];
-    get inMemoryAfter(): Index;
-    membersAt(index: Index): Members;
-    at(index: Index): Entry;
-    termAt(index: Index): Term;
-    loadedUpTo(from: Index): Index;
-    matches(index: Index, term: Term): boolean;
-    push(entry: Entry): void;
-    pack(index: Index, entriesMin: number): void;
-    unload(index: Index): void;
-    setLoaded(runs: Log["loaded"]): void;
-    markUnreadable(index: Index): void;
-    truncateFrom(from: Index): void;
-    compactTo(index: Index): void;
-    reset({ index, term, time, members }: LogStart): void;
-    slice(from: Index, last: Index): readonly Entry[];
-    sliceBytes(from: Index, end: Index, bytesMax: number): readonly Entry[];
-    bytesAfter(index: Index, last: Index): number;
-    startOfTail(index: Index, entriesMax: number, bytesMax: number): Index;
-    lastIndexUpTo(index: Index, term: Term): Index;
-}
-
-class LogOutline {
-    #private;
-    readonly landmarks: Landmark[];
-    constructor(landmarks?: readonly Landmark[]);
-    get meanBytes(): number;
-    add(entry: Entry): void;
-    termAt(index: Index): Term;
-    truncateFrom(from: Index): void;
-    dropBefore(index: Index): void;
-}
-
-class PackedEntries {
-    #private;
-    add(entries: readonly Entry[]): void;
-    at(index: Index): Entry;
-    dropUpTo(index: Index): void;
-}
-
-class Progress {
-    readonly id: NodeId;
-    match: Index;
-    next: Index;
-    flow: Flow;
-    outgoing: Outgoing | undefined;
-    receivedBytes: number | undefined;
-    floorSeq: number;
-    matchSeq: number;
-    answered: number;
-    asked: number;
-    silent: boolean;
-    overdueSeq: number;
-    sentAt: number;
-    commitIndexDueAt: number;
-    heardAt: number;
-    lostAt: number;
-    losingSince: number;
-    hasVote: boolean;
-    roundEnd: Index;
-    roundAt: number;
-    roundMs: number;
-    commitSent: Index;
-    awaited: Index;
-    watchedUntil: number;
-    readonly windowSeq: number[];
-    readonly windowFirst: Index[];
-    readonly windowLast: Index[];
-    readonly windowBytes: number[];
-    readonly windowSentAt: number[];
-    bytesInWindow: number;
-    windowMovedAt: number;
-    constructor(id: NodeId, next: Index, now: number);
-    get messagesInWindow(): number;
-    get firstUnanswered(): Index;
-    canSendEntries(windowMessages: number, windowBytes: number): boolean;
-    sent(seq: number, last: Index, bytes: number, now: number): void;
-    oldestSentAt(): number;
-    waitingSince(): number;
-    accepted(seq: number, index: Index, lastSeq: number): boolean;
-    refused(next: Index, floorSeq: number): void;
-    lost(floorSeq: number): void;
-    stream(): void;
-    beginSnapshot(meta: SnapshotMeta, floorSeq: number): void;
-    private probe;
-    private isOldestAnswered;
-    private dropOldest;
-}
-
-class Random {
-    #private;
-    constructor(seed: number | string);
-    fork(name: string | number): Random;
-    word(): number;
-    fraction(): number;
-    below(limit: number): number;
-    chance(part: number, whole: number): boolean;
-    bytes(count: number): Uint8Array;
-}
-
-class Schedules {
-    #private;
-    constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher);
-    list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
-    history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]>;
-    retry(...args: [name: string, options?: RetryOptions]): Promise<number>;
-    dismiss(...args: [name: string, options?: DismissOptions]): Promise<number[]>;
-    pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    repair(...args: [options?: KvCallOptions]): Promise<string[]>;
-}
-
-const PLAN_VERSION = 1;
-
-const UPSETS: readonly ["crash", "pause"];
-
-const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
-
-interface AppendRequest extends Envelope {
-    readonly kind: "append-request";
-    readonly seq: number;
-    readonly prevIndex: Index;
-    readonly prevTerm: Term;
-    readonly commit: Index;
-    readonly durable: Index;
-    readonly entries: readonly Entry[];
-}
-
-interface AppendResponse extends Envelope {
-    readonly kind: "append-response";
-    readonly seq: number;
-    readonly accepted: boolean;
-    readonly index: Index;
-    readonly hintTerm: Term;
 }
 
 interface At<Name extends string = string, Inputs = unknown> {
@@ -367,35 +187,6 @@ interface CallOptions {
     readonly signal?: Signal | undefined;
     readonly timeoutMs?: number | undefined;
     readonly lease?: Lease | undefined;
-}
-
-interface Candidate {
-    readonly kind: "candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly asked: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly forced: boolean;
-}
-
-interface ChunkRequest {
-    readonly to: NodeId;
-    readonly term: Term;
-    readonly seq: number;
-    readonly snapshot: SnapshotMeta;
-    readonly offset: number;
-}
-
-interface Clock {
-    now(): number;
-    setTimer(delayMs: number, run: () => void): Timer;
-    soon(run: () => void): void;
-}
-
-interface ClockSkew {
-    readonly offsetMs: number;
-    readonly driftPpm: number;
 }
 
 interface CloseOptions {
@@ -425,25 +216,6 @@ interface ClusterStatus {
     readonly trouble?: string | undefined;
 }
 
-interface CommandId extends CommandPlace {
-    readonly floor: number;
-}
-
-interface CommandPlace {
-    readonly session: Index;
-    readonly seq: number;
-}
-
-interface Configuration {
-    readonly index: Index;
-    readonly members: Members;
-}
-
-interface ConfirmedRead {
-    readonly id: number;
-    readonly index: Index;
-}
-
 interface DeclaredMachine<S = unknown, C = object> {
     state(): S;
     readonly commands: C;
@@ -462,128 +234,8 @@ interface Definition<S, C, Q> {
     restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
 }
 
-interface Disk {
-    list(): Promise<readonly string[]>;
-    open(name: string): Promise<DiskFile>;
-    create(name: string): Promise<DiskFile>;
-    rename(from: string, to: string): Promise<void>;
-    remove(name: string): Promise<void>;
-    syncDirectory(): Promise<void>;
-    readonly boot?: number;
-    checkLock?(): void;
-    readonly idleFilesMax?: number;
-    freeBytes?(): number;
-    readMany?(spans: readonly {
-        readonly file: DiskFile;
-        readonly at: number;
-        readonly end: number;
-    }[]): Promise<Uint8Array | undefined>;
-}
-
-interface DiskFile {
-    readonly name: string;
-    readonly size: number;
-    read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
-    write(position: number, bytes: Uint8Array): void;
-    sync(): Promise<void>;
-    truncate(size: number): Promise<void>;
-    close(): Promise<void>;
-}
-
-interface DiskTiming {
-    readonly syncMs: number;
-    readonly syncJitterMs: number;
-    readonly otherMs?: number;
-    readonly afterFailedSync: "keeps" | "reverts";
-    readonly isSized?: boolean;
-}
-
 interface DismissOptions extends KvCallOptions {
     readonly dueAt?: number | CalendarDate | undefined;
-}
-
-interface Ending {
-    readonly power: boolean;
-    readonly keep: Keep;
-    readonly downMs?: number;
-}
-
-interface Entry {
-    readonly index: Index;
-    readonly term: Term;
-    readonly time: number;
-    readonly kind: EntryKind;
-    readonly data: Uint8Array;
-    readonly members?: Members | undefined;
-}
-
-interface Envelope {
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly term: Term;
-}
-
-interface Follower {
-    readonly kind: "follower";
-    leader: NodeId;
-    heardAt: number;
-    electionAt: number;
-    incoming: Incoming | undefined;
-}
-
-interface ForwardRequest {
-    readonly kind: "forward-request";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly commands: readonly ServiceCommand[];
-}
-
-interface ForwardResponse {
-    readonly kind: "forward-response";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly session: Index;
-    readonly seq: number;
-    readonly reason: ForwardRefusal;
-}
-
-interface Founder {
-    readonly id: NodeId;
-    readonly storeId: number;
-    readonly address: string;
-}
-
-interface Founding {
-    readonly clusterId: number;
-    readonly founders: readonly Founder[];
-    readonly origin?: Origin;
-}
-
-interface Greeting {
-    readonly from: NodeId;
-    readonly verdict: Verdict;
-    readonly answer: Uint8Array;
-}
-
-interface HardState {
-    readonly term: Term;
-    readonly vote: NodeId;
-}
-
-interface Healing {
-    readonly core: readonly NodeId[];
-    readonly others: Readonly<Record<NodeId, LastingFault>>;
-    readonly calmTimeouts: number;
-    readonly underLoad?: boolean;
-}
-
-interface Incoming {
-    readonly from: NodeId;
-    readonly term: Term;
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    checking: boolean;
 }
 
 interface Issue {
@@ -591,6 +243,30 @@ interface Issue {
     readonly path?: readonly (PropertyKey | {
         readonly key: unknown;
     })[] | undefined;
+}
+
+interface ItemSource {
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+    readonly modRevision: number;
+    readonly createRevision: number;
+}
+
+interface Kv {
+    get(key: Text, options?: KvCallOptions): Promise<KvItem | undefined>;
+    list(keys: Keys, options?: {
+        readonly limit?: number | undefined;
+        readonly after?: Text | undefined;
+    } & KvCallOptions): Promise<KvItem[]>;
+    put(key: Text, value: Text, options?: KvPutOptions & KvCallOptions): Promise<number>;
+    delete(keys: Keys, options?: KvCallOptions): Promise<number>;
+    txn(transaction: KvTransaction, options?: KvCallOptions): Promise<KvOutcome>;
+    compact(revision?: number, options?: KvCallOptions): Promise<number>;
+    lease(options?: LeaseOptions): Promise<Lease>;
+    watch(keys: Keys, options?: {
+        readonly revision?: number | undefined;
+        readonly signal?: Signal | undefined;
+    }): AsyncGenerator<KvChange, void>;
 }
 
 interface KvCallOptions {
@@ -622,31 +298,8 @@ interface KvTransaction {
     readonly else?: readonly KvOperation[] | undefined;
 }
 
-interface Landmark {
-    readonly index: Index;
-    readonly term: Term;
-    readonly members: Members | undefined;
-}
-
-interface Lasting {
-    readonly forMs: number;
-}
-
 interface LeadOptions extends LeaseOptions {
     readonly retryMs?: number | undefined;
-}
-
-interface Leader {
-    readonly kind: "leader";
-    readonly peers: Progress[];
-    seq: number;
-    readonly firstIndex: Index;
-    quorumCheckAt: number;
-    uncommittedBytes: number;
-    time: number;
-    transfer: Transfer | undefined;
-    failedTransferAt: number;
-    successors?: readonly NodeId[] | undefined;
 }
 
 interface Lease extends AsyncDisposable {
@@ -660,30 +313,8 @@ interface LeaseOptions {
     readonly signal?: LeaseSignal | undefined;
 }
 
-interface Load {
-    readonly clients: number;
-    readonly keys: number;
-    readonly thinkMs: number;
-    readonly timeoutMs: number;
-    readonly reads: number;
-    readonly readIndex?: number;
-    readonly valueBytes: number;
-}
-
 interface LockOptions extends LeaseOptions {
     readonly waitMs?: number | undefined;
-}
-
-interface LogStart {
-    readonly index: Index;
-    readonly term: Term;
-    readonly time: number;
-    readonly members: Members;
-}
-
-interface Loss {
-    readonly peer: NodeId;
-    readonly at: number;
 }
 
 interface Machine<R> {
@@ -724,12 +355,6 @@ interface Members extends MemberLists {
     readonly nodes: readonly NodeRecord[];
 }
 
-interface Members {
-    readonly kind: "members";
-    readonly voters: readonly NodeId[];
-    readonly learners: readonly NodeId[];
-}
-
 interface Moment extends Position {
     readonly time: number;
 }
@@ -739,21 +364,6 @@ interface NameHolder {
     readonly token: number;
 }
 
-interface Network {
-    start(receiver: Receiver): void;
-    send(to: NodeId, lane: Lane, packet: Uint8Array): boolean;
-    sendWithin?(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean;
-    flushLane?(to: NodeId, lane: Lane): void;
-    acknowledgedMsAgo?(peer: NodeId): number;
-    isDelivering?(to: NodeId, lane: Lane): boolean;
-    setPeer?(id: NodeId, addresses: readonly string[]): void;
-    reconnect?(peer: NodeId): void;
-    isHeard?(peer: NodeId): boolean;
-    readonly calledWithinMs?: number;
-    readonly provesPeers?: boolean;
-    close(): Promise<void>;
-}
-
 interface NodeRecord {
     readonly id: NodeId;
     readonly storeId: number;
@@ -761,51 +371,8 @@ interface NodeRecord {
     readonly address: string;
 }
 
-interface OnLanes {
-    readonly lanes?: readonly Lane[];
-}
-
-interface OnLinks<Kind, Links = Shape> {
-    readonly kind: Kind;
-    readonly shape: Links;
-}
-
-interface OnNode<Kind, Node = Who> {
-    readonly kind: Kind;
-    readonly who: Node;
-}
-
 interface OnceOptions extends LockOptions {
     readonly rememberMs?: number | undefined;
-}
-
-interface Origin {
-    readonly clusterId: number;
-    readonly index: number;
-    readonly date: number;
-    readonly isRecovered?: true;
-}
-
-interface Outbox {
-    send: Message[];
-    afterWrite: Message[];
-    truncateFrom: Index;
-    snapshot: SnapshotMeta | undefined;
-    restore: SnapshotMeta | undefined;
-    compactTo: Index;
-    sendChunks: ChunkRequest[];
-    keepChunks: SnapshotChunk[];
-    reads: ConfirmedRead[];
-    failedReads: number[];
-    events: RaftEvent[];
-}
-
-interface Outgoing {
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    sentAt: number;
-    dueAt: number;
 }
 
 interface PastRun {
@@ -827,58 +394,6 @@ interface PastRun {
 interface Position {
     readonly index: Index;
     readonly term: Term;
-}
-
-interface PreCandidate {
-    readonly kind: "pre-candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly votes: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly incoming: Incoming | undefined;
-}
-
-interface Probe {
-    opened?(raft: Raft): void;
-    stepping?(input: Input, now: number): void;
-    stepped?(input: Input, now: number): void;
-    writing?(write: Write): void;
-    durable?(write: Write): void;
-    sending?(packet: Packet): void;
-    received?(packet: Packet): void;
-    applied?(entry: Entry): void;
-    restored?(meta: SnapshotMeta): void;
-    snapshotTaken?(index: number): void;
-    ended?(failure: Error | undefined): void;
-}
-
-interface Raft {
-    config: RaftConfig;
-    term: Term;
-    vote: NodeId;
-    isElectionOpen: boolean;
-    role: Role;
-    suspicion: Suspicion | undefined;
-    losses: readonly Loss[];
-    readonly log: Log;
-    commit: Index;
-    removedAt: Index;
-    handed: Index;
-    applied: Index;
-    snapshot: SnapshotMeta | undefined;
-    compactableTo: Index;
-    readonly reads: WaitingRead[];
-    durableTerm: Term;
-    durableVote: NodeId;
-    writtenTerm: Term;
-    writtenVote: NodeId;
-    written: Index;
-    readonly inFlight: WriteInFlight[];
-    writeSeq: number;
-    now: number;
-    random: number;
-    readonly outbox: Outbox;
 }
 
 interface RaftConfig {
@@ -904,63 +419,26 @@ interface RaftConfig {
     readonly applyAfterSync: boolean;
 }
 
-interface ReadRequest {
-    readonly kind: "read-request";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly id: number;
+interface RandomStream {
+    fork(name: string | number): RandomStream;
+    word(): number;
+    fraction(): number;
+    below(limit: number): number;
+    chance(part: number, whole: number): boolean;
+    bytes(count: number): Uint8Array;
 }
 
-interface ReadResponse {
-    readonly kind: "read-response";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly id: number;
-    readonly index: Index;
-}
-
-interface Receiver {
-    hello(to: NodeId): Uint8Array;
-    senderOf(hello: Uint8Array): Sender;
-    greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting;
-    ipOf?(peer: NodeId): string | undefined;
-    answered(from: NodeId, answer: Uint8Array): Verdict;
-    received(from: NodeId, lane: Lane, packet: Uint8Array): boolean;
-    unreachable(peer: NodeId): void;
-    down?(peer: NodeId): void;
-}
-
-interface ReplicaOptions<R> {
-    readonly config: RaftConfig;
-    readonly founding?: Founding;
-    readonly foundingMark?: number | undefined;
-    readonly addresses?: Readonly<Record<NodeId, string>>;
-    readonly disk: Disk;
-    readonly network: Network;
-    readonly clock: Clock;
-    readonly machine: Machine<R>;
-    readonly release?: Uint8Array;
-    readonly random: () => number;
+interface ReplicaKnobs {
     readonly segmentBytes?: number;
     readonly preallocate?: boolean;
     readonly snapshotChunkBytes?: number;
     readonly snapshotEveryEntries?: number;
     readonly snapshotEveryBytes?: number;
-    readonly logMemoryBytes?: number;
     readonly snapshotsKept?: number;
+    readonly logMemoryBytes?: number;
     readonly scrubEveryMs?: number;
     readonly applySliceMs?: number;
     readonly proposalsMax?: number;
-    readonly replaceAfterMs?: number;
-    readonly firstAnswersMs?: number;
-    readonly onListening?: (forMs: number) => void;
-    readonly observe?: (event: RaftEvent) => void;
-    readonly probe?: Probe;
-    readonly onFailure?: (error: Error) => void;
-}
-
-interface Restarting {
-    readonly downMs: number;
 }
 
 interface ResultCodec<R> {
@@ -1018,6 +496,19 @@ interface ScheduledRun extends Lease {
     readonly isLastAttempt?: boolean | undefined;
 }
 
+interface Schedules {
+    list(options?: KvCallOptions): Promise<ScheduleStatus[]>;
+    history(name: string, options?: KvCallOptions): Promise<PastRun[]>;
+    retry(name: string, options?: RetryOptions): Promise<number>;
+    dismiss(name: string, options?: DismissOptions): Promise<number[]>;
+    pause(name: string, options?: KvCallOptions): Promise<boolean>;
+    resume(name: string, options?: KvCallOptions): Promise<boolean>;
+    run(name: string, options?: KvCallOptions): Promise<boolean>;
+    cancel(name: string, options?: KvCallOptions): Promise<boolean>;
+    remove(name: string, options?: KvCallOptions): Promise<boolean>;
+    repair(options?: KvCallOptions): Promise<string[]>;
+}
+
 interface Schema {
     readonly "~standard": {
         readonly validate: (value: unknown) => Verdict | Promise<Verdict>;
@@ -1026,33 +517,6 @@ interface Schema {
             readonly output: unknown;
         } | undefined;
     };
-}
-
-interface Sender {
-    readonly id: NodeId;
-    readonly address: string;
-}
-
-interface Settings {
-    readonly seed: string;
-    readonly recipe?: string;
-    readonly nodes: number;
-    readonly ids?: readonly NodeId[];
-    readonly founds?: boolean;
-    readonly safetyMs: number;
-    readonly knobs: Knobs;
-    readonly nodeKnobs: Readonly<Record<NodeId, Knobs>>;
-    readonly weather: Weather;
-    readonly carrying?: "raw" | "connections";
-    readonly shuffled?: boolean;
-    readonly supervisorMs?: number;
-    readonly slowApplyMs?: number;
-    readonly machine?: "frozen" | "durable";
-    readonly disks: DiskTiming;
-    readonly clocks: readonly ClockSkew[];
-    readonly maybe: Readonly<Record<string, number>>;
-    readonly load: Load;
-    readonly healing: Healing;
 }
 
 interface SharedMap<V> extends ReadonlyMap<string, V> {
@@ -1075,71 +539,10 @@ interface SimulatedMachine<S, C> {
     state(): S;
 }
 
-interface SnapshotChunk {
-    readonly from: NodeId;
-    readonly snapshot: SnapshotMeta;
-    readonly offset: number;
-    readonly data: Uint8Array;
-    readonly done: boolean;
-}
-
-interface SnapshotMeta {
-    readonly index: Index;
-    readonly term: Term;
-    readonly time: number;
-    readonly members: Members;
-}
-
-interface SnapshotRequest extends Envelope {
-    readonly kind: "snapshot-request";
-    readonly seq: number;
-    readonly lastIndex: Index;
-    readonly lastTerm: Term;
-    readonly lastTime: number;
-    readonly members: Members;
-    readonly offset: number;
-    readonly data: Uint8Array;
-    readonly done: boolean;
-}
-
-interface SnapshotResponse extends Envelope {
-    readonly kind: "snapshot-response";
-    readonly seq: number;
-    readonly lastIndex: Index;
-    readonly offset: number;
-    readonly installed: boolean;
-    readonly matchIndex: Index;
-}
-
-interface Suspicion {
-    readonly leader: NodeId;
-    readonly heardAt: number;
-    turnAt: number;
-    readonly placeMs: number;
-    roundMs: number;
-    granted: readonly VoteRequest[];
-}
-
-interface TimeoutNow extends Envelope {
-    readonly kind: "timeout-now";
-    readonly lastIndex: Index;
-    readonly lastTerm: Term;
-}
-
-interface Timer {
-    cancel(): void;
-}
-
 interface TimerOptions<Name extends string = string> {
     readonly afterMs: number;
     readonly command: Name;
     readonly input?: unknown;
-}
-
-interface Transfer {
-    readonly to: NodeId;
-    until: number;
-    sentAt: number;
 }
 
 interface UpgradeAt<Name extends string = string> extends At<Name> {
@@ -1150,62 +553,6 @@ interface Verdict {
     readonly value?: unknown;
     readonly issues?: readonly Issue[] | undefined;
 }
-
-interface VoteRequest extends Envelope {
-    readonly kind: "vote-request";
-    readonly preVote: boolean;
-    readonly electionTerm: Term;
-    readonly lastIndex: Index;
-    readonly lastTerm: Term;
-    readonly forced: boolean;
-}
-
-interface VoteResponse extends Envelope {
-    readonly kind: "vote-response";
-    readonly preVote: boolean;
-    readonly electionTerm: Term;
-    readonly granted: boolean;
-    readonly removedAt: Index;
-}
-
-interface WaitingRead {
-    readonly id: number;
-    readonly index: Index;
-    readonly after: number;
-}
-
-interface Weather {
-    readonly delayMs: number;
-    readonly jitterMs: number;
-    readonly lost: number;
-    readonly repeated: number;
-    readonly tail?: "even" | "long";
-    readonly lateReplies?: number;
-    readonly replayed?: number;
-    readonly replayMs?: number;
-}
-
-interface Write {
-    readonly seq: number;
-    readonly hardState: HardState | undefined;
-    readonly snapshot: SnapshotMeta | undefined;
-    readonly truncateFrom: Index;
-    readonly entries: readonly Entry[];
-    readonly compactTo: Index;
-    readonly compactTerm: Term;
-    readonly thenSend: readonly Message[];
-}
-
-interface WriteInFlight {
-    readonly seq: number;
-    last: Index;
-    readonly term: Term;
-    readonly vote: NodeId;
-    readonly snapshot: Index;
-    readonly since: number;
-}
-
-type Break = OnLinks<"break"> & OnLanes;
 
 type CalendarDate = Date;
 
@@ -1218,197 +565,18 @@ type Checked<F, In, Out, Rest extends unknown[]> = F extends unknown ? ([Out] ex
     readonly "~validated"?: [In, Out];
 } : never;
 
-type ClockDrift = OnNode<"clock-drift"> & {
-    readonly ppm: number;
-};
-
-type ClockJump = OnNode<"clock-jump"> & {
-    readonly aheadMs: number;
-};
-
-type Clog = OnLinks<"clog"> & OnLanes & Lasting;
-
 type CommandCalls<C> = C extends {
     state(): unknown;
     readonly commands: infer Commands;
 } ? unknown extends Commands ? never : Calls<Commands> : Calls<C>;
 
-type Corrupt = OnLinks<"corrupt", Shape | "all"> & Lasting & {
-    readonly damaged: number;
-};
-
-type Crash = OnNode<"crash"> & Ending;
-
-type CrashFault = Crash | CrashOn | Outage;
-
-type CrashLoop = OnNode<"crash-loop"> & Ending & {
-    readonly times: number;
-    readonly upMs: number;
-};
-
-type CrashOn = OnNode<"crash-on"> & Ending & {
-    readonly moment: Moment;
-    readonly nth: number;
-};
-
-type Damage = "flip-bit" | "zero-sector" | "noise-sector" | "truncate" | "misdirected-write";
-
-type DiskArea = "wal" | "snapshot" | "identity";
-
-type DiskChangeFault = DiskDamage | DiskLoss | DiskClone | DiskRollback | FounderWiped;
-
-type DiskClone = OnNode<"disk-clone"> & Restarting & {
-    readonly of: NodeId;
-};
-
-type DiskDamage = OnNode<"disk-damage"> & Restarting & {
-    readonly area: DiskArea;
-    readonly place: DiskPlace;
-    readonly damage: Damage;
-};
-
-type DiskDead = OnNode<"disk-dead", NodeId>;
-
-type DiskError = OnNode<"disk-error"> & {
-    readonly operation: DiskOperation;
-    readonly code: "io" | "no-space";
-    readonly times: number;
-    readonly skip?: number;
-};
-
-type DiskFault = DiskError | DiskSlow | DiskHang | DiskFull | DiskDead;
-
-type DiskFull = OnNode<"disk-full"> & Lasting;
-
-type DiskHang = OnNode<"disk-hang"> & Lasting;
-
-type DiskLoss = OnNode<"disk-loss"> & Restarting & {
-    readonly area: DiskArea | "all";
-};
-
-type DiskOperation = "list" | "open" | "create" | "rename" | "remove" | "sync-directory" | "read" | "write" | "sync" | "truncate" | "close";
-
-type DiskPlace = "head" | "middle" | "tail";
-
-type DiskRollback = OnNode<"disk-rollback"> & Restarting & {
-    readonly agoMs: number;
-};
-
-type DiskRot = OnNode<"disk-rot", NodeId> & {
-    readonly area: DiskArea;
-    readonly place: DiskPlace;
-    readonly damage: Overwrite;
-};
-
-type DiskSlow = OnNode<"disk-slow"> & Lasting & {
-    readonly syncMs: number;
-};
-
-type Draft = {
-    readonly at: number;
-} & What;
-
 type EarlierOf<M> = M extends DeclaredMachine<unknown, infer C> ? EarlierCalls<C> : M extends SimulatedMachine<unknown, infer C> ? EarlierCalls<C> : object;
-
-type EntryKind = "command" | "noop" | "members" | "service";
-
-type FalseHint = OnLinks<"false-hint">;
-
-type Fault = {
-    readonly id: number;
-} & Draft;
-
-type Filter = OnLinks<"filter", Shape | "all"> & Lasting & {
-    readonly messages: readonly MessageKind[];
-    readonly lost: number;
-};
-
-type Flap = OnLinks<"flap"> & {
-    readonly periodMs: number;
-    readonly times: number;
-};
-
-type Flow = "probe" | "stream" | "snapshot";
-
-type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring"> | "early";
-
-type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting & {
-    readonly upset?: (typeof UPSETS)[number];
-};
 
 type Given<F, I, Rest extends unknown[]> = [Validated<I>] extends [never] ? F : {
     readonly [Name in keyof F]: Name extends keyof I ? Checked<F[Name], InputOf<I[Name]>, OutputOf<I[Name]>, Rest> : F[Name];
 };
 
 type Index = number;
-
-type Input = 
-{
-    readonly kind: "received";
-    readonly message: Message;
-}
- | {
-    readonly kind: "tick";
-    readonly successors?: readonly NodeId[];
-}
- | {
-    readonly kind: "propose";
-    readonly commands: readonly Uint8Array[];
-    readonly entryKind?: "command" | "service";
-    readonly forwardedBy?: NodeId;
-    readonly isUrgent?: boolean;
-}
- | {
-    readonly kind: "read";
-    readonly id: number;
-    readonly from?: NodeId | undefined;
-}
- | {
-    readonly kind: "persisted";
-    readonly seq: number;
-}
- | {
-    readonly kind: "applied";
-    readonly index: Index;
-}
- | {
-    readonly kind: "snapshot-taken";
-    readonly index: Index;
-    readonly neededAfter?: Index;
-    readonly time?: number;
-}
- | {
-    readonly kind: "snapshot-checked";
-    readonly index: Index;
-    readonly term: Term;
-    readonly ok: boolean;
-}
- | {
-    readonly kind: "snapshot-unreadable";
-    readonly to: NodeId;
-    readonly index: Index;
-}
- | {
-    readonly kind: "founded";
-    readonly id: NodeId;
-    readonly members: Members;
-}
- | {
-    readonly kind: "change-members";
-    readonly voters: readonly NodeId[];
-    readonly learners: readonly NodeId[];
-    readonly nodes: readonly NodeRecord[];
-    readonly ifVersion?: Index;
-}
- | {
-    readonly kind: "transfer";
-    readonly to?: NodeId | undefined;
-}
- | {
-    readonly kind: "unreachable";
-    readonly peer: NodeId;
-    readonly isDown?: boolean | undefined;
-};
 
 type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;
 
@@ -1417,8 +585,6 @@ type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]]
 type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
 type IsAny<T> = 0 extends 1 & T ? true : false;
-
-type Keep = "none" | "all" | "some";
 
 type Keys = Text | {
     readonly prefix: Text;
@@ -1443,10 +609,6 @@ type KvOperation = ({
     readonly list: Keys;
 };
 
-type Lane = "vote" | "append" | "snapshot";
-
-type LastingFault = "down" | "cut" | "deaf" | "mute" | "paused" | "hung-disk" | "dead-disk";
-
 type LeaseSignal = typeof globalThis extends {
     AbortSignal: {
         prototype: infer Native;
@@ -1455,22 +617,9 @@ type LeaseSignal = typeof globalThis extends {
     readonly reason: unknown;
 };
 
-type Message = VoteRequest | VoteResponse | TimeoutNow | AppendRequest | AppendResponse | SnapshotRequest | SnapshotResponse;
-
-type MessageKind = Packet["kind"];
-
 type Method<Args extends unknown[], Result> = {
     method(...args: Args): Result;
 }["method"];
-
-type Moment = {
-    readonly on: "disk";
-    readonly operation?: DiskOperation;
-    readonly side: "before" | "after";
-} | {
-    readonly on: "send";
-    readonly message?: MessageKind;
-};
 
 type NamedInput<C> = {
     readonly [Name in keyof C]: {
@@ -1478,35 +627,15 @@ type NamedInput<C> = {
     };
 }[keyof C];
 
-type NetworkFault = Storm | Partition | Flap | Clog | Break | FalseHint | Corrupt | Filter;
-
 type NoCalls = Readonly<Record<never, never>>;
 
 type NodeId = number;
 
-type OldFault = CrashLoop | SlowLink;
-
-type OldWorkload = (random: Random, nth: number, earlier: any) => object;
-
-type OperatorFault = Transfer | Members;
-
-type Outage = {
-    readonly kind: "outage";
-} & Ending;
+type OldWorkload = (random: RandomStream, nth: number, earlier: any) => object;
 
 type Output<F> = F extends (...all: never[]) => infer R ? R : never;
 
 type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
-
-type Overwrite = Exclude<Damage, "truncate" | "misdirected-write">;
-
-type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
-
-type Partition = OnLinks<"partition"> & OnLanes & Lasting;
-
-type Pause = OnNode<"pause"> & Lasting;
-
-type ProcessFault = Pause | Stop | ClockJump | ClockDrift | WrongList;
 
 type Pump = (step: () => boolean) => Promise<void>;
 
@@ -1515,89 +644,7 @@ type QueriesOf<C> = C extends {
     readonly queries?: infer Q;
 } ? Q : NoCalls;
 
-type RaftEvent = {
-    readonly kind: "became-follower";
-    readonly term: Term;
-    readonly leader: NodeId;
-} | {
-    readonly kind: "became-pre-candidate";
-    readonly term: Term;
-} | {
-    readonly kind: "became-candidate";
-    readonly term: Term;
-} | {
-    readonly kind: "became-leader";
-    readonly term: Term;
-    readonly lastIndex: Index;
-} | {
-    readonly kind: "stepped-down";
-    readonly term: Term;
-    readonly why: StepDownReason;
-} | {
-    readonly kind: "voted";
-    readonly term: Term;
-    readonly candidate: NodeId;
-    readonly preVote: boolean;
-} | {
-    readonly kind: "refused-vote";
-    readonly term: Term;
-    readonly candidate: NodeId;
-    readonly preVote: boolean;
-    readonly why: VoteRefusal;
-} | {
-    readonly kind: "leader-known";
-    readonly term: Term;
-    readonly leader: NodeId;
-} | {
-    readonly kind: "appended";
-    readonly first: Index;
-    readonly last: Index;
-    readonly term: Term;
-} | {
-    readonly kind: "truncated";
-    readonly from: Index;
-} | {
-    readonly kind: "refused-append";
-    readonly from: NodeId;
-    readonly prevIndex: Index;
-    readonly hint: Index;
-} | {
-    readonly kind: "committed";
-    readonly index: Index;
-} | {
-    readonly kind: "peer-state";
-    readonly peer: NodeId;
-    readonly flow: "probe" | "stream" | "snapshot";
-} | ({
-    readonly kind: "members-changed";
-    readonly index: Index;
-} & MemberLists) | {
-    readonly kind: "transfer-began";
-    readonly to: NodeId;
-} | {
-    readonly kind: "transfer-failed";
-    readonly to: NodeId;
-} | {
-    readonly kind: "peer-removed";
-    readonly peer: NodeId;
-} | {
-    readonly kind: "snapshot-installed";
-    readonly index: Index;
-    readonly term: Term;
-} | {
-    readonly kind: "compacted";
-    readonly index: Index;
-} | {
-    readonly kind: "refused-message";
-    readonly from: NodeId;
-    readonly why: string;
-};
-
-type Refusal = "not-leader" | "too-much-uncommitted" | "too-large" | "malformed" | "transferring" | "no-successor" | "members-busy" | "members-changed" | "members-unsafe" | "impossible";
-
 type RepeatableCall<Q> = `ask.${keyof Q & string}` | "kv.get" | "kv.list" | "lock" | "tryLock" | "semaphore" | "holder";
-
-type Role = Follower | PreCandidate | Candidate | Leader;
 
 type ScheduleTimes = {
     readonly everyMs: number;
@@ -1608,81 +655,7 @@ type ScheduleTimes = {
 
 type Schemas = Readonly<Record<string, Schema>>;
 
-type ServiceCommand = 
-{
-    readonly kind: "open";
-    readonly client: number;
-    readonly nth: number;
-    readonly ttlMs: number;
-}
- | (CommandId & {
-    readonly kind: "apply";
-    readonly command: Uint8Array;
-    readonly after?: number;
-})
- | (CommandId & {
-    readonly kind: "settle";
-})
- | {
-    readonly kind: "tick";
-}
- | {
-    readonly kind: "skip";
-    readonly floor: number;
-    readonly unconfirmed: number;
-}
- | {
-    readonly kind: "format";
-    readonly format: number;
-};
-
-type Shape = 
-{
-    readonly kind: "isolate";
-    readonly who: Who;
-}
- | {
-    readonly kind: "deaf";
-    readonly who: Who;
-}
- | {
-    readonly kind: "mute";
-    readonly who: Who;
-}
- | {
-    readonly kind: "split";
-    readonly groups: readonly (readonly NodeId[])[];
-}
- | {
-    readonly kind: "bridge";
-    readonly who: Who;
-}
- | {
-    readonly kind: "ring";
-    readonly order: readonly NodeId[];
-}
- | {
-    readonly kind: "link";
-    readonly from: Who;
-    readonly to: Who;
-};
-
-type SlowLink = OnLinks<"slow-link"> & Lasting & {
-    readonly bytesPerSecond: number;
-    readonly lanes?: readonly Lane[];
-};
-
 type StateOf<F> = F extends (state: infer S, ...rest: never[]) => unknown ? S : never;
-
-type StepDownReason = "higher-term" | "lost-quorum" | "other-leader" | "slow-disk" | "handed-over" | "removed";
-
-type Stop = OnNode<"stop"> & Restarting;
-
-type Storm = {
-    readonly kind: "weather";
-} & Lasting & {
-    readonly weather: Weather;
-};
 
 type Streams<F> = {
     readonly [Name in keyof F]: (...input: Input<F[Name]>) => AsyncIterable<Output<F[Name]>>;
@@ -1696,17 +669,7 @@ type Text = string | Uint8Array;
 
 type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
 
-type Transfer = OnNode<"transfer">;
-
 type Validated<I> = string extends keyof I ? never : keyof I;
-
-type Verdict = (typeof VERDICTS)[number] | "unproven";
-
-type VoteRefusal = "stale-term" | "already-voted" | "log-behind" | "leader-alive";
-
-type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | DiskRot | OldFault;
-
-type Who = NodeId | "leader" | "follower" | "candidate";
 
 type WithInput<In> = {
     readonly input: In;
@@ -1715,5 +678,3 @@ type WithInput<In> = {
 } : never);
 
 type WriteCall<C> = `do.${keyof C & string}` | "kv.put" | "kv.delete" | "kv.txn" | "map.set" | "map.delete";
-
-type WrongList = OnNode<"wrong-list"> & Restarting;

@@ -104,9 +104,7 @@ export interface ClusterEvent {
     readonly isTrouble?: boolean;
 }
 
-export class ClusterMembers {
-    #private;
-    constructor(membership: Membership);
+export interface ClusterMembers {
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
         readonly votes?: boolean | undefined;
@@ -190,29 +188,21 @@ export type Keys = Text | {
     readonly prefix: Text;
 };
 
-export class Kv {
-    #private;
-    constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease" | "log">, publisher: Publisher);
-    get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined>;
-    list(...args: [
-        keys: Keys,
-        options?: {
-            readonly limit?: number | undefined;
-            readonly after?: Text | undefined;
-        } & KvCallOptions
-    ]): Promise<KvItem[]>;
-    put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number>;
-    delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number>;
-    txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;
-    compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number>;
-    lease(...args: [options?: LeaseOptions]): Promise<Lease>;
-    watch(...args: [
-        keys: Keys,
-        options?: {
-            readonly revision?: number | undefined;
-            readonly signal?: Signal | undefined;
-        }
-    ]): AsyncGenerator<KvChange, void>;
+export interface Kv {
+    get(key: Text, options?: KvCallOptions): Promise<KvItem | undefined>;
+    list(keys: Keys, options?: {
+        readonly limit?: number | undefined;
+        readonly after?: Text | undefined;
+    } & KvCallOptions): Promise<KvItem[]>;
+    put(key: Text, value: Text, options?: KvPutOptions & KvCallOptions): Promise<number>;
+    delete(keys: Keys, options?: KvCallOptions): Promise<number>;
+    txn(transaction: KvTransaction, options?: KvCallOptions): Promise<KvOutcome>;
+    compact(revision?: number, options?: KvCallOptions): Promise<number>;
+    lease(options?: LeaseOptions): Promise<Lease>;
+    watch(keys: Keys, options?: {
+        readonly revision?: number | undefined;
+        readonly signal?: Signal | undefined;
+    }): AsyncGenerator<KvChange, void>;
 }
 
 export interface KvCallOptions {
@@ -240,7 +230,7 @@ export class KvItem {
     readonly createRevision: number;
     readonly keyBytes: Uint8Array;
     readonly bytes: Uint8Array;
-    constructor({ key, value, modRevision, createRevision }: KeyValue);
+    constructor({ key, value, modRevision, createRevision }: ItemSource);
     get key(): string;
     get value(): string;
 }
@@ -526,19 +516,17 @@ export interface ScheduledRun extends Lease {
     readonly isLastAttempt?: boolean | undefined;
 }
 
-export class Schedules {
-    #private;
-    constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher);
-    list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
-    history(...args: [name: string, options?: KvCallOptions]): Promise<PastRun[]>;
-    retry(...args: [name: string, options?: RetryOptions]): Promise<number>;
-    dismiss(...args: [name: string, options?: DismissOptions]): Promise<number[]>;
-    pause(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    resume(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    cancel(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
-    repair(...args: [options?: KvCallOptions]): Promise<string[]>;
+export interface Schedules {
+    list(options?: KvCallOptions): Promise<ScheduleStatus[]>;
+    history(name: string, options?: KvCallOptions): Promise<PastRun[]>;
+    retry(name: string, options?: RetryOptions): Promise<number>;
+    dismiss(name: string, options?: DismissOptions): Promise<number[]>;
+    pause(name: string, options?: KvCallOptions): Promise<boolean>;
+    resume(name: string, options?: KvCallOptions): Promise<boolean>;
+    run(name: string, options?: KvCallOptions): Promise<boolean>;
+    cancel(name: string, options?: KvCallOptions): Promise<boolean>;
+    remove(name: string, options?: KvCallOptions): Promise<boolean>;
+    repair(options?: KvCallOptions): Promise<string[]>;
 }
 
 export interface SharedMap<V> extends ReadonlyMap<string, V> {
@@ -594,7 +582,6 @@ export interface TlsOptions extends TlsRules {
     readonly caFile: string;
     readonly clientCertificateFile?: string | undefined;
     readonly clientKeyFile?: string | undefined;
-    readonly sharedName?: string | undefined;
 }
 
 export interface TlsRules {
@@ -648,7 +635,7 @@ export function connect<S extends object, C extends object = NoCalls, Q extends 
 
 export function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown>;
 
-export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8Array, void, void>;
+export function encodeChunks(value: unknown): Generator<Uint8Array, void, void>;
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
@@ -669,55 +656,6 @@ export function simulated<S extends object, C extends object, Q extends object>(
 
 // Used above, but not exported:
 
-class Progress {
-    readonly id: NodeId;
-    match: Index;
-    next: Index;
-    flow: Flow;
-    outgoing: Outgoing | undefined;
-    receivedBytes: number | undefined;
-    floorSeq: number;
-    matchSeq: number;
-    answered: number;
-    asked: number;
-    silent: boolean;
-    overdueSeq: number;
-    sentAt: number;
-    commitIndexDueAt: number;
-    heardAt: number;
-    lostAt: number;
-    losingSince: number;
-    hasVote: boolean;
-    roundEnd: Index;
-    roundAt: number;
-    roundMs: number;
-    commitSent: Index;
-    awaited: Index;
-    watchedUntil: number;
-    readonly windowSeq: number[];
-    readonly windowFirst: Index[];
-    readonly windowLast: Index[];
-    readonly windowBytes: number[];
-    readonly windowSentAt: number[];
-    bytesInWindow: number;
-    windowMovedAt: number;
-    constructor(id: NodeId, next: Index, now: number);
-    get messagesInWindow(): number;
-    get firstUnanswered(): Index;
-    canSendEntries(windowMessages: number, windowBytes: number): boolean;
-    sent(seq: number, last: Index, bytes: number, now: number): void;
-    oldestSentAt(): number;
-    waitingSince(): number;
-    accepted(seq: number, index: Index, lastSeq: number): boolean;
-    refused(next: Index, floorSeq: number): void;
-    lost(floorSeq: number): void;
-    stream(): void;
-    beginSnapshot(meta: SnapshotMeta, floorSeq: number): void;
-    private probe;
-    private isOldestAnswered;
-    private dropOldest;
-}
-
 const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
 
 const UNSET: unique symbol;
@@ -727,16 +665,6 @@ const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcome
 interface AccessOptions {
     readonly secret?: string | readonly string[] | undefined;
     readonly tls?: TlsOptions | undefined;
-}
-
-interface Candidate {
-    readonly kind: "candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly asked: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly forced: boolean;
 }
 
 interface Definition<S, C, Q> {
@@ -752,21 +680,9 @@ interface Definition<S, C, Q> {
     restore?: Method<[chunks: AsyncIterable<Uint8Array>, version: number], S | Promise<S>> | undefined;
 }
 
-interface Follower {
-    readonly kind: "follower";
-    leader: NodeId;
-    heardAt: number;
-    electionAt: number;
-    incoming: Incoming | undefined;
-}
-
-interface Incoming {
-    readonly from: NodeId;
-    readonly term: Term;
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    checking: boolean;
+interface DetailOptions {
+    readonly cause?: unknown;
+    readonly detail?: string | undefined;
 }
 
 interface Issue {
@@ -776,6 +692,13 @@ interface Issue {
     })[] | undefined;
 }
 
+interface ItemSource {
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+    readonly modRevision: number;
+    readonly createRevision: number;
+}
+
 interface LaneStats {
     readonly connected: boolean;
     readonly connects: number;
@@ -783,19 +706,6 @@ interface LaneStats {
     readonly sentBytes: number;
     readonly droppedPackets: number;
     readonly queuedBytes: number;
-}
-
-interface Leader {
-    readonly kind: "leader";
-    readonly peers: Progress[];
-    seq: number;
-    readonly firstIndex: Index;
-    quorumCheckAt: number;
-    uncommittedBytes: number;
-    time: number;
-    transfer: Transfer | undefined;
-    failedTransferAt: number;
-    successors?: readonly NodeId[] | undefined;
 }
 
 interface Machine<R> {
@@ -838,8 +748,6 @@ interface NodeOptions<M> extends AccessOptions {
     readonly listen: string;
     readonly peers: Readonly<Record<NodeId, string>>;
     readonly machine: M;
-    readonly release?: Uint8Array | undefined;
-    readonly foundingMark?: number | undefined;
     readonly timing?: TimingOptions | undefined;
     readonly limits?: LimitOptions | undefined;
     readonly snapshot?: SnapshotPolicyOptions | undefined;
@@ -856,14 +764,6 @@ interface NodeRecord {
     readonly storeId: number;
     readonly name: string;
     readonly address: string;
-}
-
-interface Outgoing {
-    readonly meta: SnapshotMeta;
-    offset: number;
-    seq: number;
-    sentAt: number;
-    dueAt: number;
 }
 
 interface PeerStats {
@@ -886,27 +786,6 @@ interface PeerStatus {
 interface Position {
     readonly index: Index;
     readonly term: Term;
-}
-
-interface PreCandidate {
-    readonly kind: "pre-candidate";
-    readonly granted: NodeId[];
-    readonly refused: NodeId[];
-    readonly votes: NodeId[];
-    resends: number;
-    electionAt: number;
-    readonly incoming: Incoming | undefined;
-}
-
-interface Purpose {
-    readonly root: string;
-    readonly refusal: string;
-    readonly remedy: string;
-    readonly isWrapped?: boolean;
-    readonly takesBuffers?: boolean;
-    readonly isState?: boolean;
-    readonly isPlain?: boolean;
-    readonly depthMax?: number;
 }
 
 interface RaftConfig {
@@ -939,8 +818,7 @@ interface ReplicaStatus {
     readonly format: number;
     readonly failure?: string;
     readonly trouble?: string;
-    readonly troubleCode?: ("stopped" | "closed" | "disk-full" | "disk-silent" | "busy" | "behind") | ("no-cluster" | "no-leader" | "no-quorum" | "not-a-member" | "joining" | "replacing");
-    readonly role: Role["kind"];
+    readonly role: "follower" | "pre-candidate" | "candidate" | "leader";
     readonly term: Term;
     readonly leader: NodeId;
     readonly leaderHeardMsAgo?: number;
@@ -994,13 +872,6 @@ interface Signal {
     removeEventListener(type: "abort", listener: () => void): void;
 }
 
-interface SnapshotMeta {
-    readonly index: Index;
-    readonly term: Term;
-    readonly time: number;
-    readonly members: Members;
-}
-
 interface SnapshotProgress {
     readonly kind: "taking" | "receiving";
     readonly index: Index;
@@ -1019,12 +890,6 @@ interface TraceStats {
     readonly path: string;
     readonly dropped: number;
     readonly failure?: string;
-}
-
-interface Transfer {
-    readonly to: NodeId;
-    until: number;
-    sentAt: number;
 }
 
 interface Verdict {
@@ -1192,7 +1057,6 @@ type NetworkEvent =
     readonly peer: NodeId;
     readonly lane: Lane;
     readonly why: string;
-    readonly verdict?: Verdict;
 }
  | {
     readonly kind: "forgotten";
@@ -1347,8 +1211,6 @@ type RestOf<F> = F extends (state: never, input: never) => unknown ? [at?: At] :
 type ResultFields<F> = F extends (...all: never[]) => infer R ? [Partial<NonNullable<R>>] : never;
 
 type Revalidated<F, V> = V extends [infer In, infer Out] ? Checked<F, In, Out, RestOf<F>> : V extends "removed" ? (state: StateOf<F>, input: Taken<F>, ...rest: RestOf<F>) => Output<F> : F;
-
-type Role = Follower | PreCandidate | Candidate | Leader;
 
 type Schemas = Readonly<Record<string, Schema>>;
 

@@ -48,3 +48,25 @@ type Depth = 1 | 2;
 `,
   );
 });
+
+test("apiReport follows the types in constructors, and keeps the tag @internal", () => {
+  const text = `/** @internal A part. */
+interface Part {}
+export declare class Whole {
+  /** @internal Only tests read it. */ size: number;
+  constructor(part: Part);
+}`;
+  assert.equal(
+    apiReport("a/index.d.ts", () => text),
+    `
+export class Whole {
+  /** @internal */  size: number;
+  constructor(part: Part);
+}
+
+// Used above, but not exported:
+
+/** @internal */ interface Part {}
+`,
+  );
+});
