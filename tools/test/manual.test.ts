@@ -18,8 +18,6 @@ const NOT_LISTED = new Set([
   "StatusPage",
   "StorePage",
 ]);
-/** Marked as internal in the sources. */
-const INTERNAL = new Set(["setCutOff", "etcd", "sharedName"]);
 
 /** The functions and error classes of an API report, and the members of its other types. */
 function namesIn(report: string): readonly string[] {
@@ -40,7 +38,7 @@ test("docs/reference/api.md names every call and option of holdfast", () => {
   const code = read("docs/reference/api.md").match(/`[^`\n]+`/g) ?? [];
   const listed = new Set(code.flatMap((span) => span.match(/\w+/g) ?? []));
   assert.deepEqual(
-    [...names].filter((name) => !listed.has(name) && !INTERNAL.has(name)),
+    [...names].filter((name) => !listed.has(name)),
     [],
   );
 });

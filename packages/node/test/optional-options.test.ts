@@ -15,7 +15,7 @@ const ENTRIES = ["index", "replica", "server", "sim", "raft"].map((entry) =>
 /** The arguments that aren't options, by their paths. */
 const NOT_OPTIONS = [
   // Only the package itself makes these.
-  /^(Kv|Schedules|HoldfastNode|CallError)\(\w|^ClusterInvariants|\((status|purpose)\)/,
+  /^CallError\(\w|^ClusterInvariants|\(status\)/,
   // These are plans and faults of the simulator, which are stored as JSON.
   /\((plan|faults?|weather|drop|corruption)\)|\.(plan|weather)\.|\(profile\)\.(load|knobs)\.|\(next\)/,
   // These are implemented, not chosen. Programs infer the type of their queries from that field.

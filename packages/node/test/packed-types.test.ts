@@ -53,6 +53,16 @@ for (const [version, compiler] of Object.entries(COMPILERS)) {
     });
   }
 
+  test(`TypeScript ${version} finds the manual's calls in the types of handles, and no others`, async (t) => {
+    const cwd = userProject(t, {
+      "package.json": "{}",
+      "tsconfig.json": JSON.stringify({ compilerOptions: { ...COMMON, ...BUNDLED } }),
+      "app.ts": read("handles.ts"),
+    });
+
+    assert.equal(await outputOf(t, cwd, compiler), "");
+  });
+
   test(`TypeScript ${version} declares inferred exports with entry points only`, async (t) => {
     const compilerOptions = { ...COMMON, ...NEST, strict: true, emitDeclarationOnly: true };
     const cwd = userProject(t, {
