@@ -12,7 +12,7 @@ const BYTES = Uint8Array.of(1, 2, 3);
 
 const SAMPLES: readonly Packet[] = [
   [0, "hello", 1, 1],
-  [0, "welcome", 2, 5000, ["a:7101", "b:7101"]],
+  [0, "welcome", 1, 5000, ["a:7101", "b:7101"]],
   [0, "refused", "The client is too old for this member: update the client"],
   [0, "members", ["c:7101"]],
   [1, "open", 2 ** 52, 1, 3_600_000],

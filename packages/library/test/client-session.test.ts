@@ -25,14 +25,14 @@ interface Scene {
 function play(
   answers: Answer[],
   scene: (stage: Scene) => Promise<void>,
-  { isBehind = false } = {},
+  { isBehind = false, protocol = 2 } = {},
 ): Promise<void> {
   const scheduler = new Scheduler({ eventsMax: 10_000 });
   const commands: string[] = [];
   const dialed: string[] = [];
   const cancels = { count: 0 };
   const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
-    if (word === "hello") return [1, "welcome", 2, 1, [], undefined, isBehind];
+    if (word === "hello") return [1, "welcome", protocol, 1, [], undefined, isBehind];
     if (word === "open") return [1, "done", 7];
     if (word === "cancel") return void cancels.count++;
     commands.push(`${word} ${args[2]} ${args[3]}`);
@@ -189,3 +189,14 @@ test("a closed client has no timers", () =>
     await client.close();
     assert.equal(scheduler.waiting, 0);
   }));
+
+test("formats-5 a client sends nothing to a member of release 0.10, and says why", () =>
+  play(
+    [],
+    async ({ client, commands }) => {
+      const put = client.store.execute({ kind: "put", key: Uint8Array.of(1), isOfProgram: true });
+      await assert.rejects(put, { name: "NotDone", detail: /0\.10 or earlier: upgrade it/ });
+      assert.deepEqual(commands, []);
+    },
+    { protocol: 1 },
+  ));

@@ -3,7 +3,6 @@
  * breaks. Log time runs as in the core (log-time-2, log-time-3).
  */
 
-import { FORMATS } from "@holdfast/replica";
 import {
   type Command,
   type CommandResponse,
@@ -13,6 +12,7 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
+import { FORMATS } from "@holdfast/replica";
 import type { Process, Scheduler } from "@holdfast/virtual";
 import { NotDone, Refused, Unknown } from "../src/errors.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../src/store-port.ts";

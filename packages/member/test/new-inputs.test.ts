@@ -2,10 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePacket, machine, NotDone, nextVersion } from "@holdfast/library";
+import { decodePacket, machine, nextVersion } from "@holdfast/library";
 import { z } from "zod";
-import { ClientAnswers } from "../src/peer-port/client-answers.ts";
-import type { OpenCall } from "../src/peer-port/open-call.ts";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
 type Log = string[];
@@ -261,21 +259,4 @@ test("application-30 a member that has missed the upgrade catches up before it v
     await port.application.run("buy", { show: "Lear", count: 3 }, {});
 
     assert.equal(leader.state.at(-1), '2 {"show":"Lear","count":3}');
-  }));
-
-test("application-30 a client reads the version in the status of a member of 0.10", (t) =>
-  withClients(1, async (stage) => {
-    const member = await beginRollout(stage, v2);
-    const { to } = ClientAnswers.prototype;
-    t.mock.method(ClientAnswers.prototype, "to", function (this: ClientAnswers, call: OpenCall) {
-      if (call.word === "version") throw new NotDone("unknown-call", "Update this member");
-      const isStatus = call.word === "operate" && Object(call.args[0]).call === "status";
-      const { versions } = member.port.application;
-      return isStatus ? Promise.resolve({ versions }) : to.call(this, call);
-    });
-    const client = stage.handle(v2);
-
-    await assert.rejects(client.do.pay({ cents: 1 }), /in version 1, which still runs/);
-    await endRollout(stage, v2);
-    assert.equal(await client.do.pay({ cents: 1 }), '2 {"cents":1}');
   }));

@@ -109,9 +109,12 @@ test("formats-5 the writes that wait for the format keep their order", () =>
 
     await upgrade(stage, [1, 2]);
 
-    await Promise.all(puts);
-    const item = await kv.get("n");
-    assert.deepEqual([item?.value, item?.version], ["49", 50]);
+    const revisions = (await Promise.all(puts)).map(Number);
+    assert(
+      revisions.every((one, nth) => one === Number(revisions[0]) + nth),
+      `${revisions}`,
+    );
+    assert.equal((await kv.get("n"))?.value, "49");
   }));
 
 test("formats-5 application-24 a machine that begins on older data is atomic, with a member absent", () =>

@@ -60,6 +60,7 @@ async function assertCallsHide(cluster: Handle, detail: RegExp | undefined): Pro
 test("a client that reaches no member has their addresses only in the detail", async () => {
   const members = await freeAddresses(2);
   await using client = await connect({ members, secret, machine: fragile, log });
+  await eventually("it has dialed", () => /ECONNREFUSED/.test(`${client.status().trouble}`));
   await assertCallsHide(client, /127\.0\.0\.1:\d+: connect ECONNREFUSED/);
 });
 

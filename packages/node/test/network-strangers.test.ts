@@ -7,20 +7,12 @@ import assert from "node:assert/strict";
 import { connect, type Socket, type TcpNetConnectOpts } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica";
-import type { NetworkReport, RejectReason } from "holdfast/replica";
 import { crc32 } from "node:zlib";
 import { decodePacket } from "@holdfast/library";
+import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica";
+import type { NetworkReport, RejectReason } from "holdfast/replica";
 import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
-import {
-  deliver,
-  isConnected,
-  type Station,
-  station,
-  tcpWorld,
-  until,
-  within,
-} from "./tcp-world.ts";
+import { deliver, isConnected, type Station, station, tcpWorld, until } from "./tcp-world.ts";
 
 interface Stranger {
   readonly socket: Socket;
@@ -191,7 +183,7 @@ for (const [where, from] of Object.entries({
     const world = await tcpWorld([1, 2]);
     try {
       // Timeouts alone would not free a slot.
-      const one = await station(world, 1, { handshakeMs: 60_000 });
+      const one = await station(world, 1, { handshakeMs: 600_000 });
       using _crowd = new Crowd(world.addressOf(1), from);
       await until(() => one.reports.some(isTooMany), "all slots are in use");
       for (const text of ["first start", "restart"]) {

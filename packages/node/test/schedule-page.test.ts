@@ -12,6 +12,7 @@ import {
   Turns,
 } from "@holdfast/library";
 import { MemberMachine } from "@holdfast/member";
+import { eventually } from "@holdfast/testkit";
 import { listSchedules } from "../src/inspect/schedule-list.ts";
 import { SchedulePicker, type SchedulesPage } from "../src/inspect/schedule-page.ts";
 import { ScheduleReader } from "../src/inspect/schedule-reader.ts";
@@ -176,7 +177,10 @@ test("the totals count all schedules, and don't drop while a search is on its wa
   const [note] = openFailuresNote(new SchedulePicker().pick(store, NOW, 0).totals);
   assert.match(`${note?.text}`, /^The jobs have at least 250 open failures/);
 
-  const { totals } = await picker.pickInTurns(store, new Turns(systemClock()));
+  // On a slow machine, one answer runs out of time before the search has read all records.
+  const pick = async () => (await picker.pickInTurns(store, new Turns(systemClock()))).totals;
+  await eventually("the search is whole", async () => (await pick())?.states.failing === 900);
+  const totals = await pick();
   assert.deepEqual([totals?.openFailures, totals?.states.failing], [900, 900]);
 
   put("job 899", { ...failing, last: { ...FAILED, dismissedAt: 3000 } });

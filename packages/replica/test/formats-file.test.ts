@@ -30,7 +30,7 @@ async function notedAfterPowerFailure(cluster: Cluster, meanwhile = () => {}) {
 
 test("identity-17 the file keeps a member that is away, start after start", () =>
   withOneAway(async (cluster) => {
-    for (let count = 0; count < 3; count++) assert.equal(await notedAfterPowerFailure(cluster), 7);
+    for (let count = 0; count < 3; count++) assert.equal(await notedAfterPowerFailure(cluster), 8);
   }));
 
 test("identity-17 the file counts only if it is whole, and from the last start of its directory", () =>
@@ -67,6 +67,6 @@ for (const method of ["write", "sync"] as const) {
           return Object.assign(await open(name), name === FILE && { [method]: fail });
         });
       });
-      assert.deepEqual([format, failures], [7, 1]);
+      assert.deepEqual([format, failures], [8, 1]);
     }));
 }

@@ -287,6 +287,12 @@ test("releases without a common format don't connect", async () => {
   assert.deepEqual(call(two, one, [2, 1]), ["other-formats", "other-formats"]);
 });
 
+test("formats-3 a member of release 0.10 is refused, and holds nothing back", async () => {
+  const [one, two] = [await start(1), await start(2, { formats: { oldest: 5, newest: 6 } })];
+  assert.deepEqual(call(two, one, [2, 1]), ["other-formats", "other-formats"]);
+  assert.equal(one.handshakes.peers.format, 7, "the format doesn't wait for it");
+});
+
 test("wire-format.md shows the bytes of a hello and of an answer", () => {
   const founding = {
     clusterId: 5000,

@@ -189,7 +189,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
 async function succeedWorkers(
   dir: string,
   member: Pick<Member, "store" | "replica">,
-  node: HoldfastNode<unknown>,
+  node: RunningNode<unknown>,
   { fronts, announcer }: { readonly fronts: Fronts; readonly announcer: Announcer },
 ): Promise<void> {
   const isAlone = node.members.list().length === 1;

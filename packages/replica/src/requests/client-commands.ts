@@ -15,8 +15,8 @@ import type { Core } from "../turn/core.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { type CommandId, type ServiceCommand, withAfter } from "../wire/service-command.ts";
 import { Alarm } from "./alarm.ts";
-import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 import { CHECK_INTERVAL_MS, type InternalCallOptions, TIMEOUT_MS } from "./call-options.ts";
+import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 import { SessionOrders } from "./session-orders.ts";
 import { withoutStack } from "./without-stack.ts";
 
