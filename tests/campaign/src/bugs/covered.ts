@@ -361,23 +361,6 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     },
   },
   {
-    name: "separate-grant-overtakes",
-    title: "A call overtakes earlier ones that must send their grants again",
-    cites: ["locks-15"],
-    changes: [
-      {
-        file: "library/keyspace/grants.js",
-        find: "await settles(clock, this.#lastJoined, options);",
-        put: "",
-      },
-    ],
-    ...inLibrary("jobs", ["once:"]),
-    coveredBy: {
-      file: "packages/library/test/shared-entries.test.ts",
-      name: "locks-15 calls keep their order while a handle finds out that its member is old",
-    },
-  },
-  {
     name: "once-overlooks-late-mark",
     title: "A job runs although a late run of its handle has just marked it",
     cites: ["locks-16"],

@@ -31,7 +31,11 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     title: "Only the odd member stops, and the majority serves on without its write",
     cites: ["application-11"],
     changes: [
-      change("consistency/verdicts", "if (view.format >= DISPUTE_FORMAT)", "if (false)"),
+      change(
+        "consistency/verdicts",
+        "this.#dispute(aspect, place, [view.self, ...rivals]);",
+        'rivals.length > 1 && this.#halt(part, place, "peer", view, rivals);',
+      ),
       change("consistency/agreement", "this.disputes.findIn(check, self);", ";"),
     ],
     ...inLibrary("differences", [STAYS]),

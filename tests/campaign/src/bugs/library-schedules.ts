@@ -220,7 +220,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   runsBug(
     "schedule-stays-in-host",
     "The worker that runs the member keeps a schedule that other workers declare",
-    ["schedules/delegation", "offers.hasTakers(name, takers)", "false"],
+    ["schedules/delegation", "offers.hasTakers(name)", "false"],
     "runs: the host leaves",
   ),
   runsBug(
@@ -228,18 +228,6 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "The worker that runs the member keeps a run for whose name it has waited while it was alone",
     ["schedules/runner", "deadline.hasWaited && passes()", "false"],
     "runs: the host leaves",
-  ),
-  runsBug(
-    "schedule-blocked-runs-twice",
-    "A task that blocks the worker to which it was left begins again in another one",
-    ["schedules/schedule", "this.#host.blocked?.protect(", "void ("],
-    "runs: a task that blocks",
-  ),
-  runsBug(
-    "schedule-blocked-loses-inner-lock",
-    "A task that blocks the worker to which it was left loses the lock that it has taken",
-    ["schedules/blocked-runner", "let id = lease + 1n", "let id = end"],
-    "runs: a task that blocks",
   ),
   runsBug(
     "schedule-offers-retries",
