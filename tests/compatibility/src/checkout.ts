@@ -38,6 +38,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map([
   ["0.8", "ed12ba75"],
   ["0.9", "80f9c65d"],
   ["0.10", "88abd1a9"],
+  ["0.11", "bf3df11a"],
 ]);
 
 /** The only release from which a cluster upgrades one member at a time. */

@@ -81,8 +81,9 @@ mkdirSync(BACKUPS, { recursive: true });
 const both = await Promise.all([start("log", 10_950), start("snapshots", 10_960)]);
 pretendDate("2025-12-31T23:59:58Z");
 await Promise.all(both.map(use));
-await Promise.all(both.map((member) => member.do.set({ name: "pending", afterMs: SOON_MS })));
 await nextBackup(both[1]);
+// A backup waits for a comparison of the states, so only one fits before this timer fires.
+await Promise.all(both.map((member) => member.do.set({ name: "pending", afterMs: SOON_MS })));
 // No list has this copy, so no member may ever remove it.
 copyFileSync(`${BACKUPS}/${await nextBackup(both[1])}`, `${BACKUPS}/copy.snap`);
 await until(() => readdirSync(BACKUPS).length === 3);

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "@holdfast/cli";
 import { CommandFailed, type Machine, type Member, open } from "holdfast";
+import { saveBackup } from "./save-backup.ts";
 import { countedSeats, SEATS, type SeatCommands, type SeatQueries } from "./seats.ts";
 import { holdfast, pretendDate, until } from "./surroundings.ts";
 
@@ -16,12 +16,6 @@ const DAY_MS = 86_400_000;
 const SOON_MS = 5000;
 /** Members have compared their states and stores by then. */
 const CHECKED_MS = 3000;
-
-/** A busy host takes longer than `SOON_MS` to start a process, so this one takes the backup. */
-const MAIN = import.meta.resolve("@holdfast/cli/main");
-const { COMMANDS } = await import(new URL("commands/all.js", MAIN).href);
-const { runCommand } = await import(new URL("program/command.js", MAIN).href);
-const SAVE: Command = COMMANDS.find(({ call }: Command) => call === "holdfast snapshot save");
 
 type Three<C = SeatCommands> = [Member<C, SeatQueries>, ...Member<C, SeatQueries>[]];
 
@@ -100,7 +94,7 @@ async function writeClosed(port: number): Promise<void> {
   await member.kv.put("ttl/none", "5");
   await sleep(CHECKED_MS);
   await addWhatEndsSoon(members);
-  await runCommand(SAVE, ["ledger/backup.snap", `--peer=127.0.0.1:${port + 3}`]);
+  await saveBackup("ledger/backup.snap", `--peer=127.0.0.1:${port + 3}`);
   assert(member.peek.all().held.has("freed soon"), "the timer has fired too early");
   assert(await member.kv.get("ttl/soon"), "the key has ended too early");
   await Promise.all(members.map((one) => one.close()));

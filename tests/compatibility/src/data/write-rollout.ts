@@ -1,13 +1,14 @@
 /**
- * Writes two clusters in format 6, one with only a log and one with snapshots, and a backup. In
- * each, a version of the machine waits for its activation, locks and jobs have taken two entries,
- * and two members remember the lower quota of the third. Ends as a crash does.
+ * Writes two clusters, one with only a log and one with snapshots, and a backup. In each, a version
+ * of the machine waits for its activation, locks and jobs have taken two entries, and two members
+ * remember the lower quota of the third. Ends as a crash does.
  */
 
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { connect, type Member, open } from "holdfast";
-import { holdfast, pretendDate, until } from "./surroundings.ts";
+import { saveBackup } from "./save-backup.ts";
+import { pretendDate, until } from "./surroundings.ts";
 import {
   LOW_QUOTA_BYTES,
   TILL,
@@ -35,7 +36,7 @@ async function start(name: string, port: number, machine: typeof TILL): Promise<
     });
   const all = await Promise.all([1, 2, 3].map(one));
   for (const member of all) await member.do.sell(`apples of ${member.status().id}`);
-  await until(() => all.every((member) => member.status().format === 6));
+  await until(() => all.every((member) => member.status().format >= 6));
   return all;
 }
 
@@ -74,6 +75,6 @@ async function write(name: string, port: number): Promise<TillMember> {
 pretendDate("2026-01-01T00:00Z");
 mkdirSync("rollout");
 const both = await Promise.all([write("log", 10_990), write("snapshots", 10_994)]);
-await holdfast("snapshot", "save", "rollout/backup.snap", `--peer=${both[1].status().address}`);
+await saveBackup("rollout/backup.snap", `--peer=${both[1].status().address}`);
 for (const member of both) assert(await member.kv.get("keys/expiring"), "a key expired too early");
 process.exit(0);

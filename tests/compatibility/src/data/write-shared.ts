@@ -25,7 +25,7 @@ const fail = (): Promise<never> => Promise.reject(new Error("No mail server"));
 third.schedule("report", { everyMs: 3_600_000 }, fail, { attempts: 1 });
 await until(async () => (await third.schedules.list()).length === 1);
 await third.schedules.run("report");
-await until(async () => (await third.schedules.list())[0]?.last !== undefined);
+await until(async () => (await third.schedules.list())[0]?.failedRuns === 1);
 await second.lock("of the host", { ttlMs: 5000 });
 await third.lock("of a worker", { ttlMs: 5000 });
 process.exit(0);
