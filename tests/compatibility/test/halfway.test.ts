@@ -9,6 +9,7 @@ import { tmpDir } from "@holdfast/testkit";
 import { nextVersion, open, share } from "holdfast";
 import { FIXTURES, makeProject, RELEASES, WORKING_TREE } from "../src/checkout.ts";
 import { expandFolder } from "../src/pin/compressed-folder.ts";
+import { writeAtOnce } from "./first-writes.ts";
 
 const FOLDER = join(FIXTURES, `${RELEASES.get("0.10")}`, "halfway");
 /** What `write.js` has printed under 0.10. */
@@ -53,4 +54,12 @@ test("a version that comes with the first start of this release is atomic", asyn
 
   await assert.rejects(worker.do.book(1), { code: "REFUSED" });
   assert.deepEqual(await worker.ask.all(), STORED);
+});
+
+test("the directory takes writes at once", async (t) => {
+  const { shop, dir } = await unpacked(t);
+
+  await using member: Any = await open({ dir, machine: shop, log });
+
+  await writeAtOnce(member, "1");
 });

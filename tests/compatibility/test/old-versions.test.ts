@@ -13,6 +13,7 @@ import { type Machine, open } from "holdfast";
 import { FIXTURES, makeProject, RELEASES, WORKING_TREE } from "../src/checkout.ts";
 import { holdfast } from "../src/data/surroundings.ts";
 import { expandFolder } from "../src/pin/compressed-folder.ts";
+import { writeAtOnce } from "./first-writes.ts";
 
 interface State {
   readonly sales: readonly number[];
@@ -65,6 +66,7 @@ for (const { path, machine: name, members: count, state } of EXPECTED) {
     const expected = name === "refused" ? { ...state, sales: state.sales.with(-1, 4) } : state;
     const [dir, killed] = [await unpacked(t, path), tmpDir(t)];
     const members = await start(t, dir, count, machine);
+    const firstWrites = Promise.all(members.map((member, at) => writeAtOnce(member, `${at}`)));
     // A member that hasn't heard the others yet would still sell with the old version.
     while (Object.keys(members[0]?.status().versions?.members ?? {}).length < count)
       await members[0]?.ask.all();
@@ -72,6 +74,7 @@ for (const { path, machine: name, members: count, state } of EXPECTED) {
     await members[0]?.do.sell(10);
 
     for (const member of members) assert.deepEqual(await member.ask.all(), expected);
+    await firstWrites;
     if (count > 1) return;
     const isFile = (file: string): boolean =>
       statSync(file, { throwIfNoEntry: false }) !== undefined;

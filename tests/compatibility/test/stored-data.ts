@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { FIRST_RELEASE, FIXTURES, outputOf, RELEASES } from "../src/checkout.ts";
 import { expandFolder } from "../src/pin/compressed-folder.ts";
+import { proposeAtOnce, restoreBackup, writeInSet } from "./first-writes.ts";
 import { outputHere } from "./reader-in-process.ts";
 import { stagedReaders } from "./staged.ts";
 
@@ -17,12 +18,22 @@ export function testStoredData(version: string): void {
     const name = archive.replace(/\.zip$/, "");
     test(`the ${name} data of ${release} opens whole`, async (t) => {
       const dir = stagedReaders(t, release);
-      expandFolder(join(stored, archive), join(dir, name));
+      const copy = join(dir, "copy", name);
+      expandFolder(join(stored, archive), [join(dir, name), copy]);
       const reader = `read-${name}.js`;
       // These readers may exit, or fake DNS or the memory limit, so each needs its own process.
       const isAlone = release === FIRST_RELEASE || name === "large" || name === "discovery";
       const output = await (isAlone ? outputOf(dir, reader) : outputHere(t, dir, reader));
       assert.equal(output, readFileSync(join(dir, `read-${name}.txt`), "utf8"));
+
+      await t.test(`the ${name} data of ${release} takes writes at once`, async (t) => {
+        if (release === FIRST_RELEASE && name === "application") {
+          return await proposeAtOnce(copy, dir);
+        }
+        // The backup of this set has marks, and those of 0.2 are converted only after a restore.
+        if (name === "application") await restoreBackup(copy);
+        await writeInSet(t, { set: name, folder: copy, readers: dir });
+      });
     });
   }
 }

@@ -28,16 +28,22 @@ export function compressFolder(from: string, archive: string): void {
   write(archive, zipSync(Object.fromEntries(files), { level: 0 }));
 }
 
-/** Reverses {@link compressFolder}, or expands only one `folder` of the archive. */
-export function expandFolder(archive: string, to: string, folder = ""): void {
+/**
+ * Reverses {@link compressFolder}, or expands only one `folder` of the archive. With several
+ * targets, each gets a copy, and each file is decompressed only once.
+ */
+export function expandFolder(archive: string, to: string | readonly string[], folder = ""): void {
   const prefix = folder && `${folder}/`;
   for (const [name, compressed] of Object.entries(unzipSync(readFileSync(archive)))) {
     if (!name.startsWith(prefix)) continue;
     const bytes = brotliDecompressSync(compressed, { chunkSize: 1 << 20 });
-    const path = join(to, name.slice(prefix.length, -ENDING.length));
     // A hole reads as zeros, and needs no writing.
-    write(path, withoutLastZeros(bytes));
-    truncateSync(path, bytes.length);
+    const content = withoutLastZeros(bytes);
+    for (const target of [to].flat()) {
+      const path = join(target, name.slice(prefix.length, -ENDING.length));
+      write(path, content);
+      truncateSync(path, bytes.length);
+    }
   }
 }
 
