@@ -28,12 +28,11 @@ const WAYS: Readonly<Record<Setup["way"], readonly Setup["way"][]>> = {
   share: ["share", "share"],
   connect: ["open", "connect"],
 };
-/** The highest ratio of CPU time to release 0.10. */
-const TARGETS: readonly (readonly [WriteLoad["write"], number])[] = [
-  ["txn", 0.25],
-  ["delete-one-prefix", 0.5],
-  ["delete-many-prefixes", 0.5],
-  ["put", 1],
+const WRITES: readonly WriteLoad["write"][] = [
+  "txn",
+  "delete-one-prefix",
+  "delete-many-prefixes",
+  "put",
 ];
 
 async function startUsers(
@@ -87,7 +86,7 @@ async function compare(sides: readonly User[][], write: WriteLoad["write"]): Pro
   };
 }
 
-// Release 0.10 has no secret, so neither side pays for encryption.
+// Neither side has a secret, so that the cost of encryption doesn't hide that of the writes.
 process.env["HOLDFAST_SECRET"] = "none";
 const checkout = await buildRelease(RELEASE);
 const rows: Row[] = [];
@@ -97,23 +96,13 @@ await inScratchDirectory(async (dir) => {
       await startUsers(ways, checkout, join(dir, `released-${way}`)),
       await startUsers(ways, WORKING_TREE, join(dir, `current-${way}`)),
     ];
-    for (const [write, target] of TARGETS)
-      rows.push({ way, write, ...(await compare(sides, write)), target });
+    for (const write of WRITES) rows.push({ way, write, ...(await compare(sides, write)) });
     await Promise.all(sides.flat().map((user) => user.stop()));
   }
 });
 console.log(`writes: CPU time of all processes, and syncs, per write of ${CALLERS} callers`);
 printTable(
-  [
-    "way",
-    "write",
-    `${RELEASE}, µs`,
-    "this code, µs",
-    "ratio",
-    `${RELEASE}, syncs`,
-    "syncs",
-    "target",
-  ],
+  ["way", "write", `${RELEASE}, µs`, "this code, µs", "ratio", `${RELEASE}, syncs`, "syncs"],
   rows.map((row) =>
     Object.values(row).map((one) => (typeof one === "number" ? one.toFixed(2) : one)),
   ),
