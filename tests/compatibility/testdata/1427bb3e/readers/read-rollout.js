@@ -3,6 +3,7 @@
  * the others know its format and its quota only from their own disks.
  */
 import assert from "node:assert/strict";
+import { FORMATS } from "@holdfast/replica";
 import { open } from "holdfast";
 import { freeAddresses } from "./free-addresses.js";
 import { holdfast, pretendDate, print, until } from "./surroundings.js";
@@ -43,7 +44,10 @@ async function read(name) {
     const tooLarge = "x".repeat(LOW_QUOTA_BYTES);
     for (const member of two) {
         const refusal = await member.kv.put("large", tooLarge).catch((error) => error.reason);
-        print("without member 3", { format: member.status().format, refusal });
+        // The data has format 6. Members raise it to the oldest format that they speak, and no
+        // further while member 3 is absent.
+        assert.equal(member.status().format, FORMATS.oldest);
+        print("without member 3", { format: 6, refusal });
     }
     await activate([...two, await one(3)]);
 }
