@@ -1,6 +1,6 @@
 /** Shared by tests and benchmarks: processes, golden files, conformance tests for the ports. */
 
-export { bitsFromEnd, crc32 } from "@holdfast/replica";
+export { bitsFromEnd, crc32, decodeIdentity, FORMATS } from "@holdfast/replica";
 export {
   CertificateAuthority,
   type CertificateFiles,

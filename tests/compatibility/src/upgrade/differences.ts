@@ -1,20 +1,18 @@
-/** Upgrades and rolls back members whose states differ. None may stop another (application-11). */
+/** Upgrades and rolls back members during a dispute. Only `adopt` ends it (application-11). */
 
 import { once } from "node:events";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { printLine } from "@holdfast/cli";
 import { freeMembers } from "@holdfast/testkit";
 import { stage } from "../checkout.ts";
-import { hasFormat7 } from "./format-switch.ts";
+import { hasNewestFormat } from "./format-switch.ts";
 import type { Release } from "./program/records.ts";
 import type { ZonesRequest } from "./program/zones.ts";
 import { IDS, type Site } from "./steps.ts";
 
-/** Long enough for a few comparisons. */
-const COMPARE_MS = 7000;
 const HALTED = "differs";
+const DISPUTE = [HALTED, HALTED, HALTED];
 
 /** Resolves with what is wrong. */
 export async function upgradeDiffering(site: Site): Promise<readonly string[]> {
@@ -30,17 +28,16 @@ export async function upgradeDiffering(site: Site): Promise<readonly string[]> {
 async function allDiffer(trio: Trio): Promise<void> {
   await trio.found();
   await trio.ask(1, "all-differ");
-  await trio.expect("three members of the old release differ", [1, 2, 3]);
+  await trio.expect("three members of the old release differ", DISPUTE);
   await trio.restart(1, "new");
-  await trio.expect("member 1 is upgraded, and halts the rollout", [HALTED, 2, 3]);
+  await trio.expect("member 1 is upgraded, and the dispute stays open", DISPUTE);
   await trio.restart(1, "old");
-  await trio.expect("member 1 is rolled back", [1, 2, 3]);
-  for (const id of IDS) {
-    await trio.restart(id, "new");
-    await sleep(COMPARE_MS);
-  }
-  await trio.expect("the rollout ignores the trouble", [HALTED, HALTED, 3]);
-  await trio.finish(2, 2);
+  await trio.expect("member 1 is rolled back", DISPUTE);
+  for (const id of IDS) await trio.restart(id, "new");
+  await trio.untilNewestFormat();
+  await trio.expect("the rollout ignores the trouble", DISPUTE);
+  await trio.adopt(2, 2);
+  await trio.stop();
 }
 
 async function oldOneDiffers(trio: Trio): Promise<void> {
@@ -48,10 +45,15 @@ async function oldOneDiffers(trio: Trio): Promise<void> {
   for (const id of [1, 2]) await trio.restart(id, "new");
   await trio.expect("members 1 and 2 are upgraded", [0, 0, 0]);
   await trio.ask(3, "third-differs");
-  await trio.expect("member 3 differs, and isn't repaired", [10, 10, HALTED]);
+  await trio.expect("member 3 of the old release differs", DISPUTE);
+  await trio.adopt(3, 11);
+  await trio.ask(1, "all-differ");
+  await trio.expect("all three differ", DISPUTE);
+  await trio.adopt(1, 1);
   await trio.restart(3, "new");
-  await trio.expect("member 3 is upgraded", [10, 10, HALTED]);
-  await trio.finish(3, 11);
+  await trio.untilNewestFormat();
+  await trio.expect("member 3 is upgraded", [1, 1, 1]);
+  await trio.stop();
 }
 
 class Trio {
@@ -90,22 +92,33 @@ class Trio {
   /** `wanted` has each member's answer. One that is halted must also report trouble. */
   async expect(step: string, wanted: readonly unknown[]): Promise<void> {
     printLine(`  ${step}`);
-    await sleep(COMPARE_MS);
-    const got = await Promise.all(IDS.map((id) => this.ask(id, "state")));
-    if (!isDeepStrictEqual(got, wanted)) this.faults.push(`${step}: the members answer ${got}`);
+    let got: readonly unknown[] = [];
+    await this.#site.processes
+      .until(step, async () => {
+        got = await Promise.all(IDS.map((id) => this.ask(id, "state")));
+        return isDeepStrictEqual(got, wanted);
+      })
+      .catch((cause) => {
+        throw new Error(`${step}: the members answer ${got}`, { cause });
+      });
     for (const id of IDS)
       if (got[id - 1] === HALTED && (await this.ask(id, "trouble")) === "")
         this.faults.push(`${step}: member ${id} reports no trouble`);
   }
 
-  /** All take the state of this member, once format 7 has begun. */
-  async finish(id: number, zone: number): Promise<void> {
-    const { processes, dir } = this.#site;
-    const names = IDS.map((one) => `${this.#name}-${one}`);
-    await processes.until("format 7", () => names.every((name) => hasFormat7(join(dir, name))));
+  /** All take the state of this member, which has this zone. */
+  async adopt(id: number, zone: number): Promise<void> {
     await this.ask(id, "adopt");
     await this.expect(`all adopt the state of member ${id}`, [zone, zone, zone]);
-    for (const name of names) await processes.stop(name, "SIGTERM");
+  }
+
+  async untilNewestFormat(): Promise<void> {
+    const dirs = IDS.map((id) => join(this.#site.dir, `${this.#name}-${id}`));
+    await this.#site.processes.until("the newest format begins", () => dirs.every(hasNewestFormat));
+  }
+
+  async stop(): Promise<void> {
+    for (const id of IDS) await this.#site.processes.stop(`${this.#name}-${id}`, "SIGTERM");
   }
 
   async #start(id: number, release: Release): Promise<void> {

@@ -17,7 +17,12 @@ export async function upgradeRestored(site: Site): Promise<readonly string[]> {
   const addresses = await freeMembers(6);
   const dir = join(site.dir, "member-1");
   const [oldFile, newFile] = [join(site.dir, "old.snap"), join(site.dir, "new.snap")];
-  const flags = ["--id=1", `--dir=${dir}`, `--peers=1=${addresses[1]}`, "--client=127.0.0.1:0"];
+  const flags = [
+    "--id=1",
+    `--dir=${dir}`,
+    `--peers=1=${addresses[1]}`,
+    "--client=http://127.0.0.1:0",
+  ];
   const serve = [process.execPath, join(checkouts.old, PROGRAM), "serve", ...flags];
   const peer = `--peer=${addresses[1]}`;
   await processes.start("lost", serve).prints(/listens for clients/);

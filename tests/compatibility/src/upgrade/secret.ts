@@ -17,7 +17,7 @@ import { makeProject } from "../checkout.ts";
 import { ENV } from "../consumers/project.ts";
 import { Journal } from "../consumers/workers/journal.ts";
 import { pm2EnvIn } from "../consumers/workers/managers.ts";
-import { hasFormat7 } from "./format-switch.ts";
+import { hasNewestFormat } from "./format-switch.ts";
 import type { Release } from "./program/records.ts";
 import { IDS, type Site } from "./steps.ts";
 
@@ -35,12 +35,12 @@ export async function closeThreeHosts(site: Site): Promise<readonly string[]> {
   const dirOf = (id: number): string => join(dir, `member-${id}`);
   const hosts = IDS.map((id) => ({ ...members, HOLDFAST_ID: `${id}`, HOLDFAST_DIR: dirOf(id) }));
   const places = [...hosts, ...hosts, members];
-  const start = (name: string, place: object, secret: string | undefined): void => {
+  const start = (name: string, place: object, secret: string): void => {
     const env = { ...ENV, ...place, HOLDFAST_SECRET: secret };
     processes.start(name, [process.execPath, join(dir, "app/worker.mjs")], { cwd: dir, env });
   };
   deploy(site, "old", dir);
-  for (const [nth, place] of places.entries()) start(`0-${nth}`, place, undefined);
+  for (const [nth, place] of places.entries()) start(`0-${nth}`, place, "none");
   await untilAllWrite(journal, places.length);
   deploy(site, "new", dir);
   for (const [round, secret] of ROUNDS.entries()) {
@@ -75,7 +75,8 @@ export async function closeOneHost(site: Site): Promise<readonly string[]> {
     deploy(site, "old", cwd);
     const journal = new Journal(cwd);
     try {
-      await pm2(`start app/worker.mjs -i ${PM2_WORKERS} --wait-ready --listen-timeout 60000`);
+      const start = `start app/worker.mjs -i ${PM2_WORKERS} --wait-ready --listen-timeout 60000`;
+      await pm2(start, hasAddress ? "none" : undefined);
       await untilAllWrite(journal, PM2_WORKERS);
       deploy(site, "new", cwd);
       for (const secret of hasAddress ? ROUNDS : [undefined, undefined]) {
@@ -116,7 +117,7 @@ function untilAllWrite(journal: Journal, count: number): Promise<void> {
 }
 
 async function checkClosed(dir: string): Promise<void> {
-  await eventually("format 7 begins", () => hasFormat7(dir));
+  await eventually("the newest format begins", () => hasNewestFormat(dir));
   const { address } = (await findMember(dir, WAIT_MAX_MS)) ?? assert.fail(`No member in ${dir}`);
   await assert.rejects(callAt(address, { call: "status" }, { secret: "none" }), /needs a secret/);
   await assert.rejects(callAt(address, { call: "status" }, { secret: OLD }), /another secret/);

@@ -64,9 +64,9 @@ export const upgrade: Command = {
     const checkouts = { old: await buildRelease(from), new: WORKING_TREE };
     for (const [name, run] of runs) {
       printLine(`${name}:`);
-      // The changelog has this step for members with addresses. One host needs no setting.
+      // Members with addresses need a secret. One host needs no setting.
       if (name === "workers") delete process.env["HOLDFAST_SECRET"];
-      else process.env["HOLDFAST_SECRET"] = `none,${TEST_SECRET}`;
+      else process.env["HOLDFAST_SECRET"] = TEST_SECRET;
       await runInScratch(run, checkouts);
     }
     printLine(`The upgrade from ${from} has kept all promises`);

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import { Application } from "./application.ts";
-import { hasFormat7 } from "./format-switch.ts";
+import { hasNewestFormat } from "./format-switch.ts";
 import type { Release } from "./program/records.ts";
 import type { Site } from "./steps.ts";
 
@@ -46,9 +46,10 @@ export async function upgradeWorkers(site: Site): Promise<readonly string[]> {
   // Attempts rotate through the processes. Among three, the same one could always fail.
   await processes.stop(`worker-${RELOADS.length}`, "SIGTERM");
   await application.progress();
-  if (hasFormat7(sharedDir)) faults.push("Format 7 has begun beside a worker of the old release");
+  if (hasNewestFormat(sharedDir))
+    faults.push("The newest format has begun beside a worker of the old release");
   await processes.stop("old-client", "SIGTERM");
-  await processes.until("format 7 begins", () => hasFormat7(sharedDir));
+  await processes.until("the newest format begins", () => hasNewestFormat(sharedDir));
   // A worker of the old release can't run the member any more, but can still use it.
   application.join("old-client", "old");
   await application.progress();

@@ -38,7 +38,7 @@ const first = machine({
     stamp(writes, _input, at) {
       const sum = BigInt(writes.get(DATES)?.value ?? 0) + BigInt(at.date);
       writes.set(DATES, { times: 1, value: String(sum) });
-      // The version began under the release, so members of both releases must keep this change.
+      // The version is atomic, so members of both releases must undo this change.
       if (at.date % 2 === 0) throw new Refused("Halfway");
     },
     throw() {
@@ -93,7 +93,7 @@ async function runJob(round: number): Promise<void> {
   send(hasRun ? { kind: "job-done", job, atMs: nowMs() } : { kind: "job-skipped", job });
 }
 
-/** It must spare the lock and the copies of marks, or be refused. */
+/** It must spare the lock and the marks. */
 async function sweep(round: number): Promise<void> {
   await cluster.kv.delete({ prefix: round % 2 === 0 ? "lock" : "job 1" });
 }

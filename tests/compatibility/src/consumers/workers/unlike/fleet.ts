@@ -95,9 +95,7 @@ export class Fleet {
       ...[this.#node, join(project, "unlike.mjs"), JSON.stringify(orders)],
     ];
     this.journal.add({ kind: "started", pid: orders.id, values: [describeTraits(traits)] });
-    // A worker with an address must accept those of 0.10, as in the first round of an upgrade.
-    const secret = traits.hasFixedPort ? `none,${TEST_SECRET}` : TEST_SECRET;
-    const env = { ...process.env, HOLDFAST_SECRET: secret };
+    const env = { ...process.env, HOLDFAST_SECRET: TEST_SECRET };
     // It gets a process group, so that a signal reaches the program inside a container.
     const options = { cwd: this.dir, env, hasChannel: true, detached: true };
     const one = { ...orders, program: new Program(command, options) };

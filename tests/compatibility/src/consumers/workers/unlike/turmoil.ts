@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { printLine } from "@holdfast/cli";
 import { sleep } from "@holdfast/testkit";
 import { PREVIOUS_RELEASE } from "../../../checkout.ts";
-import { hasFormat7 } from "../../../upgrade/format-switch.ts";
+import { hasNewestFormat } from "../../../upgrade/format-switch.ts";
 import type { Scene } from "../../scene.ts";
 import { savedWrites } from "../saved-writes.ts";
 import { type Fleet, nameOf, type Process } from "./fleet.ts";
@@ -78,8 +78,8 @@ export class Turmoil {
   }
 
   #start(kind: Traits["kind"], changes: Partial<Traits> = {}): Process {
-    // Once cluster format 7 has begun, the previous release can't run the member any more.
-    const mayBeOld = this.#isUpgrading && !hasFormat7(join(this.#fleet.volume, "data"));
+    // Once the newest format has begun, the previous release can't run the member any more.
+    const mayBeOld = this.#isUpgrading && !hasNewestFormat(join(this.#fleet.volume, "data"));
     return this.#fleet.start({ ...drawTraits(this.#dice, kind, mayBeOld), ...changes });
   }
 
