@@ -18,6 +18,7 @@ import { upgradeApplication } from "./application.ts";
 import { upgradeDiffering } from "./differences.ts";
 import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { checkNoWayBack } from "./format-switch.ts";
+import { refuseOldProcesses } from "./refusals.ts";
 import { upgradeRestored } from "./restored.ts";
 import { closeOneHost, closeThreeHosts } from "./secret.ts";
 import { upgradeServers } from "./server.ts";
@@ -43,6 +44,7 @@ export const RUNS: ReadonlyMap<string, Run> = new Map<string, Run>([
   ["workers", upgradeWorkers],
   ["secret", closeThreeHosts],
   ["pm2", closeOneHost],
+  ["refusals", refuseOldProcesses],
 ]);
 
 export const upgrade: Command = {
