@@ -85,6 +85,8 @@ async function runInScratch(run: Run, checkouts: Site["checkouts"]): Promise<voi
     const site = { dir, checkouts, processes };
     const faults = [...(await Promise.race([run(site), stopped]))];
     await processes.killAll();
+    // The next check starts a server of the old release, which needs a secret to get that far.
+    process.env["HOLDFAST_SECRET"] = TEST_SECRET;
     if (faults.length === 0) faults.push(...(await checkNoWayBack(site)));
     for (const fault of faults.slice(0, FAULTS_SHOWN)) printError(fault);
     if (faults.length > 0) throw new CliError("The upgrade has failed");
