@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { ApplicationMachine } from "@holdfast/library";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
-import { machine, open, share } from "holdfast";
+import { machine, nextVersion, open, share } from "holdfast";
 import { RELEASE } from "../src/basics/release.ts";
 import { Announcer } from "../src/host/announcer.ts";
 import { dialHost } from "../src/host/host-socket.ts";
@@ -49,24 +50,60 @@ test("formats-4 a member holds the format back until its last old worker has gon
   assert.equal(first.status().rollout, undefined);
 });
 
-test("formats-4 a script that is alone on data of 0.11 has format 8 before its first command", async (t) => {
+const counter = machine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
+
+/** A directory with one command at format 7, as release 0.11 leaves it. */
+async function directoryOfFormat7(t: TestContext): Promise<string> {
   const dir = tmpDir(t);
-  const counter = machine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
-  const newest = t.mock.method(Announcer.prototype, "untilWorkersHaveCome", async () => {});
   const held = t.mock.method(Announcer.prototype, "listen", async function (this: Announcer) {
     this.expectWorkers();
     this.ownWorkerCloses();
   });
-  const old = await open({ dir, machine: counter, log });
-  await old.do.add();
+  await using old = await open({ dir, machine: counter, log });
+  await old.with(PATIENT).do.add();
   assert.equal(old.status().format, 7);
-  await old.close();
-  for (const { mock } of [newest, held]) mock.restore();
+  held.mock.restore();
+  return dir;
+}
 
-  await using script = await share({ dir, machine: counter, log });
+for (const start of [open, share]) {
+  for (const [code, declared] of [
+    ["the same version", counter],
+    ["a new version", nextVersion(counter, {})],
+  ] as const) {
+    test(`formats-4 a lone script with ${start.name} and ${code} runs all in format 8`, async (t) => {
+      const dir = await directoryOfFormat7(t);
+      const agree = t.mock.method(ApplicationMachine.prototype, "agree");
+      const script = await start({ dir, machine: declared as typeof counter, log });
+      t.after(() => script.close());
 
-  assert.equal(await script.do.add(), 2);
-  assert.equal(readFileSync(join(dir, "identity.dat"))[4], 6, "the version of the file");
+      assert.equal(await script.with(PATIENT).do.add(), 2);
+
+      const entries = agree.mock.calls.map(
+        ({ arguments: [one] }) => `${one.version} ${one.format}`,
+      );
+      assert.deepEqual([...new Set(entries)], ["1 7", `${declared.version ?? 1} 8`]);
+      assert.equal(readFileSync(join(dir, "identity.dat"))[4], 6, "the version of the file");
+    });
+  }
+}
+
+test("formats-4 a running worker that takes over serves during the hold, and leaves the way back", async (t) => {
+  const dir = await directoryOfFormat7(t);
+  const { listen } = Announcer.prototype;
+  t.mock.method(Announcer.prototype, "listen", function (this: Announcer, ...all: []) {
+    this.expectWorkers();
+    this.ownWorkerCloses();
+    return Reflect.apply(listen, this, all);
+  });
+  const oldHost = await open({ dir, machine: counter, log });
+  const worker = await share({ dir, machine: counter, log });
+  await oldHost.close();
+
+  assert.equal(await worker.with(PATIENT).do.add(), 2);
+
+  await worker.close();
+  assert.equal(readFileSync(join(dir, "identity.dat"))[4], 5, "the version of the file");
 });
 
 test("formats-1 a new directory of share has format 8 when its first call returns", async (t) => {

@@ -80,10 +80,9 @@ export class Announcer {
     this.#expectFor(ARRIVAL_MS);
   }
 
-  /** Resolves when the workers of `expectWorkers` have had their time, or an old one has come. */
-  async untilWorkersHaveCome(): Promise<void> {
-    while (this.mayHaveOldWorker() && !this.#hasSeenOldWorker && !this.#isClosed)
-      await sleep(LOOK_MS);
+  /** Resolves once the hold of `expectWorkers` has ended, or an old worker has come after all. */
+  async untilHoldEnds(isHeld: () => boolean): Promise<void> {
+    while (isHeld() && !this.#hasSeenOldWorker && !this.#isClosed) await sleep(LOOK_MS);
   }
 
   /** Call it when the worker in this process begins to close. The others may be stopping too. */

@@ -12,7 +12,6 @@ import {
   freeFormerLeases,
   type HostedBackups,
   LOG_BYTES_MIN,
-  type Member,
   type MemberHost,
   type MemberSettings,
   Restorer,
@@ -181,22 +180,9 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     throw earlyFailure;
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
-  await succeedWorkers(disk.dir, member, node, waysIn);
+  await freeDeadWorkers(disk.dir, member, node.members.list().length === 1);
+  await waysIn.fronts.add(() => tidyDeadWorkers(disk.dir, member)).catch(() => {});
   return running;
-}
-
-/** Frees the names of dead workers, and lets the living ones find a member that is alone. */
-async function succeedWorkers(
-  dir: string,
-  member: Pick<Member, "store" | "replica">,
-  node: RunningNode<unknown>,
-  { fronts, announcer }: { readonly fronts: Fronts; readonly announcer: Announcer },
-): Promise<void> {
-  const isAlone = node.members.list().length === 1;
-  await freeDeadWorkers(dir, member, isAlone);
-  await fronts.add(() => tidyDeadWorkers(dir, member)).catch(() => {});
-  // A script that is alone on its directory must run its first command in the newest format.
-  if (isAlone && member.replica.formatAwaits.length > 0) await announcer.untilWorkersHaveCome();
 }
 
 function platformIn(dir: string): ReturnType<typeof systemPlatform> {

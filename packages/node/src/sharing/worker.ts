@@ -110,6 +110,10 @@ export class Worker {
     while (this.#start !== undefined && !this.#watch.isSilent) {
       if (await settles(this.#clock, this.#start.opened, limit)) break;
     }
+    // A script that is alone on its directory must make its first call in the newest format. Only
+    // this start waits for that, while the member serves the other workers (formats-4).
+    const own = this.runsOnlyMember ? RunningMember.partsOf(this.#takeover.member) : undefined;
+    await own?.announcer.untilHoldEnds(() => own.port.replica.formatAwaits.length > 0);
     if (this.#startError !== undefined) throw this.#startError;
     this.#start = undefined;
   }
@@ -211,6 +215,8 @@ export class Worker {
     if (replaced !== undefined) this.onReplaced(replaced);
     const misfit = replaced ?? (notice?.member && this.#misfit(notice.member, notice.pid));
     const own = RunningMember.partsOf(this.#takeover.member);
+    // A worker may take over after it has begun to close.
+    if (this.#closing !== undefined) own?.announcer.ownWorkerCloses();
     this.route.leadTo(misfit ? undefined : notice?.member, own?.network);
     if (misfit !== undefined) this.#fail(misfit);
     if (misfit !== undefined || notice?.member === undefined) return;

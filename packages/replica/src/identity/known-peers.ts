@@ -78,12 +78,15 @@ export class KnownPeers {
     return Math.min(...[config.id, ...receiversOf(log.members)].map((id) => this.formatOf(id)));
   }
 
-  /** The same for one node. One that hasn't been heard may run the oldest release that fits. */
+  /**
+   * The same for one node. One that hasn't been heard may run the oldest release that fits. One of
+   * an even older release counts alike, as it is refused until it has been upgraded (formats-5).
+   */
   formatOf(id: NodeId): number {
     const { oldest, newest } = this.#options.formats();
     return id === this.#core.raft.config.id
       ? newest
-      : (this.#programOf(id)?.formats.newest ?? oldest);
+      : Math.max(oldest, this.#programOf(id)?.formats.newest ?? oldest);
   }
 
   /** The nodes whose hellos have been accepted. They needn't be members. */
