@@ -50,8 +50,8 @@ export class Coworker {
   }
 
   /**
-   * Unless it `takesRuns`, this worker declines. It also declines the runs of another program, which
-   * a host of 0.11 may offer. It answers in any case, to show that it is responsive.
+   * Unless it `takesRuns`, this worker declines. It also declines the runs of another program,
+   * which a host of 0.11 may offer. It answers in any case, to show that it is responsive.
    */
   hear(offer: RunOffer, takesRuns: boolean): void {
     if (this.#taker === undefined) return;

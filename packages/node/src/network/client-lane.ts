@@ -106,7 +106,7 @@ export function serveClient(
   if (rest.length > 0) receive(rest);
 }
 
-/** The whole answer to a client of a release that isn't served. It shows the text as its trouble. */
+/** The whole answer to a client of a release that isn't served, which shows it as its trouble. */
 export function refusalOfOldClient(): Buffer {
   const why = `it doesn't serve this program, which runs ${TOO_OLD}`;
   return Buffer.concat([HANDSHAKE, framesOf([encodePacket(0, "refused", why)])]);

@@ -6,7 +6,6 @@
 
 import type { Socket } from "node:net";
 import { connect, createSecureContext, type SecureContext, type Server } from "node:tls";
-import { TOO_OLD } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
 import { NO_SECRET } from "../settings/access.ts";
 import { serverWith } from "../tls/context.ts";
@@ -122,5 +121,7 @@ function refuse(socket: Socket, caller: Acceptance, error: NodeJS.ErrnoException
 
 function refusePlain(socket: Socket, caller: Acceptance): void {
   socket.write(ALERTS.needsSecret);
-  caller.refuse("no-secret", `it has no secret: ${REMEDY}, or it runs ${TOO_OLD}`);
+  // Those releases have no secret, and their handshake can't be read once TLS has taken it.
+  const ifOld = "if it runs Holdfast 0.10 or earlier, upgrade it";
+  caller.refuse("no-secret", `it has no secret: ${REMEDY}; ${ifOld}`);
 }
