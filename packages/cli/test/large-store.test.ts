@@ -68,7 +68,7 @@ test("a store with packs is backed up, restored, recovered and mended", async (t
     await save("mended.snap");
     assert.ok(readdirSync(dir).includes(`${first[0]}.damaged`));
   }
-  assert.equal(readFileSync(join(dir, "identity.dat"))[4], 5, "version 0.3 refuses the directory");
+  assert.equal(readFileSync(join(dir, "identity.dat"))[4], 6, "version 0.3 refuses the directory");
 
   await t.test("a backup is one file", async () => {
     await holdfast("snapshot verify", dir);

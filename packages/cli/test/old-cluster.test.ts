@@ -48,7 +48,9 @@ async function assertServes(member: Member, value: string): Promise<void> {
   assert.equal((await member.kv.get("key"))?.value, value);
 }
 
-describe("the old cluster still works", { concurrency: 2 }, () => {
+// These run one at a time. All members share this process, so another test could keep the old ones
+// from answering within the 2 s for which a start waits.
+describe("the old cluster still works", () => {
   test("restore-11 a restored member doesn't open, and joins when it is started empty", async (t) => {
     const { failures, dir, start } = await mistake(t);
 

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "@holdfast/testkit";
 import { JournalClients } from "./journal-clients.ts";
 import { JournalCluster } from "./journal-cluster.ts";
 import { seededTest } from "./seeded-test.ts";
@@ -31,8 +31,12 @@ seededTest(
       if (cluster.node(id).status().role === "leader") handOvers.push(`${id} handed-over`);
       await cluster.node(id).close();
       await cluster.start(id);
-      // The next node is restarted only when this one has caught up.
-      while (cluster.node(id).status().trouble !== undefined) await sleep(5);
+      // The next node is restarted only when this one has caught up, and all can reach it.
+      const isReady = (one: number): boolean => {
+        const { trouble, unreachable } = cluster.node(one).status();
+        return trouble === undefined && unreachable.length === 0;
+      };
+      await eventually("all are ready", () => cluster.ids.every(isReady));
     }
     isOver = true;
     await writing;
