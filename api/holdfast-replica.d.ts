@@ -303,7 +303,7 @@ export interface Position {
     readonly term: Term;
 }
 
-export type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
+export type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "old-release" | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
 
 export type ReplicaState = "running" | "failed" | "closed";
 

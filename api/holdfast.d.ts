@@ -1202,7 +1202,7 @@ type RaftEvent = {
     readonly why: string;
 };
 
-type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
+type RejectReason = HandshakeFault | Exclude<Verdict, "welcome"> | "old-release" | "too-slow" | "too-many" | "no-tls" | "other-secret" | "certificate";
 
 type ReplicaState = "running" | "failed" | "closed";
 
