@@ -35,7 +35,7 @@ async function allDiffer(trio: Trio): Promise<void> {
   await trio.expect("member 1 is rolled back", DISPUTE);
   for (const id of IDS) await trio.restart(id, "new");
   await trio.untilNewestFormat();
-  await trio.expect("the rollout ignores the trouble", DISPUTE);
+  await trio.expect("the rollout ignores the dispute", DISPUTE);
   await trio.adopt(2, 2);
   await trio.stop();
 }
@@ -89,7 +89,7 @@ class Trio {
     return answer;
   }
 
-  /** `wanted` has each member's answer. One that is halted must also report trouble. */
+  /** `wanted` has each member's answer. One in a dispute must also have the condition `differs`. */
   async expect(step: string, wanted: readonly unknown[]): Promise<void> {
     printLine(`  ${step}`);
     let got: readonly unknown[] = [];
@@ -102,8 +102,8 @@ class Trio {
         throw new Error(`${step}: the members answer ${got}`, { cause });
       });
     for (const id of IDS)
-      if (got[id - 1] === HALTED && (await this.ask(id, "trouble")) === "")
-        this.faults.push(`${step}: member ${id} reports no trouble`);
+      if (got[id - 1] === HALTED && !Object(await this.ask(id, "conditions")).includes("differs"))
+        this.faults.push(`${step}: member ${id} lacks the condition differs`);
   }
 
   /** All take the state of this member, which has this zone. */

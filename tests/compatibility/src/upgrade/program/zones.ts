@@ -2,7 +2,7 @@
 
 import { machine, open } from "holdfast";
 
-export type ZonesRequest = "all-differ" | "third-differs" | "state" | "trouble" | "adopt";
+export type ZonesRequest = "all-differ" | "third-differs" | "state" | "conditions" | "adopt";
 
 const options = JSON.parse(String(process.argv[2])) as { id: number; dir: string };
 const zones = machine({
@@ -16,7 +16,7 @@ const CALLS: Readonly<Record<ZonesRequest, () => unknown>> = {
   "all-differ": () => member.do.set(false),
   "third-differs": () => member.do.set(true),
   state: () => hasty.ask.zone(),
-  trouble: () => member.status().trouble ?? "",
+  conditions: () => (member.status().conditions ?? []).map(({ code }) => code),
   adopt: () => member.members.adopt(options.id),
 };
 
