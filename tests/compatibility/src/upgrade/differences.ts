@@ -14,7 +14,7 @@ import { IDS, type Site } from "./steps.ts";
 const HALTED = "differs";
 const DISPUTE = [HALTED, HALTED, HALTED];
 
-/** Resolves with what is wrong. */
+/** Rejects if a step fails. */
 export async function upgradeDiffering(site: Site): Promise<readonly string[]> {
   for (const release of ["old", "new"] as const)
     stage(new URL("program/", import.meta.url), site.checkouts[release], join(site.dir, release));
@@ -22,7 +22,7 @@ export async function upgradeDiffering(site: Site): Promise<readonly string[]> {
   await allDiffer(first);
   const second = new Trio(site, "third", await freeMembers(3));
   await oldOneDiffers(second);
-  return [...first.faults, ...second.faults];
+  return [];
 }
 
 async function allDiffer(trio: Trio): Promise<void> {
@@ -57,7 +57,6 @@ async function oldOneDiffers(trio: Trio): Promise<void> {
 }
 
 class Trio {
-  readonly faults: string[] = [];
   readonly #site: Site;
   readonly #name: string;
   readonly #members: { readonly [id: number]: string };
@@ -101,9 +100,12 @@ class Trio {
       .catch((cause) => {
         throw new Error(`${step}: the members answer ${got}`, { cause });
       });
-    for (const id of IDS)
-      if (got[id - 1] === HALTED && !Object(await this.ask(id, "conditions")).includes("differs"))
-        this.faults.push(`${step}: member ${id} lacks the condition differs`);
+    // A member that has restarted in the dispute may be halted too, and has `differs-quarantined`.
+    for (const id of IDS.filter((one) => got[one - 1] === HALTED)) {
+      await this.#site.processes.until(`${step}: member ${id} has the condition`, async () =>
+        /\bdiffers\b/.test(`${await this.ask(id, "conditions")}`),
+      );
+    }
   }
 
   /** All take the state of this member, which has this zone. */
