@@ -65,6 +65,7 @@ const COMMANDS = {
   // The test runner chooses the other projects, and passes them to the command `build`.
   test: { file: "tools/dist/src/test.js", before: ["quick"], projects: ["tools"] },
   "test:slow": { file: "tools/dist/src/test.js", before: ["slow"], projects: ["tools"] },
+  "test:long": { file: "tools/dist/src/test.js", before: ["long"], projects: ["tools"] },
   "test:on": { file: "tools/dist/src/test-on-node.js", before: [], projects: ["tools"] },
   "test:site": { file: "tools/dist/src/test.js", before: ["site"], alsoInstall: "site" },
   check: { file: "tools/dist/src/verify.js", before: ["check"] },

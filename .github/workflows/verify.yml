@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         node: ["20.19", "22", "24"]
-        stage: [quick, slow, checks, site, consumers]
+        stage: [quick, slow, long, checks, site, consumers]
         # This stage installs its pinned Node by itself, so it runs only once.
         include:
           - { node: "24", stage: node24 }
@@ -28,7 +28,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       # Go's WebAssembly interface changes, so your-raft is tested with the oldest and the newest.
-      - if: matrix.stage == 'slow'
+      - if: matrix.stage == 'slow' || matrix.stage == 'long'
         uses: actions/setup-go@v6
         with:
           go-version: ${{ matrix.node == '20.19' && '1.19' || 'stable' }}

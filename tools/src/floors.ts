@@ -7,6 +7,7 @@ import type { Tier } from "./test-files.ts";
 export interface Floors {
   readonly quickTests: number;
   readonly slowTests: number;
+  readonly longTests: number;
   readonly tidyFiles: number;
   readonly citations: number;
   readonly errorCodes: number;

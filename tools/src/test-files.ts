@@ -4,10 +4,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import type { TestFile } from "./test-processes.ts";
 
-const SLOW_LIST = "tools/slow-tests.txt";
-
-/** `npm test` runs the quick tests, `npm run test:slow` the others. */
-export type Tier = "quick" | "slow";
+/** `npm test` runs the quick tests, and CI the slow ones too. The long ones wait for a release. */
+export type Tier = "quick" | "slow" | "long";
 
 /** The folders that have code, and its tests in a folder `test`. */
 export function homesOf(root: string): readonly string[] {
@@ -29,22 +27,19 @@ export function findTestFiles(root: string): readonly TestFile[] {
 }
 
 /**
- * Divides the files: those in `tools/slow-tests.txt` are slow, in its order, and all others quick.
- * Throws if a line names no test file, as the renamed file would have become quick.
+ * Divides the files: those in `tools/slow-tests.txt` and `tools/long-tests.txt` are in these tiers,
+ * in the order of their list, and all others are quick. Throws if a line names no test file, as the
+ * renamed file would have become quick, and if both lists have a file.
  */
 export function tiersOf(
   root: string,
   files: readonly TestFile[],
 ): Readonly<Record<Tier, readonly TestFile[]>> {
-  const lines = readFileSync(path.join(root, SLOW_LIST), "utf8").split("\n");
-  const listed = new Set(lines.map((line) => line.replace(/#.*/, "").trim()));
-  listed.delete("");
-  const slow = [...listed].map((line) => {
-    const file = files.find(({ source }) => source === line);
-    if (file === undefined) throw new Error(`${SLOW_LIST} names ${line}, which isn't a test file`);
-    return file;
-  });
-  return { quick: alternating(files.filter(({ source }) => !listed.has(source))), slow };
+  const [slow, long] = [listedIn(root, "slow", files), listedIn(root, "long", files)];
+  const twice = slow.find((file) => long.includes(file));
+  if (twice !== undefined) throw new Error(`${twice.source} is listed as slow and as long`);
+  const quick = files.filter((file) => !slow.includes(file) && !long.includes(file));
+  return { quick: alternating(quick), slow, long };
 }
 
 /** Returns the files whose path contains one of the fragments; without fragments, all files. */
@@ -54,6 +49,18 @@ export function selectTestFiles(
 ): readonly TestFile[] {
   if (fragments.length === 0) return files;
   return files.filter((file) => fragments.some((fragment) => file.source.includes(fragment)));
+}
+
+function listedIn(root: string, tier: Tier, files: readonly TestFile[]): readonly TestFile[] {
+  const list = `tools/${tier}-tests.txt`;
+  const lines = readFileSync(path.join(root, list), "utf8").split("\n");
+  const listed = new Set(lines.map((line) => line.replace(/#.*/, "").trim()));
+  listed.delete("");
+  return [...listed].map((line) => {
+    const file = files.find(({ source }) => source === line);
+    if (file === undefined) throw new Error(`${list} names ${line}, which isn't a test file`);
+    return file;
+  });
 }
 
 /** Alternates between the halves: files of one package often wait for the same things. */

@@ -1,8 +1,8 @@
 /**
- * The test commands. `npm test` runs the quick tests, `npm run test:slow` the others, and
- * `npm test -- raft wal` those of both tiers with one of these words in their path. Only what
+ * The test commands. `npm test` runs the quick tests, `test:slow` and `test:long` the other tiers,
+ * and `npm test -- raft wal` those of all tiers with one of these words in their path. Only what
  * they need is built, and `--watch` runs them again after each change of those sources.
- * `npm run test:site` is apart from both, because it installs the generator of the site.
+ * `npm run test:site` is apart from these, because it installs the generator of the site.
  */
 
 import { spawn } from "node:child_process";
@@ -45,8 +45,8 @@ async function main(tier: Tier, args: readonly string[]): Promise<number> {
 /** Prints an error if no file has any of the words in its path. */
 function select(tier: Tier, words: readonly string[]): readonly TestFile[] {
   const tiers = tiersOf(ROOT, findTestFiles(ROOT));
-  const isOneTier = words.length === 0 || tier === "slow";
-  const searched = isOneTier ? tiers[tier] : [...tiers.slow, ...tiers.quick];
+  const isOneTier = words.length === 0 || tier !== "quick";
+  const searched = isOneTier ? tiers[tier] : [...tiers.long, ...tiers.slow, ...tiers.quick];
   const files = selectTestFiles(searched, words);
   if (files.length === 0) {
     console.error(`None of ${searched.length} test files has ${words.join(" or ")} in its path`);
@@ -102,4 +102,4 @@ function seconds(ms: number): string {
 
 const [tier, ...words] = process.argv.slice(2);
 if (tier === "site") process.exitCode = await testSite();
-else process.exitCode = await main(tier === "slow" ? "slow" : "quick", words);
+else process.exitCode = await main(tier === "slow" || tier === "long" ? tier : "quick", words);

@@ -56,13 +56,15 @@ describe("findTestFiles", () => {
     assert.deepEqual(selectTestFiles(files, ["nothing"]), []);
   });
 
-  test("listed files are slow and keep their order, the quick ones alternate between halves", () => {
-    const files = ["a/1", "a/2", "a/3", "b/1", "b/2", "b/3", "c/1"].map((source) => ({
+  test("listed files are slow or long and keep their order, the quick ones alternate between halves", () => {
+    const files = ["a/1", "a/2", "a/3", "b/1", "b/2", "b/3", "c/1", "d/1"].map((source) => ({
       source,
       built: "",
     }));
     put("tools/slow-tests.txt", "# longest first\nc/1\n\na/3 # waits\nc/1\n");
-    const { quick, slow } = tiersOf(root, files);
+    put("tools/long-tests.txt", "d/1\n");
+    const { quick, slow, long } = tiersOf(root, files);
+    assert.deepEqual(long, files.slice(-1));
     assert.deepEqual(
       slow.map(({ source }) => source),
       ["c/1", "a/3"],
@@ -76,6 +78,11 @@ describe("findTestFiles", () => {
   test("tiersOf throws if the list names a file that doesn't exist", () => {
     put("tools/slow-tests.txt", "a/gone.test.ts\n");
     assert.throws(() => tiersOf(root, []), /names a\/gone\.test\.ts, which isn't a test file/);
+  });
+
+  test("tiersOf throws if both lists name a file", () => {
+    for (const tier of ["slow", "long"]) put(`tools/${tier}-tests.txt`, "a/1\n");
+    assert.throws(() => tiersOf(root, [{ source: "a/1", built: "" }]), /as slow and as long/);
   });
 });
 

@@ -31,6 +31,8 @@ const PROGRAMS = {
   consumers: ["tests/compatibility/dist/src/main.js", "consumers"],
   lab: ["tests/lab/dist/src/main.js"],
   bench: ["bench/dist/main.js"],
+  "test:long": ["tools/dist/src/test.js", "long"],
+  "test:site": ["tools/bootstrap.mjs", "test:site"],
   "test:on": ["tools/dist/src/test-on-node.js"],
 } as const;
 
@@ -65,6 +67,8 @@ export function releaseRows(seeds: Seeds): readonly Row[] {
     courseRow(seeds),
     exploreRow(seeds),
     ...WORLDS.map(bugRow),
+    testRow("long"),
+    testRow("site"),
     ...NODE_VERSIONS.map(nodeRow),
     { name: "consumers", unit: "suites", lane: "real", steps: consumers },
     upgradeRow(PREVIOUS_RELEASE),
@@ -207,15 +211,22 @@ function bugRow(world: World): Row {
   return { name: `bugs/${nameOf(world)}`, unit: "bugs found", lane: "simulated", steps };
 }
 
+function testsIn(output: string): Counts {
+  const last = [...output.matchAll(/^(\d+) passed, (\d+) failed/gm)].at(-1);
+  const [, passed, failed] = last ?? assert.fail("The output lacks the counts");
+  return { passed: Number(passed), failed: Number(failed) };
+}
+
+/** Tests that take too long for CI. */
+function testRow(name: "long" | "site"): Row {
+  const step = { ...stepOf(`test:${name}`, ""), count: testsIn };
+  return { name, unit: "tests", lane: "real", steps: [step] };
+}
+
 function nodeRow(version: number): Row {
-  const count = (output: string): Counts => {
-    const last = [...output.matchAll(/^(\d+) passed, (\d+) failed/gm)].at(-1);
-    const [, passed, failed] = last ?? assert.fail("The output lacks the counts");
-    return { passed: Number(passed), failed: Number(failed) };
-  };
   const steps = ["npm", "conda-forge"].map((source) => ({
     ...stepOf("test:on", `${version} ${source}`),
-    count,
+    count: testsIn,
   }));
   return { name: `nodes/${version}`, unit: "tests", lane: "real", steps };
 }
