@@ -112,8 +112,10 @@ export class Worker {
     }
     // A script that is alone on its directory must make its first call in the newest format. Only
     // this start waits for that, while the member serves the other workers (formats-4).
-    const own = this.runsOnlyMember ? RunningMember.partsOf(this.#takeover.member) : undefined;
-    await own?.announcer.untilHoldEnds(() => own.port.replica.formatAwaits.length > 0);
+    const own = RunningMember.partsOf(this.#takeover.member);
+    await own?.announcer.untilHoldEnds(
+      () => this.runsOnlyMember && own.port.replica.formatAwaits.length > 0,
+    );
     if (this.#startError !== undefined) throw this.#startError;
     this.#start = undefined;
   }
