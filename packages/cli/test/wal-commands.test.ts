@@ -55,7 +55,7 @@ test("the entries of a log are printed one per line, as text or as JSON", async 
   const lines = all.stdout.trimEnd().split("\n");
   assert.equal(lines.length, LAST);
   assert.equal(lines[0], "1 1 noop");
-  assert.equal(lines[1], String.raw`2 1 service \x05\x07`);
+  assert.equal(lines[1], String.raw`2 1 service \x05\x08`);
   assert.equal(lines[2], String.raw`3 1 command \x05store\x01\x0a\x03key\x12\x07value-3`);
 
   const some = await holdfast("wal dump", dir, "--from=59", "--to=60", "--json");
