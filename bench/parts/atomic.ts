@@ -6,10 +6,10 @@
 import {
   type AnyMachine,
   ApplicationMachine,
-  ATOMIC_FORMAT,
   decodeChunks,
   encodeCall,
   encodeChunks,
+  OWNING_FORMAT,
   Refused,
 } from "@holdfast/library";
 import { processorMs } from "../harness/processor-time.ts";
@@ -45,6 +45,7 @@ interface Work {
 const WORKS: readonly Work[] = [
   { what: "counter", accounts: 0, run: (state) => ++state.total },
   { what: "transfer among 100,000", accounts: 100_000, run: transfer },
+  { what: "new record of ten fields", accounts: 1000, run: store },
   { what: "scan of 5,000", accounts: 5000, isScan: true, run: debtors },
   { what: "scan of 100,000", accounts: 100_000, isScan: true, run: debtors },
   { what: "refusal after a delete among 100,000", accounts: 100_000, run: deleteAndRefuse },
@@ -57,6 +58,13 @@ function transfer(state: State): void {
   const to = state.byId.get((7 * state.total) % state.byId.size) as Account;
   from.euros--;
   to.euros++;
+}
+
+function store(state: State): void {
+  const id = ++state.total % state.byId.size;
+  const person = { name: "Ann", email: "ann@example.com", city: "Oslo", zip: "0150" };
+  const account = { id, euros: 100, plan: "basic", isActive: true, since: 2027, note: null };
+  state.byId.set(id, Object.assign(account, person));
 }
 
 function debtors({ list }: State): number {
@@ -78,12 +86,10 @@ function callerOf({ accounts, run, isQuery }: Work, hasJournal: boolean): () => 
   const own = { snapshot: (state: object) => encodeChunks(state), restore: decodeChunks };
   const without = isQuery ? own : { atomic: false };
   const declared = { state: () => stateOf(accounts), commands: { run }, queries: { run } };
-  const application = new ApplicationMachine({
-    ...declared,
-    ...(!hasJournal && without),
-  } as AnyMachine);
+  const machine = { ...declared, ...(!hasJournal && without) } as AnyMachine;
+  const application = new ApplicationMachine(machine, { now: () => performance.now() });
   const atomic = hasJournal ? { isAtomic: true as const } : {};
-  application.agree({ ...application.release, format: ATOMIC_FORMAT, ...atomic }, AT);
+  application.agree({ ...application.release, format: OWNING_FORMAT, ...atomic }, AT);
   const call = encodeCall({ name: "run", input: undefined, date: 0, version: 1 });
   return isQuery ? () => application.ask("run", undefined) : () => application.apply(call, AT);
 }

@@ -108,7 +108,7 @@ export {
 } from "./machine/call-bytes.ts";
 export { addedField } from "./machine/check-code.ts";
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
-export { ATOMIC_FORMAT } from "./machine/command-context.ts";
+export { ATOMIC_FORMAT, OWNING_FORMAT } from "./machine/command-context.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
 export { reporting, type Valid, validated, validatedNow } from "./machine/inputs.ts";
 export type { Proposal } from "./machine/ledger.ts";
@@ -132,6 +132,7 @@ export {
   upgradeFailed,
 } from "./machine/machine-events.ts";
 export { nextVersion } from "./machine/next-version.ts";
+export { type KeyedHash, weakHash } from "./machine/random.ts";
 export {
   commonRelease,
   decodeRelease,
@@ -151,7 +152,7 @@ export {
   simulated,
 } from "./machine/simulated.ts";
 export { type Scheduled, Timers } from "./machine/timers.ts";
-export { copyInTurns } from "./machine/upgrade.ts";
+export type { Upgraded } from "./machine/upgrade.ts";
 export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
@@ -196,6 +197,7 @@ export { cancelRun, noSuchSchedule, requestRun, setPaused } from "./schedules/ru
 export type { ScheduledRun, ScheduleOptions } from "./schedules/schedule-options.ts";
 export { type ScheduleStatus, scheduleStatus } from "./schedules/status.ts";
 export type { ScheduleTimes } from "./schedules/timetable.ts";
+export { atOnce, inTurns } from "./steps.ts";
 export type {
   KeysRequest,
   RangeAnswer,

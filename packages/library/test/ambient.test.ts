@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { type At, machine, nextVersion } from "@holdfast/library";
-import { DATE, Member } from "./lone-machine.ts";
+import { ATOMIC_FORMAT, type At, machine, nextVersion } from "@holdfast/library";
+import { DATE, Member, scripted } from "./lone-machine.ts";
 
 function memberWith(run: (state: { when?: Date }, at: At) => unknown) {
   const commands = { run: (state: object, _input: unknown, at: At) => run(state, at) };
@@ -75,6 +76,78 @@ test("the global crypto throws in a command, and names at.uuid()", () => {
     assert.equal(draw().length > 0, true);
   }
   assert.deepEqual(globals(), before);
+});
+
+test("getRandomValues does its work in an atomic command, which then fails and keeps no timer", () => {
+  const pool = new Uint8Array(64);
+  const fill = (state: { runs: number }, _input: unknown, at: At): void => {
+    state.runs++;
+    at.schedule("again", { afterMs: 1, command: "fill" });
+    try {
+      if (at.time > 0) crypto.getRandomValues(pool);
+    } catch {
+      state.runs += 10;
+    }
+  };
+  const after = (atomic: boolean, format?: number) => {
+    const member = new Member(machine({ atomic, state: () => ({ runs: 0 }), commands: { fill } }));
+    pool.fill(0);
+    member.founded(format).do("fill");
+    member.pass(1);
+    return [member.machine.state.runs, member.machine.timers.size, pool.some(Boolean)];
+  };
+  assert.deepEqual(after(true), [1, 0, true]);
+  // Elsewhere it throws, so a command that catches the error replays as it ran.
+  for (const outcome of [after(false), after(true, ATOMIC_FORMAT)])
+    assert.deepEqual(outcome, [12, 1, false]);
+});
+
+test("Temporal.Now gives the date of the entry, and the host's clock afterwards", () => {
+  const code = `import { scripted } from "${new URL("lone-machine.js", import.meta.url)}";
+    const { Now } = Temporal;
+    const read = () => [
+      Temporal.Now.instant().epochMilliseconds,
+      ...["zonedDateTimeISO", "plainDateTimeISO", "plainDateISO", "plainTimeISO"].map(
+        (name) => String(Temporal.Now[name]("UTC"))),
+    ];
+    console.log(JSON.stringify([scripted(() => ({})).run(read), Temporal.Now === Now]));`;
+  const enabled = "Temporal" in globalThis ? [] : ["--harmony-temporal"];
+  for (const flags of [[], ["--import=data:text/javascript,Object.freeze(Temporal)"]]) {
+    const args = [...enabled, ...flags, "--input-type=module", "--eval", code];
+    const [day, time] = ["2023-11-14", "22:13:20"];
+    assert.deepEqual(JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" })), [
+      [DATE, `${day}T${time}+00:00[UTC]`, `${day}T${time}`, day, time],
+      true,
+    ]);
+  }
+});
+
+test("application-28 ids come from the host's hash of the seed, for each entry, timer and call", () => {
+  const asked: string[] = [];
+  const keyedHash = (key: string, text: string): Uint8Array => {
+    asked.push(`${key}: ${text}`);
+    return createHmac("sha256", key).update(text).digest();
+  };
+  const { member, run } = scripted(() => ({}), undefined, { keyedHash });
+
+  const ids = run((_state, at) => {
+    at.schedule("it", { afterMs: 1, command: "run" });
+    return [at.uuid(), at.uuid(), at.uuid()];
+  }) as string[];
+  member.pass(1);
+
+  // They are part of the stored data, so they must never change.
+  const places = [`2 ${DATE} 0 0`, `3 ${DATE + 1} 1 1`];
+  assert.deepEqual(
+    asked,
+    places.flatMap((one) => [`a seed: ${one} 0`, `a seed: ${one} 8`]),
+  );
+  const hex = createHmac("sha256", "a seed").update(`${places[0]} 0`).digest("hex");
+  assert.deepEqual(
+    ids.slice(0, 2).map((id) => id.slice(0, 8)),
+    [hex.slice(0, 8), hex.slice(32, 40)],
+  );
+  assert.equal(new Set(ids).size, 3);
 });
 
 test("functions that a command has kept are the real ones afterwards", () => {

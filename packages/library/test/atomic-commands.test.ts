@@ -1,24 +1,18 @@
 /** A command that throws or refuses changes nothing (application-24). */
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { inspect, isDeepStrictEqual } from "node:util";
 import {
-  ApplicationMachine,
   ATOMIC_FORMAT,
-  type At,
   decodeChunks,
-  encodeCall,
   encodeChunks,
-  type MachineEvent,
   machine,
   nextVersion,
   Refused,
 } from "@holdfast/library";
-import { DATE, Member } from "./lone-machine.ts";
-
-// biome-ignore lint/suspicious/noExplicitAny: Each test has a state of its own.
-type Any = any;
+import { type Any, DATE, Member, scripted } from "./lone-machine.ts";
 
 const shop = machine({
   state: () => ({ free: ["1A", "1B"], euros: 0 }),
@@ -32,25 +26,6 @@ const shop = machine({
     },
   },
 });
-
-/** A new cluster whose only command runs the function that `run` gets. */
-function scripted(state: () => object) {
-  let script = (_state: Any, _at: At): unknown => undefined;
-  const commands = { run: (own: Any, _input: unknown, at: At) => script(own, at) };
-  const member = new Member(machine({ state, commands })).founded();
-  const run = (next: typeof script): unknown => {
-    script = next;
-    return member.do("run");
-  };
-  const undo = (next: typeof script): void => {
-    const failing: typeof script = (own, at) => {
-      next(own, at);
-      throw new Refused("Undone");
-    };
-    assert.throws(() => run(failing), /Undone/);
-  };
-  return { member, run, undo, state: member.machine.state as Any };
-}
 
 test("a command that throws or refuses leaves the state as it was", () => {
   const member = new Member(shop).founded();
@@ -244,8 +219,8 @@ test("names from inputs reach what they would without the journal, and are undon
   assert.equal(member.machine.current.flaw(), undefined);
 });
 
-test("a result that can't be read is reported with its path, and its command is done", () => {
-  const { run, state } = scripted(() => ({ runs: 0 }));
+test("before format 8, a result that can't be read is reported, and its command is done", () => {
+  const { run, state } = scripted(() => ({ runs: 0 }), ATOMIC_FORMAT);
   const endless = (): object => ({
     get next() {
       return endless();
@@ -269,7 +244,7 @@ test("many items can be spliced in and out, and undone", () => {
 });
 
 test("the journal has a method of its own for each method of this runtime's maps and sets", () => {
-  const { run, state } = scripted(() => ({ map: new Map(), set: new Set() }));
+  const { run, state } = scripted(() => ({ map: new Map(), set: new Set([{}]) }));
   run(({ map, set }) => map.size + set.size);
   for (const collection of [state.map, state.set]) {
     const names = Reflect.ownKeys(Object.getPrototypeOf(collection));
@@ -278,19 +253,48 @@ test("the journal has a method of its own for each method of this runtime's maps
   }
 });
 
-test("an atomic command that takes over 100 ms gets a warning with the remedy", () => {
+test("a command that takes over 100 ms gets the advice atomic: false only for a large journal", () => {
   let now = 0;
-  const events: MachineEvent[] = [];
-  const commands = { work: (_state: object, ms: number) => (now += ms) };
-  for (const isAtomic of [true, undefined] as const) {
-    const options = { now: () => now, observe: (event: MachineEvent) => events.push(event) };
-    const application = new ApplicationMachine({ state: () => ({}), commands }, options);
-    const at = { index: 1, term: 1, time: 0 };
-    application.agree({ ...application.release, format: 7, ...(isAtomic && { isAtomic }) }, at);
-    for (const input of [100, 101]) {
-      application.apply(encodeCall({ name: "work", input, date: 0, version: 1 }), at);
-    }
-  }
-  assert.equal(events.length, 1);
-  assert.match(`${events[0]?.text}`, /^needed 101 ms for command "work".* atomic: false$/);
+  const records = Array.from({ length: 10_000 }, () => ({ count: 0 }));
+  const { member, run } = scripted(() => ({ records }), undefined, { now: () => now });
+  const scan = (ms: number, length: number) =>
+    run((state) => {
+      now += ms;
+      for (const record of state.records.slice(0, length)) record.count++;
+    });
+
+  scan(5000, 100);
+  scan(100, 10_000);
+  assert.equal(member.events.length, 0);
+
+  scan(101, 10_000);
+  assert.match(`${member.events[0]?.text}`, /^needed 101 ms for command "run".* atomic: false$/);
+});
+
+test("only a set with objects gets an iterator of ours, which V8 punishes in the whole process", () => {
+  const loaded = `
+    import { scripted } from ${JSON.stringify(new URL("lone-machine.js", import.meta.url))};
+    const first = () => ({ set: new Set([1]), map: new Map([[1, {}]]), list: [{}], at: new Date(0) });
+    const { run, ask, undo } = scripted(first);
+    const read = ({ set, map, list, at }) => [[...set], [...map], [...list], list.map(String), +at];`;
+  const flat = `
+    run((state) => [read(state), state.set.add("text"), state.list.push(new Set([2]))]);
+    undo((state) => [state.set.delete(1), state.map.clear(), state.list.sort()]);
+    ask(read);`;
+  const flags = ["--trace-protector-invalidation", "--input-type=module", "--eval"];
+  const lines = (source: string) =>
+    execFileSync(process.execPath, [...flags, source], { encoding: "utf8" })
+      .split("\n")
+      .filter((line) => line.includes("protector"));
+
+  assert.deepEqual(lines(loaded + flat), lines(loaded));
+  assert.match(lines(`${loaded} run(({ set }) => set.add({}));`).join(), /SetIteratorLookupChain/);
+});
+
+test("the objects in a set are watched, also if it had none when it was first used", () => {
+  const { run, undo, state } = scripted(() => ({ set: new Set([1]) }));
+  run(({ set }) => set.size);
+  run(({ set }) => void set.add({ count: 0 }));
+  undo(({ set }) => [...set][1].count++);
+  assert.deepEqual([...state.set], [1, { count: 0 }]);
 });

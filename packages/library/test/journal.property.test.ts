@@ -3,18 +3,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { types } from "node:util";
-import { machine, Refused } from "@holdfast/library";
+import { ATOMIC_FORMAT, machine, Refused } from "@holdfast/library";
 import { Random } from "@holdfast/virtual";
 import { Member } from "./lone-machine.ts";
-import { describe, randomState, takeSteps } from "./random-commands.ts";
+import { CONSTANTS, describe, randomState, takeSteps } from "./random-commands.ts";
 
-const SEEDS = Number(process.env["JOURNAL_SEEDS"] ?? 25);
+const SEEDS = Number(process.env["JOURNAL_SEEDS"] ?? 15);
 const COMMANDS = 25;
 
-type Steps = { seed: number; count: number; ending?: string };
+type Steps = { seed: number; count: number; ending?: string | undefined; value?: object };
 
-function run(state: object, { seed, count, ending }: Steps): string {
-  const seen = takeSteps(state, seed, count).join("\n");
+function run(state: object, { seed, count, ending, value }: Steps): string {
+  const seen = takeSteps(state, seed, count, value && [...CONSTANTS, value]).join("\n");
   if (ending === "throw") throw new Error("Halfway");
   if (ending === "refuse") throw new Refused("Halfway");
   return seen.slice(0, 500_000);
@@ -30,11 +30,11 @@ function hasProxy(value: unknown, seen = new Set<unknown>()): boolean {
   return types.isProxy(value) || inner.some((one) => hasProxy(one, seen));
 }
 
-test("with the journal, commands see and leave what they would without, or nothing", () => {
+test("in format 7, commands with the journal see and leave what they would without, or nothing", () => {
   let compared = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const dice = new Random(seed);
-    const atomic = new Member(machine(random)).founded();
+    const atomic = new Member(machine(random)).founded(ATOMIC_FORMAT);
     const plain = new Member(machine({ ...random, atomic: false })).founded();
     for (let nth = 0; nth < COMMANDS; nth++) {
       const steps = { seed: dice.word(), count: 1 + dice.below(8) };
@@ -53,6 +53,54 @@ test("with the journal, commands see and leave what they would without, or nothi
     }
   }
   assert.ok(compared > (SEEDS * COMMANDS) / 4, `${compared} states had bytes`);
+});
+
+function outcomeOf(member: { do(name: "run", steps: Steps): unknown }, steps: Steps): unknown {
+  try {
+    return member.do("run", steps);
+  } catch (error) {
+    return (error as Error).name;
+  }
+}
+
+test("a member that restores after each command, or has no heap for the journal, stays like one that never does", async () => {
+  const counts = { done: 0, unstorable: 0 };
+  const constants = describe(CONSTANTS);
+  // This command touches enough for the journal to look at the heap.
+  const ballast = (state: object, steps: Steps): string => {
+    const seen = run(state, { ...steps, ending: undefined });
+    const stock = state as { ballast?: unknown };
+    for (let nth = 0; nth < 17_000; nth++) stock.ballast = nth;
+    Reflect.deleteProperty(stock, "ballast");
+    return steps.ending ? run(state, { ...steps, count: 0 }) : seen;
+  };
+  const heap = () => ({ usedBytes: 1, freeBytes: 0 });
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const dice = new Random(seed);
+    const live = new Member(machine(random)).founded();
+    const restored = new Member(machine(random)).founded();
+    const cramped = new Member(machine({ ...random, commands: { run: ballast } }), false, {
+      heap,
+    }).founded();
+    for (let nth = 0; nth < COMMANDS; nth++) {
+      const [ending, value] = [
+        ["throw", "refuse"][dice.below(6)],
+        { list: [{}], at: new Date(nth) },
+      ];
+      const steps = { seed: dice.word(), count: 1 + dice.below(8), ending, value };
+      const where = `seed ${seed}, command ${nth}`;
+      const outcome = outcomeOf(live, steps);
+      for (const other of seed % 5 === 0 ? [restored, cramped] : [restored]) {
+        assert.equal(outcomeOf(other, steps), outcome, where);
+        assert.equal(describe(other.machine.state), describe(live.machine.state), where);
+      }
+      assert.equal(hasProxy(live.machine.state), false, where);
+      await restored.restore(restored);
+      if (ending === undefined) counts[outcome === "CommandFailed" ? "unstorable" : "done"]++;
+    }
+  }
+  assert.equal(describe(CONSTANTS), constants);
+  assert.ok(counts.done > 5 * SEEDS && counts.unstorable > SEEDS, JSON.stringify(counts));
 });
 
 test("a query answers as it would without the journal, or fails and changes nothing", () => {

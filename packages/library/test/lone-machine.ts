@@ -1,11 +1,15 @@
 /** A declared machine without a cluster around it. */
 
-import type { Machine } from "@holdfast/library";
+import assert from "node:assert/strict";
+import type { At, Machine } from "@holdfast/library";
 import {
   ApplicationMachine,
-  ATOMIC_FORMAT,
+  type ApplicationMachineOptions,
   encodeCall,
   type MachineEvent,
+  machine,
+  OWNING_FORMAT,
+  Refused,
   readAnswer,
 } from "@holdfast/library";
 import type { Moment } from "@holdfast/replica";
@@ -21,9 +25,9 @@ export class Member<S extends object, C extends object, Q extends object> {
   /** The date that the log has for the next entries. */
   date: number | undefined;
 
-  constructor(declared: Machine<S, C, Q>, isChecked = false) {
+  constructor(declared: Machine<S, C, Q>, isChecked = false, options?: ApplicationMachineOptions) {
     const observe = (event: MachineEvent) => this.events.push(event);
-    this.machine = new ApplicationMachine(declared, { isChecked, observe }) as never;
+    this.machine = new ApplicationMachine(declared, { isChecked, observe, ...options }) as never;
   }
 
   next(): Moment {
@@ -37,10 +41,11 @@ export class Member<S extends object, C extends object, Q extends object> {
   }
 
   /** The log begins as that of a new cluster does. */
-  founded(): this {
+  founded(format: number = OWNING_FORMAT): this {
     const { release, newest } = this.machine;
     const atomic = newest.wantsAtomic ? { isAtomic: true as const } : {};
-    this.machine.agree({ ...release, format: ATOMIC_FORMAT, date: DATE, ...atomic }, this.next());
+    const seed = format >= OWNING_FORMAT ? "a seed" : undefined;
+    this.machine.agree({ ...release, format, seed, date: DATE, ...atomic }, this.next());
     return this;
   }
 
@@ -64,4 +69,48 @@ export class Member<S extends object, C extends object, Q extends object> {
   ask(name: string & keyof Q, input?: unknown): unknown {
     return readAnswer(this.machine.ask(name, input));
   }
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: Each test has a state of its own.
+export type Any = any;
+type Script = (state: Any, at: At) => unknown;
+
+/** A new cluster whose only command runs the function that `run` gets. So does its only query. */
+export function scripted(
+  state: () => object,
+  format?: number,
+  options?: ApplicationMachineOptions,
+) {
+  let script: Script = () => undefined;
+  const commands = { run: (own: Any, _input: unknown, at: At) => script(own, at) };
+  const queries = { run: (own: Any) => script(own, undefined as never) };
+  const member = new Member(machine({ state, commands, queries }), false, options).founded(format);
+  const run = (next: Script): unknown => {
+    script = next;
+    return member.do("run");
+  };
+  const ask = (next: Script): unknown => {
+    script = next;
+    return member.ask("run");
+  };
+  const undo = (next: Script): void => {
+    const failing: Script = (own, at) => {
+      next(own, at);
+      throw new Refused("Undone");
+    };
+    assert.throws(() => run(failing), /Undone/);
+  };
+  return { member, run, ask, undo, state: member.machine.state as Any };
+}
+
+/** Freezes a value as immer does, which also gives maps and sets methods that throw. */
+export function freezeDeeply<T>(value: T): T {
+  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  const isCollection = value instanceof Map || value instanceof Set;
+  const refuse = () => assert.fail("This object is frozen");
+  if (isCollection)
+    Object.assign(value, { set: refuse, add: refuse, delete: refuse, clear: refuse });
+  Object.freeze(value);
+  for (const inner of isCollection ? value.values() : Object.values(value)) freezeDeeply(inner);
+  return value;
 }

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { types } from "node:util";
 import { machine } from "@holdfast/library";
-import { QueryGuard } from "../src/machine/atomic/query-guard.ts";
-import { Member } from "./lone-machine.ts";
+import { type Any, freezeDeeply, Member, scripted } from "./lone-machine.ts";
 
 const CHANGES = /changes the state: let it work on a copy/;
 const records = (length: number) => Array.from({ length }, (_, nth) => ({ nth }));
@@ -30,75 +29,105 @@ test("a sort is found however often the query has been harmless before", () => {
   }
 });
 
-test("a query fails even if it catches the error, or changes only a date or bytes", () => {
-  const first = () => ({ count: 0, since: new Date(5), bytes: Uint8Array.of(1) });
-  const state = first();
+test("a query fails even if it catches the error, or changes only a date, bytes or a map's property", () => {
+  const first = () => ({ count: 0, since: new Date(5), bytes: Uint8Array.of(1), map: new Map() });
+  const { ask, state } = scripted(first);
   const queries = [
-    (own: typeof state) => assert.throws(() => own.count++),
-    (own: typeof state) => own.since.setUTCHours(3),
-    (own: typeof state) => own.bytes.fill(2),
+    (own: Any) => assert.throws(() => own.count++),
+    (own: Any) => own.since.setUTCHours(3),
+    (own: Any) => own.bytes.fill(2),
+    (own: Any) => Object.assign(own.map, { key: 1 }).size,
   ];
   for (const query of queries) {
-    assert.throws(() => new QueryGuard().run("it", state, query as never, false), CHANGES);
+    assert.throws(() => ask(query), CHANGES);
     assert.deepEqual(state, first());
   }
 });
 
 test("a sort of any size is found, at each call", () => {
-  const state = records(60_000);
-  const guard = new QueryGuard();
-  const sort = (own: object) => (own as typeof state).sort((one, other) => other.nth - one.nth);
+  const { ask, state } = scripted(() => records(60_000));
   for (let call = 0; call < 2; call++) {
-    assert.throws(() => guard.run("newest", state, sort, false), CHANGES);
+    assert.throws(
+      () => ask((all) => all.sort((one: Any, other: Any) => other.nth - one.nth)),
+      CHANGES,
+    );
   }
   assert.equal(state[0]?.nth, 0);
 });
 
-test("a scan is checked at its first call and then rarely, unless scans are to be checked", () => {
-  const checked = (state: object, scan: (own: never) => unknown, checksScans = false): number => {
-    const guard = new QueryGuard();
+/** A check of the query `scan` takes 10 ms. It returns whether it was checked in full. */
+function timed(first: () => object, checksScans = false) {
+  const clock = { now: 0 };
+  const scene = scripted(first, undefined, { now: () => clock.now, checksScans });
+  const scan = (own: Any): boolean => {
+    const isChecked = own.all.filter(types.isProxy).length > 0;
+    if (isChecked) clock.now += 10;
+    return isChecked;
+  };
+  return { ...scene, clock, scan };
+}
+
+test("scans are checked whenever their checks have taken under 5 % of the time", () => {
+  const checked = (length: number, pauseMs: number, checksScans = false): number => {
+    const { ask, clock, scan } = timed(() => ({ all: records(length) }), checksScans);
     let count = 0;
-    const query = (own: object): unknown => {
-      if (types.isProxy(own)) count++;
-      return scan(own as never);
-    };
-    for (let call = 0; call < (checksScans ? 3 : 1002); call++) {
-      guard.run("scan", state, query, checksScans);
-    }
+    for (let call = 0; call < 100; call++, clock.now += pauseMs) if (ask(scan)) count++;
     return count;
   };
-  const find = (all: { nth: number }[]) => all.find(({ nth }) => nth < 0);
+  assert.equal(checked(1100, 200), 100);
+  // The first 50 ms are free.
+  assert.deepEqual([checked(1100, 0), checked(1100, 20)], [6, 16]);
+  assert.deepEqual([checked(1100, 0, true), checked(50, 0)], [100, 100]);
+});
 
-  assert.equal(checked(records(1100), find), 2);
-  assert.equal(
-    checked({ bytes: new Uint8Array(1e5) }, ({ bytes }) => bytes),
-    2,
-  );
-  assert.equal(
-    checked(new Array(2000).fill(1), (all: number[]) => [...all]),
-    2,
-  );
-  assert.equal(checked(records(1100), find, true), 3);
-  assert.equal(checked(records(50), find), 1002);
-  assert.equal(
-    checked(records(1100), ([first]: unknown[]) => first),
-    1002,
-  );
+test("the calls in between can't change the state's properties or its top collections", () => {
+  const first = () => ({ all: records(1100), count: 0, desk: { line: [2, 1], tags: new Set() } });
+  const changes = [
+    (own: Any) => own.all.reverse(),
+    (own: Any) => own.all.pop(),
+    (own: Any) => own.count++,
+    (own: Any) => own.desk.line.sort(),
+    (own: Any) => own.desk.tags.add(1),
+  ];
+  for (const change of changes) {
+    const { ask, scan, state } = timed(first);
+    while (ask(scan));
+    assert.throws(() => ask((own) => [assert.equal(scan(own), false), change(own)]), CHANGES);
+    assert.deepEqual(state, first());
+  }
+});
+
+test("a query that freezes the state, as immer does, leaves no trace", () => {
+  const first = (length: number) => () => ({ all: records(length), stock: new Map([[1, {}]]) });
+  for (const [length, isChecked] of [
+    [1, true],
+    [1100, false],
+    [60_000, true],
+  ] as const) {
+    const { ask, run, scan } = timed(first(length));
+    while (!isChecked && ask(scan));
+
+    ask((own) => void freezeDeeply({ ...own }));
+
+    const change = ({ all, stock }: Any) => [++all.at(-1).nth, all.push(1), stock.set(2, 2).size];
+    assert.deepEqual(run(change), [length, length + 1, 2]);
+  }
 });
 
 test("a scan that is too large to check starts again, and sees each object as one", () => {
   const owner = { name: "Ann" };
-  const state = { owner, orders: records(60_000).map((order) => ({ ...order, owner })) };
+  const { ask } = scripted(() => ({
+    owner,
+    orders: records(60_000).map((order) => ({ ...order, owner })),
+  }));
   let runs = 0;
-  const count = (own: object): number => {
-    const { owner: ann, orders } = own as typeof state;
+  const count = ({ owner: ann, orders }: Any): number => {
     runs++;
     try {
-      return orders.filter((order) => order.owner === ann).length;
+      return orders.filter((order: Any) => order.owner === ann).length;
     } catch {
       return -1;
     }
   };
-  assert.equal(new QueryGuard().run("count", state, count, false), 60_000);
-  assert.equal(runs, 2);
+  assert.deepEqual([ask(count), runs], [60_000, 2]);
 });

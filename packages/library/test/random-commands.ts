@@ -8,12 +8,23 @@ type Step = (target: Any, dice: Dice) => unknown;
 
 const NAMES = ["a", "b", "c", "d", "e", "0", "7", "length", "constructor", "10000000000"];
 
+/** What a program keeps outside of the state. The steps store these, but never change them. */
+export const CONSTANTS: readonly object[] = [
+  { roles: ["member"], since: new Date(7), bits: Uint8Array.of(7) },
+  Object.freeze({ limits: Object.freeze([1, 2]), tags: Object.freeze(new Set(["a", {}])) }),
+  new Map([[{ key: 1 }, [2]]]),
+];
+const IN_CONSTANTS = new Set<object>(CONSTANTS);
+for (const one of IN_CONSTANTS) for (const inner of childrenOf(one)) IN_CONSTANTS.add(inner);
+
 /** Draws from a seed, and finds its way through a state as a command would. */
 class Dice {
   readonly #random: Random;
   readonly #state: object;
+  readonly #outside: readonly unknown[];
 
-  constructor(seed: number, state: object) {
+  constructor(seed: number, state: object, outside: readonly unknown[]) {
+    this.#outside = outside;
     this.#random = new Random(seed);
     this.#state = state;
   }
@@ -72,6 +83,9 @@ class Dice {
       () => new Set(items()),
       () => new Date(this.below(1000)),
       () => Uint8Array.of(1, 2, 3),
+      () => this.pick(this.#outside),
+      () => ({ ...Object(this.pick(this.#outside)) }),
+      () => (this.#outside.length > 0 ? Object.freeze(items()) : 0),
     ])();
   }
 }
@@ -169,11 +183,17 @@ export function randomState(): object {
   return { small, large, object: Object.fromEntries(copy()) };
 }
 
-/** Takes `count` steps that follow from `seed`. Returns what each has seen. */
-export function takeSteps(state: object, seed: number, count: number): unknown[] {
-  const dice = new Dice(seed, state);
+/** Takes `count` steps that follow from `seed`, and may store `outside`. Returns what each has seen. */
+export function takeSteps(
+  state: object,
+  seed: number,
+  count: number,
+  outside: readonly unknown[] = [],
+): unknown[] {
+  const dice = new Dice(seed, state, outside);
   return Array.from({ length: count }, () => {
     const target = dice.target();
+    if (IN_CONSTANTS.has(target) || (Array.isArray(target) && Object.isFrozen(target))) return "";
     return describe(dice.pick(stepsFor(target))(target, dice));
   });
 }

@@ -107,7 +107,7 @@ function upgraded(
   for (const [nth, key] of [..."abcde"].entries()) member.do("set", [key, 100 - 10 * nth]);
   member.pass(40);
   const proposal = { version: 2, commands: new Set(["chime"]), date };
-  member.machine.try(proposal, member.next());
+  Array.from(member.machine.prepare(proposal, member.next()));
   member.machine.agree(proposal, member.next());
   return member;
 }

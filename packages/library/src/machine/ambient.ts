@@ -3,13 +3,14 @@
  * doesn't use `at` (application-25).
  *
  * `Date` and `Math.random` are replaced instead of forbidden, because a logger inside a command
- * uses them harmlessly. The functions of the global `crypto` throw: their callers expect values
- * that nobody can predict. The globals are swapped for each call, so outside of it the program and
- * the fake timers of its tests see what they have installed.
+ * uses them harmlessly. The functions of the global `crypto` fail the command: their callers expect
+ * values that nobody can predict. The globals are swapped for each call, so outside of it the
+ * program and the fake timers of its tests see what they have installed.
  */
 
-import { ATOMIC_FORMAT, type Occasion } from "./command-context.ts";
+import { ATOMIC_FORMAT, hasFormat8, isStrict, type Occasion } from "./command-context.ts";
 import { fractionOf, type Words, wordsAt } from "./random.ts";
+import { withTemporal } from "./temporal.ts";
 
 type AnyFunction = (...all: unknown[]) => unknown;
 type MapGet = (key: unknown) => unknown;
@@ -52,8 +53,9 @@ const OPEN_MATH = new Replacement(
   (real: Math): Math => Object.create(real, { random: { value: real.random, writable: true } }),
 );
 const LOOK_UP = new Replacement(findingDate);
-const UUID = new Replacement(refusing("randomUUID"));
-const VALUES = new Replacement(refusing("getRandomValues"));
+const UUID = new Replacement(refusing("randomUUID", () => false));
+/** Libraries fill their pools with it, and some don't survive an error in the middle of that. */
+const VALUES = new Replacement(refusing("getRandomValues", isStrict));
 
 /** Calls `run` with the date and the random numbers of its entry, from format 7 on. */
 export function withAmbient<T>(occasion: Occasion, run: () => T): T {
@@ -80,7 +82,7 @@ export function withAmbient<T>(occasion: Occasion, run: () => T): T {
     math.random = RANDOM.for(random);
     if (randomUUID) secrets.randomUUID = UUID.for(randomUUID);
     if (getRandomValues) secrets.getRandomValues = VALUES.for(getRandomValues);
-    return run();
+    return hasFormat8(occasion) ? withTemporal(run) : run();
   } finally {
     running = outer;
     words = outerWords;
@@ -141,11 +143,18 @@ function draw({ moment, date, nth }: Occasion): number {
   return fractionOf(words);
 }
 
-function refusing(name: string): (real: AnyFunction) => AnyFunction {
+/** If `failsLater`, the function does its work, and the command fails only at its end. */
+function refusing(
+  name: string,
+  failsLater: (at: Occasion) => boolean,
+): (real: AnyFunction) => AnyFunction {
   return (real) =>
     function (this: unknown, ...given) {
       if (running === undefined) return real.apply(this, given);
       const remedy = "use at.uuid(), or pass a secret as input";
-      throw new Error(`crypto.${name}() would give each member another value: ${remedy}`);
+      const error = new Error(`crypto.${name}() would give each member another value: ${remedy}`);
+      if (!failsLater(running)) throw error;
+      running.mistake ??= error;
+      return real.apply(this, given);
     };
 }

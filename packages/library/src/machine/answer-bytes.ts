@@ -22,7 +22,7 @@ const ANSWER: Purpose = { ...RESULT, depthMax: ANSWER_DEPTH_MAX };
  * Every member encodes every result. Encoding this many bytes takes about 40 ms, and a leader that
  * needs much longer would be replaced (application-5).
  */
-const RESULT_BYTES_MAX = 1 << 20;
+export const RESULT_BYTES_MAX: number = 1 << 20;
 const FIELD_BYTES_MAX = 16 << 10;
 /** Messages may quote inputs of any size. */
 const MESSAGE_MAX = 4096;
@@ -48,20 +48,17 @@ export function encodeAnswer(result: unknown): Uint8Array {
   return encodeList([result], ANSWER);
 }
 
-/**
- * The answer to a command that was carried out. If its result can't be returned, the answer says
- * so, as the state has changed already.
- */
-export function encodeResult(result: unknown): { answer: Uint8Array; isError: boolean } {
-  try {
-    const bytes = encodeListUpTo(RESULT_BYTES_MAX, [result], RESULT);
-    if (bytes !== undefined) return { answer: bytes, isError: false };
-    const reason = "more than 1 MiB can't be returned; return only what the caller needs";
-    throw new ValueError("result", reason);
-  } catch (error) {
-    if (!(error instanceof ValueError)) throw error;
-    return { answer: encodeValue([[error.path, error.reason], UNUSABLE], RESULT), isError: true };
-  }
+/** The answer to a command. Throws `ValueError` if the result can't be returned. */
+export function encodeResult(result: unknown): Uint8Array {
+  const bytes = encodeListUpTo(RESULT_BYTES_MAX, [result], RESULT);
+  if (bytes !== undefined) return bytes;
+  const reason = "more than 1 MiB can't be returned; return only what the caller needs";
+  throw new ValueError("result", reason);
+}
+
+/** The answer to a command that was carried out, although its result can't be returned. */
+export function encodeUnusable({ path, reason }: ValueError): Uint8Array {
+  return encodeValue([[path, reason], UNUSABLE], RESULT);
 }
 
 /** The answer to a command or query that has refused. */

@@ -28,10 +28,19 @@ import {
   type SavedLedger,
 } from "./ledger.ts";
 import { beginCheck, OutcomeReporter } from "./outcome-checks.ts";
+import { weakHash } from "./random.ts";
 import { type Release, undoAdvice } from "./release.ts";
 import { runCommand } from "./run-command.ts";
 import { firingDate, Timers } from "./timers.ts";
-import { firstState, needsCopy, raised, reportOrphans, trial, upgradeFailure } from "./upgrade.ts";
+import {
+  firstState,
+  needsCopy,
+  raised,
+  reportOrphans,
+  trial,
+  type Upgraded,
+  upgradeFailure,
+} from "./upgrade.ts";
 import { OLD_STATE, releaseOf, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
@@ -129,11 +138,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /**
-   * Applies an entry of the ledger: all members have this version and these commands. If the entry
-   * `needsCopy`, the caller may pass a copy of the present state.
+   * Applies an entry of the ledger: all members have this version and these commands. The caller may
+   * pass what `prepare` has returned for that entry and the present state.
    */
-  agree(proposal: Proposal, at: Moment, copy?: GuardedState): void {
-    const { version, commands, date, failure } = proposal;
+  agree(proposal: Proposal, at: Moment, prepared?: Upgraded): void {
+    const { version, commands, failure } = proposal;
     const { agreed } = this;
     const { format, atomic } = rulesAfter(proposal, agreed, this.logVersion);
     const fields = proposal.fields && { fields: proposal.fields };
@@ -145,10 +154,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     }
     if (!this.#isSwitch(proposal)) return;
     const { number, commands: known } = this.current.version;
-    const entry = this.#entryAt(at, date, format.format);
+    const entry = this.#entryAt(at, proposal.date, { ...format, ...atomic });
     if (failure !== undefined) observe(upgradeFailure(number, version, failure));
     const isReached =
-      failure === undefined && (version === 0 || this.#reach(version, entry, proposal, copy));
+      failure === undefined && (version === 0 || this.#reach(version, entry, proposal, prepared));
     this.agreed = isReached
       ? { version, commands, ...format, ...atomic, ...fields }
       : { version: number, commands: new Set(known.keys()), ...agreed, failed: version, ...format };
@@ -156,10 +165,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (isReached) reportOrphans(this.timers, proposal, observe);
   }
 
-  /** What `upgrade` would throw at such an entry. Undefined if the state can't be copied. */
-  try(proposal: Proposal, at: Moment, copy?: GuardedState): Pick<Proposal, "failure"> | undefined {
-    const entry = this.#entryAt(at, proposal.date, proposal.format);
-    return trial(this, { target: this.newest.for(proposal.version), entry, copy });
+  /** Runs the `upgrade` of such an entry on a copy of the state: see `trial`. */
+  prepare(proposal: Proposal, at: Moment): Generator<void, Upgraded | undefined> {
+    const { format, atomic } = rulesAfter(proposal, this.agreed, this.logVersion);
+    const entry = this.#entryAt(at, proposal.date, { ...format, ...atomic });
+    return trial(this, { target: this.newest.for(proposal.version), entry });
   }
 
   /** Whether such an entry would now run `upgrade` on a copy of the state, of any size. */
@@ -175,7 +185,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const call = this.#decode(bytes);
     // application-4
     if (call === undefined) return encodeRefusal(new Refused("The command can't be read"));
-    return this.#run(call, at, 0);
+    return this.#run(call, bytes, at, 0);
   }
 
   /** Runs the timers that are due. `date` is that of the entry, if the log has dates. */
@@ -195,7 +205,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       const call = timer && this.#decode(timer.call);
       if (timer === undefined || call === undefined) continue;
       if (this.agreed?.commands.has(call.name) === false) this.#dropped(timer.key, call.name);
-      else this.#run({ ...call, date: firingDate(call.date, date) }, at, nth, timer.key);
+      else
+        this.#run({ ...call, date: firingDate(call.date, date) }, timer.call, at, nth, timer.key);
       yield;
     }
   }
@@ -211,7 +222,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const query = current.version.queries.get(name);
     if (query === undefined) throw this.missing("query", name);
     try {
-      const result = current.query(name, (state) => query(state, input), this.#options.checksScans);
+      const result = current.query(name, (state) => query(state, input), this.#options);
       if (isPromise(result)) throw new TypeError(`Query ${shown(name)} returned a promise`);
       return encodeAnswer(result);
     } catch (error) {
@@ -285,6 +296,12 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     };
   }
 
+  /** Another machine of this declaration and host, in its first state. */
+  sibling(options: ApplicationMachineOptions): ApplicationMachine {
+    const { keyedHash, heap } = this.#options;
+    return new ApplicationMachine(this.newest.declared, { keyedHash, heap, ...options });
+  }
+
   /** Continues with what another machine of the same declaration has. */
   take(other: ApplicationMachine): void {
     const { current, agreed, timers, indexOffset, logVersion } = other;
@@ -297,7 +314,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   follow({ agreed, indexOffset }: ApplicationMachine, at: Moment, date: number): void {
     const { version = 0 } = agreed ?? {};
     Object.assign(this, { agreed, indexOffset });
-    if (version > 0 && !this.#reach(version, this.#entryAt(at, date, agreed?.format)))
+    if (version > 0 && !this.#reach(version, this.#entryAt(at, date, agreed)))
       throw new Error(`upgrade to version ${version} fails`);
   }
 
@@ -315,8 +332,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.#options.observe?.({ kind: "upgraded", subject: String(running), text });
   }
 
-  #entryAt(moment: Moment, date?: number, format?: number): UpgradeEntry | undefined {
-    return date === undefined ? undefined : { moment, indexOffset: this.indexOffset, date, format };
+  #entryAt(moment: Moment, date?: number, rules?: Partial<Agreed>): UpgradeEntry | undefined {
+    const { indexOffset } = this;
+    const { keyedHash = weakHash } = this.#options;
+    return date === undefined ? undefined : { ...rules, moment, indexOffset, date, keyedHash };
   }
 
   #decode(bytes: Uint8Array): Call | undefined {
@@ -329,7 +348,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     version: number,
     entry?: UpgradeEntry,
     { first, upgrades = [] }: Partial<Proposal> = {},
-    copy?: GuardedState,
+    prepared?: Upgraded,
   ): boolean {
     const { newest, current } = this;
     const { observe = () => {} } = this.#options;
@@ -346,7 +365,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       this.current = firstState(newest, current, version, first, observe);
       this.isConverted = this.current.version.converts(version);
     } else if (current.version.number < version) {
-      const upgraded = raised(this, { target: newest.for(version), entry, copy }, observe);
+      const upgraded = raised(this, { target: newest.for(version), entry }, observe, prepared);
       this.current = upgraded.current;
       this.timers = upgraded.timers;
     }
@@ -355,7 +374,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return isReached;
   }
 
-  #run(call: Call, moment: Moment, nth: number, timerKey?: string): Uint8Array {
+  #run(call: Call, bytes: Uint8Array, moment: Moment, nth: number, timerKey?: string): Uint8Array {
     const { agreed, timers, indexOffset } = this;
     const { name, date, holder } = call;
     if (agreed !== undefined && !agreed.commands.has(name)) return notAgreed(name);
@@ -363,14 +382,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const command = this.#commandFor(name, version);
     if (agreed === undefined) this.#reportSwitch();
     const schema = nth === 0 && call.version < version && this.current.version.inputs.get(name);
-    if (schema) this.#options.onRevalidation?.();
-    if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
+    const { revalidate = (isValid) => isValid(), keyedHash = weakHash, heap } = this.#options;
+    if (schema && !revalidate(() => isStillValid(schema, call.input)))
+      return encodeNotDone(OVERTAKEN);
     // application-6
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
     const { isChecked = false, onRunning, onInput, onOutcome } = this.#options;
     this.isUnused = false;
     const check = isChecked ? beginCheck(name, this.current, timers) : undefined;
-    const occasion = {
+    const at = {
       moment,
       indexOffset,
       date,
@@ -379,18 +399,21 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       agreed,
       timers,
       timerKey,
+      keyedHash,
       isRunning: true,
     };
     const { current, isAtomic } = this;
     onInput?.(call.input);
     onRunning?.(name, moment.index);
     this.#warnings.begin(current.version, isAtomic);
-    const outcome = runCommand(command, current, call, occasion, this.#builtIns);
-    if (isAtomic) this.#warnings.end(name);
+    const [{ input }, builtIns] = [call, this.#builtIns];
+    const run = { name, command, input, bytes, state: current, at, builtIns, heap, journalSize: 0 };
+    const outcome = runCommand(run);
+    this.#warnings.end(name, run.journalSize);
     onRunning?.(undefined, moment.index);
     if (check !== undefined) check(outcome);
     else this.#outcomes.report(name, outcome, this.current, moment.index);
-    onOutcome?.(name, outcome, call.input, moment.index);
+    onOutcome?.(name, outcome, run.input, moment.index);
     return outcome.answer;
   }
 

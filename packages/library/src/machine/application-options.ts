@@ -1,7 +1,9 @@
 /** The options of `ApplicationMachine`: how a member observes and paces the user's machine. */
 
 import type { Holder } from "../port.ts";
+import type { Heap } from "./atomic/journal.ts";
 import type { Observe } from "./machine-events.ts";
+import type { KeyedHash } from "./random.ts";
 import type { Outcome } from "./run-command.ts";
 
 export interface ApplicationMachineOptions {
@@ -15,8 +17,12 @@ export interface ApplicationMachineOptions {
   /** Checks that a query changes nothing even if it scans a large state. Default false. */
   readonly checksScans?: boolean | undefined;
   readonly observe?: Observe;
-  /** A monotonic clock in ms, to find slow commands. */
+  /** A monotonic clock in ms, to find slow commands and to pace the checks of scans. */
   readonly now?: () => number;
+  /** Measures the heap. Default: there is always enough of it, for journals and for copies. */
+  readonly heap?: Heap | undefined;
+  /** For `at.uuid()`. Default: `weakHash`, which only tests and simulations may use. */
+  readonly keyedHash?: KeyedHash | undefined;
   /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
   readonly pause?: () => Promise<void>;
   /** The memory that a snapshot may use for that now. Default 64 MiB. */
@@ -25,8 +31,8 @@ export interface ApplicationMachineOptions {
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
   readonly isProvisional?: () => boolean;
-  /** Called when a validator checks a call again, because an upgrade has overtaken that call. */
-  readonly onRevalidation?: () => void;
+  /** Decides on a call that an upgrade has overtaken. Default: it calls the new validator. */
+  readonly revalidate?: (isValid: () => boolean) => boolean;
   /** Gets the input of each command before the command can change it. */
   readonly onInput?: (input: unknown) => void;
   /** Gets the outcome of each command, with its entry. */

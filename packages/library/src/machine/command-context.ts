@@ -2,14 +2,28 @@
 
 import type { Moment } from "@holdfast/replica";
 import { checkNames } from "../known-options.ts";
+import { treeOf } from "../values/value-tree.ts";
 import { decodeCall, encodeCall } from "./call-bytes.ts";
 import type { At, TimerOptions, UpgradeAt } from "./machine.ts";
-import { fractionOf, oldWords, uuidOf, type Words, wordsAt } from "./random.ts";
+import {
+  fractionOf,
+  type KeyedHash,
+  keyedWords,
+  oldWords,
+  uuidOf,
+  type Words,
+  wordsAt,
+} from "./random.ts";
 import type { Release } from "./release.ts";
-import type { Scheduled, Timers } from "./timers.ts";
+import { digestOf, type Scheduled, type Timers } from "./timers.ts";
 
 /** The cluster format from which on commands have the entry's clock, and versions can be atomic. */
 export const ATOMIC_FORMAT = 7;
+/** The cluster format from which on the state owns its values, and ids come from a seed. */
+export const OWNING_FORMAT = 8;
+
+/** A timer's input that would be larger without its shared objects is compared as it is. */
+const TREE_BYTES_MAX = 4 << 20;
 
 /** A release as the ledger has it. */
 export interface LoggedRelease extends Release {
@@ -20,6 +34,8 @@ export interface LoggedRelease extends Release {
   readonly format?: number | undefined;
   /** A command that throws or refuses changes nothing. It is decided when the version begins. */
   readonly isAtomic?: true;
+  /** The random key from which `at.uuid()` derives its ids, from format 8 on. It never changes. */
+  readonly seed?: string | undefined;
 }
 
 /** Where and as what a command runs. */
@@ -34,6 +50,7 @@ export interface Occasion {
   /** What all members know. Undefined before the ledger begins. */
   readonly agreed: LoggedRelease | undefined;
   readonly timers: Timers;
+  readonly keyedHash: KeyedHash;
   /** The key of the timer that runs this command, if any. */
   readonly timerKey?: string | undefined;
   /**
@@ -43,6 +60,18 @@ export interface Occasion {
   changedTimers?: Map<string, Scheduled | undefined> | undefined;
   /** False once the command has returned. */
   isRunning: boolean;
+  /** The command fails with this error at its end, whatever it has returned or thrown. */
+  mistake?: Error | undefined;
+}
+
+/** Whether the rules of format 8 hold at this occasion. */
+export function hasFormat8({ agreed }: Occasion): boolean {
+  return (agreed?.format ?? 0) >= OWNING_FORMAT;
+}
+
+/** Whether the command is atomic and has these rules, so that it may fail after it has returned. */
+export function isStrict(occasion: Occasion): boolean {
+  return occasion.agreed?.isAtomic === true && hasFormat8(occasion);
 }
 
 /** The functions need no `this`, as commands may destructure them. */
@@ -63,7 +92,7 @@ export function contextOf(occasion: Occasion): At {
     time,
     random: () => fractionOf(next),
     uuid: () => {
-      strong ??= agreed === undefined ? wordsAt(index, date, nth) : next;
+      strong ??= agreed === undefined ? wordsAt(index, date, nth) : (idWords(occasion) ?? next);
       return uuidOf(strong);
     },
     schedule: (key, timer) => schedule(occasion, key, timer),
@@ -101,6 +130,15 @@ export function pendingIn(timers: Timers, time: number): Map<string, TimerOption
   return pending;
 }
 
+/** Undefined before the cluster has a seed (application-28). */
+function idWords(occasion: Occasion): Words | undefined {
+  const { agreed, keyedHash, moment, indexOffset, date, nth, timerKey } = occasion;
+  if (agreed?.seed === undefined) return undefined;
+  // An `upgrade` and a timer at the same entry may have the same `nth`.
+  const place = `${moment.index + indexOffset} ${date} ${nth} ${timerKey === undefined ? 0 : 1}`;
+  return keyedWords(keyedHash, agreed.seed, place);
+}
+
 function schedule(occasion: Occasion, key: string, options: TimerOptions): void {
   const { moment, date, version, agreed } = occasion;
   checkTimerKey(occasion, key);
@@ -119,7 +157,10 @@ function schedule(occasion: Occasion, key: string, options: TimerOptions): void 
   const delayMs = Math.max(1, Math.ceil(afterMs));
   // A copy, as the timer may outlive the bytes that share its memory.
   const call = encodeCall({ name, input, date: date + delayMs, version }).slice();
-  changeTimer(occasion, key, { key, dueAt: moment.time + delayMs, call });
+  const timer = { key, dueAt: moment.time + delayMs, call };
+  const tree = (hasFormat8(occasion) && treeOf(call, TREE_BYTES_MAX)) || call;
+  const digest = tree === call ? undefined : digestOf({ ...timer, call: tree });
+  changeTimer(occasion, key, digest === undefined ? timer : { digest, ...timer });
 }
 
 /** Sets or cancels a timer. Returns whether there was one with this key. */

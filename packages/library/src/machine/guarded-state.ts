@@ -1,9 +1,11 @@
 /** The state of a machine, with what guards it against failed commands and careless queries. */
 
-import { encodeChunksFor, encodeUpTo } from "../values/value-codec.ts";
+import { decodeInSteps, encodeChunksFor, encodeUpTo } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
+import { thawState } from "./atomic/copies.ts";
+import { searchFlaw } from "./atomic/flaws.ts";
 import { KeyOrders } from "./atomic/key-orders.ts";
-import { QueryGuard } from "./atomic/query-guard.ts";
+import { QueryGuard, type QueryOptions } from "./atomic/query-guard.ts";
 import { STATE, type Version } from "./version.ts";
 
 /** Encoding a state of this size takes about 20 ms. */
@@ -12,9 +14,16 @@ export const MEDIUM_BYTES: number = 1 << 20;
 export class GuardedState {
   /** The version that the state has, and whose commands and queries run. */
   readonly version: Version;
-  readonly value: object;
+  /** A command may replace it with an equal copy, so don't keep it. */
+  value: object;
   /** What the undo journal keeps from one command to the next. */
-  readonly orders: KeyOrders = new KeyOrders();
+  orders: KeyOrders = new KeyOrders();
+  /** A call has frozen a part of the state. A snapshot may be reading it, so `thaw` comes later. */
+  needsThaw = false;
+  /** A value that an atomic command has stored before format 8, and that may still be there. */
+  knownFlaw: ValueError | undefined;
+  /** Counts the commands that may have stored such a value. */
+  #flaws = 0;
   readonly #queries = new QueryGuard();
 
   constructor(version: Version, value: object) {
@@ -32,6 +41,25 @@ export class GuardedState {
     }
   }
 
+  /** Like `bytes`, but yields after each chunk, and says why the state can't be stored. */
+  *chunks(bytesMax: number): Generator<void, Uint8Array[] | ValueError | undefined> {
+    if (!this.version.isPlain) return undefined;
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    try {
+      for (const chunk of encodeChunksFor(this.value, STATE)) {
+        bytes += chunk.length;
+        if (bytes > bytesMax) return undefined;
+        chunks.push(chunk);
+        yield;
+      }
+      return chunks;
+    } catch (error) {
+      if (error instanceof ValueError) return error;
+      throw error;
+    }
+  }
+
   /** Why the state can't be stored. Reads at most 64 KiB of it. */
   flaw(): ValueError | undefined {
     try {
@@ -43,12 +71,43 @@ export class GuardedState {
     }
   }
 
+  /** See `Journaled`. A search may take long, so it is left out while a flaw is known. */
+  noteFlaw(search: (state: object) => ValueError | undefined): void {
+    this.#flaws++;
+    this.knownFlaw ??= search(this.value);
+  }
+
+  /** Reads the whole state to update `knownFlaw`. Commands may run while it yields. */
+  *reviewFlaw(): Generator<void, void> {
+    const flaws = this.#flaws;
+    const found = yield* searchFlaw(this.value);
+    if (found !== undefined || flaws === this.#flaws) this.knownFlaw = found;
+  }
+
+  /** Takes back what calls have frozen. Call it before each command. */
+  thaw(): void {
+    if (this.needsThaw) this.#replace(thawState(this.value));
+  }
+
+  /** Replaces the state with the decoded chunks. It drops the old one first, to free its heap. */
+  *load(chunks: readonly Uint8Array[]): Generator<void, void> {
+    this.#replace({});
+    this.value = (yield* decodeInSteps(chunks)) as object;
+    this.knownFlaw = undefined;
+  }
+
   /**
-   * Runs a query. If it tries to change the state, throws `Error` and changes nothing. A query that
-   * scans a large state is checked only now and then, unless `checksScans` is set.
+   * Runs a query. If it tries to change the state, throws `Error` and changes nothing. The records
+   * that a scan reads are guarded only in some of its calls, unless `checksScans` is set.
    */
-  query(name: string, run: (state: object) => unknown, checksScans = false): unknown {
+  query(name: string, run: (state: object) => unknown, options: QueryOptions): unknown {
     if (!this.version.isPlain) return run(this.value);
-    return this.#queries.run(name, this.value, run, checksScans);
+    return this.#queries.run(name, this, run, options);
+  }
+
+  #replace(value: object): void {
+    this.value = value;
+    this.orders = new KeyOrders();
+    this.needsThaw = false;
   }
 }

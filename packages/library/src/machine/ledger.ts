@@ -55,18 +55,26 @@ interface Ledger {
   readonly isUnused: boolean;
 }
 
-/**
- * The fields of `Agreed` that say how commands run after a proposal. `atomic` is only for a version
- * that begins there. `logVersion` is the last version that has run.
- */
+/** The fields of `Agreed` that say how commands run. */
+export interface Rules {
+  /** These hold for every version from here on. */
+  readonly format: Pick<Agreed, "format" | "seed">;
+  /** This is only for a version that begins here. */
+  readonly atomic: Pick<Agreed, "isAtomic">;
+}
+
+/** The rules after a proposal. `logVersion` is the last version that has run. */
 export function rulesAfter(
-  { format, isAtomic, version }: Proposal,
+  proposal: Omit<Proposal, "commands">,
   agreed: Agreed | undefined,
   logVersion: number,
-): { readonly format: Pick<Agreed, "format">; readonly atomic: Pick<Agreed, "isAtomic"> } {
+): Rules {
+  const { format, isAtomic, version } = proposal;
+  const seed = agreed?.seed ?? proposal.seed;
+  // The format never goes back, even if the proposal was made before a newer format began.
+  const newest = format !== undefined && { format: Math.max(format, agreed?.format ?? 0) };
   return {
-    // The format never goes back, even if the proposal was made before a newer format began.
-    format: format === undefined ? {} : { format: Math.max(format, agreed?.format ?? 0) },
+    format: { ...newest, ...(seed !== undefined && { seed }) },
     // A version that has run commands before the ledger began keeps its behavior (application-24).
     atomic: isAtomic && version > logVersion ? { isAtomic } : {},
   };

@@ -27,7 +27,7 @@ export interface At<Name extends string = string, Inputs = unknown> {
   readonly time: number;
   /** A number from 0 to 1, exclusive. Each command has its own sequence. Not for secrets. */
   readonly random: () => number;
-  /** A random UUID (version 4). Not for secrets. */
+  /** A random UUID (version 4). Not for secrets, as each backup has the seed of these ids. */
   readonly uuid: () => string;
   /**
    * Runs another command of this machine later, once, on every member. Replaces the timer that has

@@ -28,7 +28,8 @@ export class OutcomeReporter {
     const { observe } = this.#options;
     if (outcome.kind === "failed") {
       const { thrown } = outcome;
-      const stops = state.version.declared.onThrow === "stop";
+      // An input can decide whether a value fits, and no input may stop a cluster.
+      const stops = state.version.declared.onThrow === "stop" && !outcome.isOfValue;
       if (stops && this.#options.isProvisional?.() !== true) throw failure(name, thrown);
       const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
       observe?.({ kind: "command-failed", subject: name, text, thrown });

@@ -1,9 +1,36 @@
 /** The random numbers of a command: the same on every member, and in every later release. */
 
 import { nextWord, seedWord } from "@holdfast/raft";
+import { Hash } from "../values/hash.ts";
 
 /** Returns the next 32 bits. */
 export type Words = () => number;
+
+/** Returns 32 bytes that follow from both texts. All members of a cluster need the same one. */
+export type KeyedHash = (key: string, text: string) => Uint8Array;
+
+const HASH_WORDS = 8;
+
+/** A keyed hash for tests and simulations. Its results are repeatable, and easy to guess. */
+export function weakHash(key: string, text: string): Uint8Array {
+  const hashOf = (nth: number): number => new Hash().word(nth).text(text).text(key).value;
+  const next = wordsAt(hashOf(1), hashOf(2), hashOf(3));
+  return Uint8Array.from({ length: 4 * HASH_WORDS }, next);
+}
+
+/** The words of the hashes of `place` with a counter. Only who has `key` can predict them. */
+export function keyedWords(hash: KeyedHash, key: string, place: string): Words {
+  let count = 0;
+  let bytes: Uint8Array = new Uint8Array();
+  return () => {
+    const nth = count % HASH_WORDS;
+    if (nth === 0) bytes = hash(key, `${place} ${count}`);
+    count++;
+    let word = 0;
+    for (let at = 4 * nth; at < 4 * nth + 4; at++) word = (word << 8) | (bytes[at] as number);
+    return word >>> 0;
+  };
+}
 
 /** For commands before the ledger, which must replay with their old results. 32 bits of state. */
 export function oldWords(index: number, date: number): Words {

@@ -1,86 +1,176 @@
 /** Runs one command. Whatever it does, that ends in an answer (application-1). */
 
 import { isRefused } from "../errors.ts";
+import { atOnce } from "../steps.ts";
+import { ValueError } from "../values/value-errors.ts";
+import { treeOf } from "../values/value-tree.ts";
 import { withAmbient } from "./ambient.ts";
-import { encodeFailure, encodeRefusal, encodeResult } from "./answer-bytes.ts";
+import {
+  encodeFailure,
+  encodeRefusal,
+  encodeResult,
+  encodeUnusable,
+  RESULT_BYTES_MAX,
+} from "./answer-bytes.ts";
+import type { Heap } from "./atomic/journal.ts";
 import { UndoJournal } from "./atomic/undo-journal.ts";
 import type { BuiltIns } from "./built-ins.ts";
-import type { Call } from "./call-bytes.ts";
-import { commitTimers, contextOf, type Occasion } from "./command-context.ts";
+import { decodeCall } from "./call-bytes.ts";
+import { commitTimers, contextOf, hasFormat8, isStrict, type Occasion } from "./command-context.ts";
 import type { GuardedState } from "./guarded-state.ts";
 import { isPromise } from "./is-promise.ts";
 
 /**
- * An error may contain the name of a class, which each build of a program minifies differently. So
- * such an answer is opaque: members compare only that there was an error (application-10).
+ * Members compare the bytes in `compared`. An error may contain the name of a class, which each
+ * build of a program minifies differently. So such an answer has none, and members compare only
+ * that there was an error (application-10).
  */
 export type Outcome =
-  | { readonly kind: "done" | "refused"; readonly answer: Uint8Array; readonly isOpaque: boolean }
-  | { readonly kind: "failed"; readonly answer: Uint8Array; readonly thrown: unknown };
+  | {
+      readonly kind: "done" | "refused";
+      readonly answer: Uint8Array;
+      readonly compared: Uint8Array | undefined;
+    }
+  | {
+      readonly kind: "failed";
+      readonly answer: Uint8Array;
+      readonly thrown: unknown;
+      /** The command has returned, but has left a value that can't be stored or sent. */
+      readonly isOfValue: boolean;
+    };
 
-type Command = (...all: unknown[]) => unknown;
+/** A command with all that it needs. */
+export interface Run {
+  readonly name: string;
+  readonly command: (...all: unknown[]) => unknown;
+  /** The command may change it. If the command has to start again, it gets another one. */
+  input: unknown;
+  /** The bytes of the call, which have that input. */
+  readonly bytes: Uint8Array;
+  readonly state: GuardedState;
+  readonly at: Occasion;
+  readonly builtIns: BuiltIns;
+  readonly heap: Heap | undefined;
+  /** `runCommand` sets it to the size of the command's journal. */
+  journalSize: number;
+}
 
 const POLLUTED =
   "It wrote to Object.prototype or another built-in: keep names from inputs in a Map";
 
 /** In an atomic version, a command that throws or refuses is undone (application-24). */
-export function runCommand(
-  command: Command,
-  { value, version, orders }: GuardedState,
-  call: Call,
-  at: Occasion,
-  builtIns: BuiltIns,
-): Outcome {
-  const run = (state: object): unknown =>
-    withAmbient(at, () => command(state, call.input, contextOf(at)));
-  const isAtomic = at.agreed?.isAtomic === true && version.isPlain;
-  const journal = isAtomic ? new UndoJournal(orders) : undefined;
-  const outcome = outcomeOf(
-    () => (journal ? journal.run(value, run) : run(value)),
-    call,
-    at,
-    builtIns,
-  );
-  const isDone = outcome.kind === "done";
-  journal?.end(isDone);
-  commitTimers(at, isDone);
+export function runCommand(run: Run): Outcome {
+  const { state, at } = run;
+  state.thaw();
+  const isAtomic = at.agreed?.isAtomic === true && state.version.isPlain;
+  const outcome = isAtomic
+    ? (withJournal(run, run.heap) ?? withoutJournal(run))
+    : outcomeOf(run, () => call(run, state.value));
+  if (at.mistake === undefined) commitTimers(at, outcome.kind === "done");
   return outcome;
 }
 
-function outcomeOf(run: () => unknown, call: Call, at: Occasion, builtIns: BuiltIns): Outcome {
-  const hasOpaqueErrors = at.agreed?.format !== undefined;
+/** Undefined if the journal would have exhausted the heap. The command is undone then. */
+function withJournal(run: Run, heap: Heap | undefined): Outcome | undefined {
+  const { state, at } = run;
+  const journal = new UndoJournal(state, isStrict(at), heap);
+  const outcome = outcomeOf(run, () => journal.run(state.value, (face) => call(run, face)));
+  journal.end(outcome.kind === "done" && !journal.isAbandoned);
+  state.needsThaw ||= journal.needsThaw;
+  run.journalSize = journal.size;
+  return journal.isAbandoned ? undefined : outcome;
+}
+
+/**
+ * Runs the command again, with the bytes of the state as the way back (application-27). Each member
+ * decides that by its own heap, so the command must end as it would have with the journal. Decoding
+ * the new state does what the journal does at its end: it copies, thaws and checks all values.
+ */
+function withoutJournal(run: Run): Outcome {
+  const { state, at } = run;
+  run.input = decodeCall(run.bytes)?.input;
+  Object.assign(at, { isRunning: true, changedTimers: undefined, mistake: undefined });
+  state.thaw();
+  const before = chunksOf(state);
+  // Only a value from before format 8 can be in the way. The journal is then the only way back.
+  if (before instanceof ValueError) return withJournal(run, undefined) as Outcome;
+  let after = before as Uint8Array[] | ValueError;
+  const outcome = outcomeOf(run, () => {
+    const result = call(run, state.value);
+    after = chunksOf(state);
+    if (after instanceof ValueError && isStrict(at)) throw after;
+    return result;
+  });
+  const kept = outcome.kind === "done" ? after : before;
+  if (kept instanceof ValueError) state.noteFlaw(() => kept);
+  else atOnce(state.load(kept));
+  return outcome;
+}
+
+function chunksOf(state: GuardedState): Uint8Array[] | ValueError {
+  return atOnce(state.chunks(Number.POSITIVE_INFINITY)) as Uint8Array[] | ValueError;
+}
+
+function call({ command, input, at }: Run, state: object): unknown {
+  const result = withAmbient(at, () => command(state, input, contextOf(at)));
+  at.isRunning = false;
+  return result;
+}
+
+function outcomeOf({ name, at, builtIns }: Run, run: () => unknown): Outcome {
+  let hasReturned = false;
   try {
     let result: unknown;
     builtIns.note();
     try {
       result = run();
     } finally {
+      hasReturned = !at.isRunning;
       end(at, builtIns);
     }
     if (isPromise(result)) throw new TypeError("It returned a promise: wait before you call it");
-    const { answer, isError } = encodeResult(result);
-    return { kind: "done", answer, isOpaque: isError && hasOpaqueErrors };
+    return done(result, at);
   } catch (thrown) {
-    return refused(thrown, hasOpaqueErrors) ?? failed(call, thrown);
+    const isOfValue = hasReturned && thrown instanceof ValueError;
+    return (
+      refused(thrown, at) ?? {
+        kind: "failed",
+        answer: encodeFailure(name, thrown),
+        thrown,
+        isOfValue,
+      }
+    );
   }
 }
 
 function end(at: Occasion, builtIns: BuiltIns): void {
   at.isRunning = false;
   if (builtIns.restore()) throw new TypeError(POLLUTED);
+  if (at.mistake !== undefined) throw at.mistake;
 }
 
-function refused(thrown: unknown, isOpaque: boolean): Outcome | undefined {
+/** Throws `ValueError` if a result that can't be returned fails the command (application-5). */
+function done(result: unknown, at: Occasion): Outcome {
   try {
-    return isRefused(thrown)
-      ? { kind: "refused", answer: encodeRefusal(thrown), isOpaque }
-      : undefined;
+    const answer = encodeResult(result);
+    const compared = hasFormat8(at) ? treeOf(answer, RESULT_BYTES_MAX) : answer;
+    return { kind: "done", answer, compared };
+  } catch (error) {
+    if (!(error instanceof ValueError) || (isStrict(at) && at.timerKey === undefined)) throw error;
+    return withError("done", encodeUnusable(error), at);
+  }
+}
+
+function refused(thrown: unknown, at: Occasion): Outcome | undefined {
+  try {
+    return isRefused(thrown) ? withError("refused", encodeRefusal(thrown), at) : undefined;
   } catch {
     // A getter of it has thrown.
     return undefined;
   }
 }
 
-function failed({ name }: Call, thrown: unknown): Outcome {
-  return { kind: "failed", answer: encodeFailure(name, thrown), thrown };
+/** Before format 6, members have compared the texts of errors too. */
+function withError(kind: "done" | "refused", answer: Uint8Array, { agreed }: Occasion): Outcome {
+  return { kind, answer, compared: agreed?.format === undefined ? answer : undefined };
 }

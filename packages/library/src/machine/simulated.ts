@@ -16,7 +16,7 @@ import { ApplicationMachine } from "./application-machine.ts";
 import { encodeCall } from "./call-bytes.ts";
 import { addedField } from "./check-code.ts";
 import type { AnyMachine } from "./check-machine.ts";
-import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
+import { OWNING_FORMAT, pendingIn } from "./command-context.ts";
 import { MEDIUM_BYTES } from "./guarded-state.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
@@ -185,7 +185,13 @@ export class Probe {
     const { number: version, commands, wantsAtomic, fields } = newest;
     const mistake = addedField(newest, agreed, true);
     if (mistake !== undefined) throw mistake;
-    const rules = { format: ATOMIC_FORMAT, date, fields, first: this.#firstState() };
+    const rules = {
+      format: OWNING_FORMAT,
+      seed: "simulated",
+      date,
+      fields,
+      first: this.#firstState(),
+    };
     const release = { version, commands: new Set(commands.keys()), ...rules };
     this.application.agree(wantsAtomic ? { ...release, isAtomic: true } : release, at);
     if (this.#failedUpgrade === undefined) return;

@@ -8,6 +8,8 @@ export interface Scheduled {
   readonly dueAt: number;
   /** The command with its input, from `encodeCall`. */
   readonly call: Uint8Array;
+  /** Only if the input has shared objects: the result of `digestOf` for a call without any. */
+  readonly digest?: number | undefined;
 }
 
 interface Queued extends Scheduled {
@@ -73,7 +75,9 @@ export class Timers {
 
   /** What the constructor takes. */
   all(): Scheduled[] {
-    return Array.from(this.#byKey.values(), ({ key, dueAt, call }) => ({ key, dueAt, call }));
+    return Array.from(this.#byKey.values(), ({ key, dueAt, call, digest }) =>
+      digest === undefined ? { key, dueAt, call } : { key, dueAt, call, digest },
+    );
   }
 
   /** In the order in which they fire. */
@@ -81,9 +85,9 @@ export class Timers {
     return [...this.#byKey.values()].sort(compare);
   }
 
-  set({ key, dueAt, call }: Scheduled): void {
+  set({ key, dueAt, call, digest }: Scheduled): void {
     this.cancel(key);
-    const timer = { key, dueAt, call, nth: this.#count++ };
+    const timer = { key, dueAt, call, digest, nth: this.#count++ };
     this.#byKey.set(key, timer);
     this.digest ^= digestOf(timer);
     const heap = this.#heap;
@@ -141,6 +145,7 @@ function compare(one: Queued, other: Queued): number {
   return one.dueAt - other.dueAt || one.nth - other.nth;
 }
 
-function digestOf({ key, dueAt, call }: Scheduled): number {
-  return new Hash().text(key).number(dueAt).bytes(call).value;
+/** The hash by which members compare a timer. */
+export function digestOf({ key, dueAt, call, digest }: Scheduled): number {
+  return digest ?? new Hash().text(key).number(dueAt).bytes(call).value;
 }

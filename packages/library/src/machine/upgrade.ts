@@ -1,10 +1,11 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
 import { shown } from "../known-options.ts";
-import { decodeChunks, decodeState, encodeChunksFor, encodeValue } from "../values/value-codec.ts";
+import { atOnce } from "../steps.ts";
+import { decodeInSteps, decodeState, encodeChunksFor } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
-import { ATOMIC_FORMAT, pendingIn } from "./command-context.ts";
+import { ATOMIC_FORMAT, OWNING_FORMAT, pendingIn } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
@@ -17,12 +18,13 @@ export interface Upgradable {
   readonly timers: Timers;
 }
 
+/** What a switch has made of them, or what has made it fail. */
+export type Upgraded = Upgradable | { readonly thrown: unknown };
+
 /** A change of the version. */
 export interface Switch {
   readonly target: Version;
   readonly entry: UpgradeEntry | undefined;
-  /** The result of `copyInTurns`. Default: the state is copied at once, if that is needed. */
-  readonly copy?: GuardedState | undefined;
 }
 
 /** Keys that a warning names. */
@@ -52,56 +54,44 @@ export function firstState(
   return new GuardedState(version, state);
 }
 
-/** Converts the state with each `upgrade` on the way. Returns `old` if one of them fails. */
-export function raised(old: Upgradable, change: Switch, observe: Observe): Upgradable {
+/**
+ * Converts the state with each `upgrade` on the way, unless that is `prepared` already. Returns
+ * `old` if one of them fails.
+ */
+export function raised(
+  old: Upgradable,
+  change: Switch,
+  observe: Observe,
+  prepared?: Upgraded,
+): Upgradable {
   const { current, timers } = old;
   const { target } = change;
   if (target === current.version) return old;
-  const outcome = attempted(change, timers, workingCopy(current, change) ?? current);
+  const outcome =
+    prepared ?? atOnce(trial(old, change)) ?? atOnce(attempted(change, timers, current));
   if (!("thrown" in outcome)) return outcome;
   const { thrown } = outcome;
   observe({ ...upgradeFailure(current.version.number, target.number, textOf(thrown)), thrown });
   return old;
 }
 
-/** Runs `upgrade` on a copy, to see what it throws. Undefined if the state can't be copied. */
-export function trial(
+/**
+ * Runs `upgrade` on a copy. Undefined if the state can't be copied. It yields while it copies, and
+ * the state must stay the same until it returns.
+ */
+export function* trial(
   { current, timers }: Upgradable,
   change: Switch,
-): { readonly failure?: string } | undefined {
-  const copy = change.target === current.version ? undefined : workingCopy(current, change);
-  if (copy === undefined) return undefined;
-  const outcome = attempted(change, timers, copy);
-  return "thrown" in outcome ? { failure: textOf(outcome.thrown) } : {};
+): Generator<void, Upgraded | undefined> {
+  const copy = change.target === current.version ? undefined : yield* workingCopy(current, change);
+  if (copy instanceof ValueError) return { thrown: copy };
+  return copy && (yield* attempted(change, timers, copy, copy !== current));
 }
 
 /** Whether an entry of this format copies a state of any size on its way to `target`. */
 export function needsCopy({ version }: GuardedState, target: Version, format = 0): boolean {
   const hasUpgrade = target.upgradesAfter(version.number).length > 0;
   return format >= ATOMIC_FORMAT && version.isPlain && hasUpgrade;
-}
-
-/**
- * Copies a state chunk by chunk, and calls `pause` in between. Undefined if `pause` returns false,
- * as it must once the state has changed, and if the state can't be stored.
- */
-export async function copyInTurns(
-  { version, value }: GuardedState,
-  pause: () => Promise<boolean>,
-): Promise<GuardedState | undefined> {
-  const outdated = new Error("The state has changed");
-  async function* chunks(): AsyncGenerator<Uint8Array, void> {
-    for (const chunk of encodeChunksFor(value, STATE)) {
-      yield chunk;
-      if (!(await pause())) throw outdated;
-    }
-  }
-  try {
-    return new GuardedState(version, (await decodeChunks(chunks())) as object);
-  } catch (error) {
-    if (error === outdated || error instanceof ValueError) return undefined;
-    throw error;
-  }
 }
 
 export function upgradeFailure(running: number, target: number, message: string): MachineEvent {
@@ -132,18 +122,19 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
  * A state that the switch may spoil, or the reason why it has to fail. Undefined if there is no
  * such state, so that `upgrade` gets the state itself. Before format 7, large ones weren't copied.
  */
-function workingCopy(
+function* workingCopy(
   state: GuardedState,
-  { target, entry, copy }: Switch,
-): GuardedState | ValueError | undefined {
-  const { version, value } = state;
+  { target, entry }: Switch,
+): Generator<void, GuardedState | ValueError | undefined> {
+  const { version } = state;
   if (!version.isPlain || (entry?.format ?? 0) < ATOMIC_FORMAT) {
     const bytes = state.bytes(MEDIUM_BYTES);
     return bytes && new GuardedState(version, decodeState(bytes) as object);
   }
   if (!needsCopy(state, target, entry?.format)) return state;
   try {
-    return copy ?? new GuardedState(version, decodeState(encodeValue(value, STATE)) as object);
+    const value = yield* decodeInSteps(encodeChunksFor(state.value, STATE));
+    return new GuardedState(version, value as object);
   } catch (error) {
     // Any other error is this process's own, and must not decide how the entry ends.
     if (error instanceof ValueError) return error;
@@ -151,37 +142,48 @@ function workingCopy(
   }
 }
 
-function attempted(
+/**
+ * `upgrade` may have stored a constant, perhaps a frozen one. A member that restores a snapshot has
+ * a copy of it instead, so all members get one (application-26). Before format 8, and if the new
+ * version isn't atomic, only a small state is copied.
+ */
+function* attempted(
   { target, entry }: Switch,
   timers: Timers,
-  current: GuardedState | ValueError,
-): Upgradable | { readonly thrown: unknown } {
-  if (current instanceof ValueError) return { thrown: current };
-  try {
-    return converted({ current, timers }, target, entry);
-  } catch (thrown) {
-    return { thrown };
-  }
+  given: GuardedState,
+  isCopy = false,
+): Generator<void, Upgraded> {
+  const { format = 0, isAtomic = false } = entry ?? {};
+  const hasUpgrade = target.upgradesAfter(given.version.number).length > 0;
+  const isOwned = format >= OWNING_FORMAT && isAtomic && target.isPlain && hasUpgrade;
+  const isCopied = isOwned || needsCopy(given, target, format);
+  const upgraded = converted({ current: given, timers }, target, entry);
+  // This frees what the new state doesn't use, before that is copied.
+  if (isCopy) given.value = {};
+  if ("thrown" in upgraded || !isCopied) return upgraded;
+  const chunks = yield* upgraded.current.chunks(isOwned ? Number.POSITIVE_INFINITY : MEDIUM_BYTES);
+  if (chunks instanceof ValueError) return isOwned ? { thrown: chunks } : upgraded;
+  if (chunks !== undefined) yield* upgraded.current.load(chunks);
+  return upgraded;
 }
 
 /** Leaves the old timers as they are, in case an `upgrade` throws. */
-function converted(old: Upgradable, target: Version, entry: UpgradeEntry | undefined): Upgradable {
+function converted(old: Upgradable, target: Version, entry: UpgradeEntry | undefined): Upgraded {
   const timers = new Timers(old.timers.all());
   let { version, value } = old.current;
-  while (version !== target) {
-    const next = target.for(version.number + 1);
-    value = next.upgradedAt(entry, value, version.number, timers);
-    version = next;
+  try {
+    while (version !== target) {
+      const next = target.for(version.number + 1);
+      value = next.upgradedAt(entry, value, version.number, timers);
+      version = next;
+    }
+    const current = new GuardedState(target, value);
+    const { needsThaw, knownFlaw } = old.current;
+    const thrown = current.flaw();
+    return thrown
+      ? { thrown }
+      : { current: Object.assign(current, { needsThaw, knownFlaw }), timers };
+  } catch (thrown) {
+    return { thrown };
   }
-  const current = new GuardedState(target, value);
-  const flaw = current.flaw();
-  if (flaw !== undefined) throw flaw;
-  // `upgrade` may have stored a constant, perhaps a frozen one. A member that restores a snapshot
-  // has a copy of it instead, so all members get one.
-  const isCopied = needsCopy(old.current, target, entry?.format);
-  const bytes = isCopied ? current.bytes(MEDIUM_BYTES) : undefined;
-  return {
-    current: bytes ? new GuardedState(target, decodeState(bytes) as object) : current,
-    timers,
-  };
 }

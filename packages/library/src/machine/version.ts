@@ -8,6 +8,7 @@ import { type LoggedRelease, type Occasion, upgradeContextOf } from "./command-c
 import type { Schema } from "./inputs.ts";
 import type { UpgradeAt } from "./machine.ts";
 import { followsPlaceholder } from "./old-data/placeholder.ts";
+import { weakHash } from "./random.ts";
 import type { Release } from "./release.ts";
 import { type Fields, fieldsOf } from "./state-fields.ts";
 import type { Timers } from "./timers.ts";
@@ -23,13 +24,14 @@ export const OLD_STATE: Purpose = {
 export const STATE: Purpose = { ...OLD_STATE, isState: true };
 
 /** The entry at which `upgrade` runs. Without one it gets no `at`, as in version 0.3. */
-export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date"> &
-  Pick<LoggedRelease, "format">;
+export type UpgradeEntry = Pick<Occasion, "moment" | "indexOffset" | "date" | "keyedHash"> &
+  Pick<LoggedRelease, "format" | "seed" | "isAtomic">;
 /** Stands for an entry where `upgrade` runs outside the log. */
 export const START: UpgradeEntry = {
   moment: { index: 0, term: 0, time: 0 },
   indexOffset: 0,
   date: 0,
+  keyedHash: weakHash,
 };
 
 export class Version {
@@ -130,6 +132,7 @@ export class Version {
       version: number,
       commands: new Set(this.commands.keys()),
       format: entry?.format,
+      seed: entry?.seed,
     };
     const at = entry && { ...entry, version: number, nth: number, agreed, timers, isRunning: true };
     try {

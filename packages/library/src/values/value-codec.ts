@@ -75,6 +75,16 @@ export function decodeState(bytes: Uint8Array): unknown {
   return new ValueReader(bytes, true).end();
 }
 
+/** Like `decodeState`, but yields after each chunk. */
+export function* decodeInSteps(chunks: Iterable<Uint8Array>): Generator<void, unknown> {
+  const reader = new ValueReader(new Uint8Array(), true);
+  for (const chunk of chunks) {
+    reader.push(chunk);
+    yield;
+  }
+  return reader.end();
+}
+
 /**
  * Encodes a value in chunks as they are read. Use it in a machine's own `snapshot`, after
  * converting the state to plain data. The value must not change until the last chunk has been read.

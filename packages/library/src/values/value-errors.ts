@@ -17,6 +17,8 @@ export interface Purpose {
   readonly isState?: boolean;
   /** Our own code has made the value, so nothing looks for getters, symbols and the like in it. */
   readonly isPlain?: boolean;
+  /** Writes a shared object at each of its places, so that equal values have equal bytes. */
+  readonly isTree?: boolean;
   readonly depthMax?: number;
 }
 
@@ -89,15 +91,16 @@ function pathIn(path: string, object: object, value: unknown): string {
   const tag = tagOf(object);
   if (tag === ARRAY) return `${path}[${(object as unknown[]).indexOf(value)}]`;
   if (tag === SET) return `[...${path}][${[...(object as Set<unknown>)].indexOf(value)}]`;
-  if (tag === MAP) return pathInMap(path, [...(object as Map<unknown, unknown>)], value);
+  if (tag === MAP) return pathInMap(path, object as Map<unknown, unknown>, value);
   if (value === Object.getPrototypeOf(object)) return `${path}.__proto__`;
   const names = Object.keys(object);
   return path + propertyPath(names.find((name) => Reflect.get(object, name) === value) ?? "");
 }
 
-function pathInMap(path: string, entries: [unknown, unknown][], value: unknown): string {
-  const nth = entries.findIndex((entry) => entry.includes(value));
-  const key = entries[nth]?.[0];
+function pathInMap(path: string, map: Map<unknown, unknown>, value: unknown): string {
+  const keys = [...map.keys()];
+  const nth = [...map.values()].findIndex((one, at) => one === value || keys[at] === value);
+  const key = keys[nth];
   if (key === value) return `[...${path}.keys()][${nth}]`;
   return typeof key === "object" ? `[...${path}.values()][${nth}]` : `${path}.get(${quoted(key)})`;
 }

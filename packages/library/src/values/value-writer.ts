@@ -27,8 +27,10 @@ export class ValueWriter implements Sink {
   #buffer: Uint8Array;
   #objects: Numbering<object> | undefined;
   #names: Numbering<string> | undefined;
+  readonly #isTree: boolean;
 
-  constructor({ isState }: Purpose) {
+  constructor({ isState, isTree = false }: Purpose) {
+    this.#isTree = isTree;
     this.#buffer = spare ?? new Uint8Array(BUFFER_BYTES);
     spare = undefined;
     this.#buffer[0] = isState ? format.STATE_FORMAT_BYTE : format.FORMAT_BYTE;
@@ -72,6 +74,7 @@ export class ValueWriter implements Sink {
   }
 
   leave(object: object): void {
+    if (this.#isTree) return;
     this.#objects ??= new Numbering();
     this.#objects.add(object);
   }

@@ -4,7 +4,7 @@
  */
 
 import { withFaces } from "./iterators.ts";
-import { faceOf, ORIGINAL, originalOf, running, soughtOf, storedOf } from "./running.ts";
+import { faceOf, ORIGINAL, originalOf, realOf, running, storedOf } from "./running.ts";
 
 type Method = (this: unknown[], ...all: unknown[]) => unknown;
 /** Gets the real array, the arguments, and the array's face. */
@@ -22,7 +22,7 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
   push(array, items) {
     const { length } = array;
     if (items.length > 0) running?.changing(() => truncate(array, length));
-    for (const item of items) array.push(storedOf(item, array));
+    for (const item of items) array.push(storedOf(item, array, array.length));
     return array.length;
   },
   unshift(array, items) {
@@ -35,7 +35,7 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
     const [first] = array;
     // For a long array, `shift` is much faster than `splice`.
     running?.changing(() => UNSHIFT.call(array, first));
-    return faceOf(array.shift());
+    return faceOf(array.shift(), array);
   },
   splice(array, all) {
     const [from, count, ...items] = all;
@@ -44,8 +44,8 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
     return splice(array, start, all.length === 1 ? array.length : Number(count), items);
   },
   sort(array, [compare], face) {
-    const sort = (): unknown[] => array.map(faceOf).sort(compare as undefined);
-    reorder(array, (running ? running.wholly(sort) : sort()).map(soughtOf));
+    const sort = (): unknown[] => facesOf(array, array).sort(compare as undefined);
+    reorder(array, (running ? running.wholly(sort) : sort()).map(realOf));
     return face;
   },
   reverse(array, _all, face) {
@@ -55,9 +55,9 @@ const SHORTCUTS: Readonly<Record<PropertyKey, Shortcut>> = {
   slice(array, all) {
     const part = array.slice(...(all as number[]));
     running?.reading(array.length, part.length);
-    return part.map(faceOf);
+    return facesOf(part, array);
   },
-  [Symbol.iterator]: (array) => withFaces(array.values(), array.length, faceOf),
+  [Symbol.iterator]: (array) => withFaces(array.values(), array, array.length, faceOf),
   ...Object.fromEntries(SCANS.map((name) => [name, scan(name)])),
   ...Object.fromEntries(SEARCHES.map((name) => [name, search(name)])),
 };
@@ -78,7 +78,7 @@ export const ARRAY_METHODS: ReadonlyMap<unknown, Method> = new Map(
 /** Call it before the items from `start` on change in any way. */
 export function keepTail(array: unknown[], start: number): void {
   const tail = SLICE.call(array, start);
-  running?.changing(() => overwrite(array, start, tail));
+  running?.changing(() => overwrite(array, start, tail), tail.length);
 }
 
 /** The array behind a proxy of ours, if a method may work on it directly. */
@@ -90,7 +90,7 @@ function arrayBehind(face: unknown): unknown[] | undefined {
 function splice(array: unknown[], start: number, count: number, given: unknown[]): unknown[] {
   const removed = array.slice(start, start + Math.max(0, Math.trunc(count) || 0));
   if (removed.length === 0 && given.length === 0) return removed;
-  const items = given.map((item) => storedOf(item, array));
+  const items = given.map((item, nth) => storedOf(item, array, start + nth));
   // Spreading would also fill the holes among the removed items.
   if (Math.max(removed.length, items.length) > SPREAD_MAX || removed.includes(undefined)) {
     keepTail(array, start);
@@ -99,7 +99,11 @@ function splice(array: unknown[], start: number, count: number, given: unknown[]
     running?.changing(() => SPLICE.call(array, start, items.length, ...removed));
     SPLICE.call(array, start, removed.length, ...items);
   }
-  return removed.map(faceOf);
+  return facesOf(removed, array);
+}
+
+function facesOf(items: unknown[], array: unknown[]): unknown[] {
+  return items.map((item) => faceOf(item, array));
 }
 
 /** Gives `array` the items of `sorted`. An order that stays the same counts as no change. */
@@ -114,7 +118,7 @@ function reorder(array: unknown[], sorted: unknown[]): void {
 }
 
 /** Replaces all items from `start` on, and keeps the holes of `tail`. */
-function overwrite(array: unknown[], start: number, tail: unknown[]): void {
+export function overwrite(array: unknown[], start: number, tail: unknown[]): void {
   truncate(array, start);
   tail.forEach((item, nth) => {
     array[start + nth] = item;
@@ -133,16 +137,16 @@ function scan(name: string): Shortcut {
     if (typeof visit !== "function") return native.call(face, visit);
     const found = native.call(array, (item: unknown, at: number) => {
       running?.reading(array.length, 1);
-      return visit.call(self, faceOf(item), at, face);
+      return visit.call(self, faceOf(item, array), at, face);
     });
-    if (name === "filter") return (found as unknown[]).map(faceOf);
-    return returnsItem ? faceOf(found) : found;
+    if (name === "filter") return facesOf(found as unknown[], array);
+    return returnsItem ? faceOf(found, array) : found;
   };
 }
 
 function search(name: string): Shortcut {
   const native = nativeOf(name);
-  return (array, all) => native.apply(array, all.map(soughtOf));
+  return (array, all) => native.apply(array, all.map(realOf));
 }
 
 function nativeOf(name: PropertyKey): Method {

@@ -3,9 +3,10 @@
  * These aren't enumerable, and outside of a call they do what the built-in methods do.
  */
 
+import { isEntered } from "../../values/value-walker.ts";
 import { withFaces } from "./iterators.ts";
 import type { Keyed } from "./key-orders.ts";
-import { faceOf, ORIGINAL, running, soughtOf, storedOf } from "./running.ts";
+import { AS_KEY, faceOf, ORIGINAL, realOf, running, storedOf } from "./running.ts";
 
 /** A set counts as a map whose values are its keys. */
 type Collection = Map<unknown, unknown>;
@@ -18,12 +19,27 @@ const SET_ALGEBRA = `union intersection difference symmetricDifference isSubsetO
 
 const OF_MAPS = described(Map.prototype, { ...methodsOf(Map.prototype, true), ...upserts() });
 const OF_SETS = described(Set.prototype, { ...methodsOf(Set.prototype, false), ...algebra() });
+/**
+ * Once any set has an iterator of its own, V8 copies all sets of the process ten times more slowly.
+ * Primitives need no faces, so a set gets our iterator only with its first object.
+ */
+const { [Symbol.iterator]: SET_ITERATOR = {}, ...OF_FLAT_SETS } = OF_SETS;
+/** The built-in methods that change a collection, and ours. */
+const WRITES: ReadonlySet<unknown> = new Set(
+  ["set", "add", "delete", "clear"].flatMap((name) => [
+    ...[Map.prototype, Set.prototype].map((prototype) => Reflect.get(prototype, name)),
+    ...[OF_MAPS, OF_SETS].map((methods) => methods[name]?.value),
+  ]),
+);
 
 /** Returns the face of a map or a set. That is the collection itself, unless it is frozen. */
 export function watchCollection(collection: object, isMap: boolean): object {
   const methods = isMap ? OF_MAPS : OF_SETS;
   if ((collection as Collection).keys === methods["keys"]?.value) return collection;
-  if (Object.isExtensible(collection)) return Object.defineProperties(collection, methods);
+  if (Object.isExtensible(collection)) {
+    const isFlat = !isMap && !hasObjects(collection as Set<unknown>);
+    return Object.defineProperties(collection, isFlat ? OF_FLAT_SETS : methods);
+  }
   // A frozen collection takes no methods, but its items can still be changed.
   return new Proxy(collection, {
     get(real, key) {
@@ -34,27 +50,45 @@ export function watchCollection(collection: object, isMap: boolean): object {
   });
 }
 
+/**
+ * Whether a map or a set has been frozen, or has got properties. No journal sees that happen. immer
+ * does both: it replaces the methods of each map in its result with ones that throw.
+ */
+export function isAltered(collection: object): boolean {
+  const { set, add, delete: remove, clear } = collection as Collection & Set<unknown>;
+  const hasWrites = WRITES.has(set ?? add) && WRITES.has(remove) && WRITES.has(clear);
+  return !hasWrites || !Object.isExtensible(collection) || Object.keys(collection).length > 0;
+}
+
+function hasObjects(set: Set<unknown>): boolean {
+  for (const item of set) if (isEntered(item)) return true;
+  return false;
+}
+
 function methodsOf(prototype: object, isMap: boolean): Methods {
   const native = prototype as Collection;
   const { has, get, keys, values, entries, forEach } = native;
-  const iterating = <T>(make: () => Iterator<T>, face: (item: T) => T) =>
+  const iterating = <T>(make: () => Iterator<T>, face: (item: T, holder: object) => T) =>
     function (this: Collection) {
-      return running ? withFaces(make.call(this), this.size, face) : make.call(this);
+      const items = make.call(this);
+      return running?.watchesItems ? withFaces(items, this, this.size, face) : items;
     };
   const ownValues = iterating(values, faceOf);
   const ownEntries = iterating(entries, facesOf);
   return {
     ...writesOf(native, isMap),
     has(key: unknown) {
-      return has.call(this, soughtOf(key));
+      return has.call(this, realOf(key));
     },
     get(key: unknown) {
-      return faceOf(get.call(this, soughtOf(key)));
+      return faceOf(get.call(this, realOf(key)), this);
     },
     forEach(visit: Visit, self?: unknown) {
-      if (running === undefined) return forEach.call(this, visit, self);
+      if (!running?.watchesItems) return forEach.call(this, visit, self);
       running.reading(this.size, this.size);
-      return forEach.call(this, (value, key) => visit.call(self, faceOf(value), faceOf(key), this));
+      return forEach.call(this, (value, key) =>
+        visit.call(self, faceOf(value, this), faceOf(key, this), this),
+      );
     },
     keys: iterating(keys, faceOf),
     values: ownValues,
@@ -77,8 +111,11 @@ function writesOf(native: Collection, isMap: boolean): Methods {
   };
   return {
     [isMap ? "set" : "add"](givenKey: unknown, given: unknown) {
-      const key = storedOf(givenKey, this);
-      const value = isMap ? storedOf(given, this) : key;
+      const key = storedOf(givenKey, this, AS_KEY);
+      const value = isMap ? storedOf(given, this, key) : key;
+      if (!isMap && isEntered(key) && !Object.hasOwn(this, Symbol.iterator)) {
+        Reflect.defineProperty(this, Symbol.iterator, SET_ITERATOR);
+      }
       if (running === undefined) return put.call(this, key, value);
       const old = get.call(this, key);
       if ((!isMap || old === undefined) && !has.call(this, key)) {
@@ -88,7 +125,7 @@ function writesOf(native: Collection, isMap: boolean): Methods {
       return put.call(this, key, value);
     },
     delete(given: unknown) {
-      const key = soughtOf(given);
+      const key = realOf(given);
       if (running && has.call(this, key)) {
         const old = get.call(this, key);
         running.deleting(this, kind);
@@ -139,6 +176,6 @@ function described(prototype: object, methods: Methods): PropertyDescriptorMap {
   return Object.fromEntries(names.map((name) => [name, property(methods[name])]));
 }
 
-function facesOf([key, value]: [unknown, unknown]): [unknown, unknown] {
-  return [faceOf(key), faceOf(value)];
+function facesOf([key, value]: [unknown, unknown], holder: object): [unknown, unknown] {
+  return [faceOf(key, holder), faceOf(value, holder)];
 }

@@ -1,11 +1,14 @@
-/** Copies objects of the state, and replaces the proxies in what a call has made. */
+/** Copies objects of the state, and replaces the objects inside of others. */
 
 import * as format from "../../values/value-format.ts";
-import { isEntered } from "../../values/value-walker.ts";
+import { isEntered, isPrimitive } from "../../values/value-walker.ts";
+import { isAltered } from "./collections.ts";
 import { realOf } from "./running.ts";
 
 type Fields = Record<PropertyKey, unknown>;
 type Collection = Map<unknown, unknown> & Set<unknown>;
+/** Gets an object, a function or a symbol, and returns what takes its place. */
+export type Change = (inner: unknown) => unknown;
 
 /** An input may have given an array a property that hides this. */
 const { includes: INCLUDES } = Array.prototype;
@@ -17,23 +20,48 @@ export function isRecord(object: object): boolean {
   return tag === format.OBJECT || tag === format.ARRAY || tag === format.BARE_OBJECT;
 }
 
-/** Copies a plain object or an array, but not its values. */
-export function shallowCopy(record: object): object {
-  if (isRegularArray(record)) return [...record];
-  if (Array.isArray(record)) return Object.assign(new Array(record.length), record);
-  return Object.setPrototypeOf({ ...record }, Object.getPrototypeOf(record));
+/** Whether it is a map or a set. */
+export function isCollection(object: object): boolean {
+  const tag = format.tagOf(object);
+  return tag === format.MAP || tag === format.SET;
 }
 
-/** Replaces each object that `holder` has as a value, a key or a prototype. */
-export function replaceIn(holder: object, change: (inner: object) => object): void {
+/** Whether it is an array without holes or named properties. Its indexes needn't become text. */
+export function isRegularArray(object: object): object is unknown[] {
+  if (!Array.isArray(object) || Object.getPrototypeOf(object) !== Array.prototype) return false;
+  return Object.values(object).length === object.length && !INCLUDES.call(object, undefined);
+}
+
+/** Copies an object of any class that the codec knows, but not the objects in it. */
+export function shallowCopy(object: object): object {
+  const prototype: object | null = Object.getPrototypeOf(object);
+  if (isRegularArray(object)) return [...object];
+  if (Array.isArray(object)) {
+    const copy = Object.defineProperties([], Object.getOwnPropertyDescriptors({ ...object }));
+    return Object.setPrototypeOf(Object.assign(copy, { length: object.length }), prototype);
+  }
+  if (prototype === Object.prototype) return { ...object };
+  const tag = format.tagOf(object);
+  if (tag === format.MAP) return new Map(Map.prototype.entries.call(object));
+  if (tag === format.SET) return new Set(Set.prototype.values.call(object));
+  if (tag === format.DATE) return format.dateOf(format.timeOf(object));
+  if (tag === format.BYTES) return new Uint8Array(object as Uint8Array);
+  return Object.setPrototypeOf({ ...object }, prototype);
+}
+
+/**
+ * Replaces all but the primitives that `holder` has as a value, a key or a prototype. With
+ * `isCopy`, the holder comes from `shallowCopy`, and so has no getters.
+ */
+export function replaceIn(holder: object, change: Change, isCopy = false): void {
   const tag = format.tagOf(holder);
   if (tag === format.MAP || tag === format.SET) {
     replaceInCollection(holder as Collection, tag === format.MAP, change);
   } else if (tag !== format.DATE && !ArrayBuffer.isView(holder)) {
     // Instances of classes are included, as a proxy in one would outlive its call.
-    replaceInProperties(holder as Fields, change);
+    replaceInProperties(holder as Fields, change, isCopy);
     if (tag === undefined && format.inheritsData(holder)) {
-      Reflect.setPrototypeOf(holder, change(Object.getPrototypeOf(holder)));
+      Reflect.setPrototypeOf(holder, change(Object.getPrototypeOf(holder)) as object);
     }
   }
 }
@@ -41,57 +69,65 @@ export function replaceIn(holder: object, change: (inner: object) => object): vo
 /** A deep copy without proxies, for `structuredClone`, which refuses them. */
 export function copyOf(value: unknown): unknown {
   const copies = new Map<object, object>();
-  const copy = (given: object): object => {
+  const copy: Change = (given) => {
     const real = realOf(given);
-    const made = copies.get(real) ?? containerLike(real);
-    if (made !== undefined) copies.set(real, made);
-    return made ?? real;
+    if (!isEntered(real) || !(isRecord(real) || isCollection(real))) return real;
+    if (!copies.has(real)) copies.set(real, shallowCopy(real));
+    return copies.get(real);
   };
-  const root = isEntered(value) ? copy(value) : value;
+  const root = copy(value);
   // The loop also visits the copies that it adds.
-  for (const made of copies.values()) replaceIn(made, copy);
+  for (const made of copies.values()) replaceIn(made, copy, true);
   return root;
 }
 
-function containerLike(real: object): object | undefined {
-  const tag = format.tagOf(real);
-  if (tag === format.MAP) return new Map(Map.prototype.entries.call(real));
-  if (tag === format.SET) return new Set(Set.prototype.values.call(real));
-  return isRecord(real) ? shallowCopy(real) : undefined;
+/**
+ * Replaces each frozen or altered object of a state with a copy, and returns the state. JavaScript
+ * can't thaw an object, and any part of the state may refer to it, so this visits all of them.
+ */
+export function thawState(state: object): object {
+  const owns = new Map<object, object>();
+  const thaw: Change = (one) => {
+    if (!isEntered(one)) return one;
+    if (owns.has(one)) return owns.get(one);
+    const isLocked = isCollection(one)
+      ? isAltered(one)
+      : isRecord(one) && !Object.isExtensible(one);
+    const own = isLocked ? shallowCopy(one) : one;
+    owns.set(one, own);
+    return own;
+  };
+  const root = thaw(state) as object;
+  for (const own of owns.values()) replaceIn(own, thaw);
+  return root;
 }
 
-function replaceInProperties(holder: Fields, change: (inner: object) => object): void {
+function replaceInProperties(holder: Fields, change: Change, isCopy: boolean): void {
   const isRegular = isRegularArray(holder);
+  const isPlain = isRegular || isCopy;
   for (const name of isRegular ? holder.keys() : Object.keys(holder)) {
     // A getter isn't called, as it could make new objects without end.
-    const value = isRegular ? holder[name] : Object.getOwnPropertyDescriptor(holder, name)?.value;
-    const changed = isEntered(value) ? change(value) : realOf(value);
-    if (!Object.is(changed, value)) Reflect.set(holder, name, changed);
+    const value = isPlain ? holder[name] : Object.getOwnPropertyDescriptor(holder, name)?.value;
+    if (isPrimitive(value)) continue;
+    const changed = change(value);
+    if (changed !== value) Reflect.set(holder, name, changed);
   }
 }
 
-/** Whether it is an array without holes or named properties. Its indexes needn't become text. */
-function isRegularArray(object: object): object is unknown[] {
-  if (!Array.isArray(object) || Object.getPrototypeOf(object) !== Array.prototype) return false;
-  return Object.values(object).length === object.length && !INCLUDES.call(object, undefined);
-}
-
-function replaceInCollection(
-  collection: Collection,
-  isMap: boolean,
-  change: (inner: object) => object,
-): void {
+function replaceInCollection(collection: Collection, isMap: boolean, change: Change): void {
   const native = (isMap ? Map.prototype : Set.prototype) as Collection;
   const put = (isMap ? native.set : native.add) as (key: unknown, value: unknown) => unknown;
-  let hasChanged = false;
-  const changed = (item: unknown): unknown => {
-    const other = isEntered(item) ? change(item) : realOf(item);
-    hasChanged ||= !Object.is(other, item);
-    return other;
-  };
-  const entries = Array.from(native.entries.call(collection), (entry) => entry.map(changed));
-  if (!hasChanged) return;
+  let newKeys: Map<unknown, unknown> | undefined;
+  native.forEach.call(collection, (value: unknown, key: unknown) => {
+    const own = isPrimitive(key) ? key : change(key);
+    if (!Object.is(own, key)) newKeys = (newKeys ?? new Map()).set(key, own);
+    if (!isMap || isPrimitive(value)) return;
+    const changed = change(value);
+    if (changed !== value) put.call(collection, key, changed);
+  });
+  if (newKeys === undefined) return;
   // A key can't be replaced in its place.
+  const entries = [...native.entries.call(collection)];
   native.clear.call(collection);
-  for (const [key, value] of entries) put.call(collection, key, value);
+  for (const [key, value] of entries) put.call(collection, newKeys.get(key) ?? key, value);
 }

@@ -12,38 +12,58 @@
 
 import * as format from "../../values/value-format.ts";
 import { isEntered } from "../../values/value-walker.ts";
-import { watchCollection } from "./collections.ts";
-import { copyOf, isRecord, replaceIn, shallowCopy } from "./copies.ts";
+import { isAltered, watchCollection } from "./collections.ts";
+import { copyOf } from "./copies.ts";
 import type { Keyed } from "./key-orders.ts";
-import { realOf, swapRunning, type Watcher } from "./running.ts";
+import { NewObjects, type Origins } from "./new-objects.ts";
+import { swapRunning, type Watcher } from "./running.ts";
 import { viewOf } from "./views.ts";
 
 /** What a call can change without the journal seeing it: bytes, or a date. */
 export type Opaque = Uint8Array | { getTime(): number; setTime(time: number): number };
+/** Measures the heap of this process. */
+export type Heap = () => { readonly usedBytes: number; readonly freeBytes: number };
 
 type Clone = (value: unknown, options?: unknown) => unknown;
 // biome-ignore lint/style/noRestrictedGlobals: The platform's function must not get a proxy.
 const HOST = globalThis as { structuredClone?: Clone };
 
-export abstract class Journal implements Watcher {
-  /** By real object. */
-  protected readonly faces: Map<object, object> = new Map();
-  /** What the call has made, and stored or returned. It may have proxies inside. */
-  readonly #added: object[] = [];
-  /** The objects of the state in which the call has stored something that it has made. */
-  readonly #holders: object[] = [];
-  /** By frozen object, the copy that the state has got in its place. */
-  #thawed: Map<unknown, object> | undefined;
+/** A face, an undo step and a copy each take about this much heap. */
+const ENTRY_BYTES = 200;
+/** The heap is measured after this many entries, which take milliseconds. */
+const ENTRIES_PER_LOOK = 16_384;
+/** V8 limits the size of a map to 2^24. */
+const ENTRIES_MAX = 16_000_000;
+const TOO_LARGE = new Error("The call is too large for the journal, and starts again");
 
-  abstract changing(undo: () => void): void;
+export abstract class Journal implements Watcher, Origins {
+  readonly watchesItems: boolean = true;
+  /** By real object. */
+  readonly faces: Map<object, object> = new Map();
+  /** The journal has become too large, and has stopped the call, which may have caught that. */
+  isAbandoned = false;
+  /** The call has frozen or altered an object in a way that only `thawState` takes back. */
+  needsThaw = false;
+  protected entries = 0;
+  readonly #heap: Heap | undefined;
+  #looksAt = ENTRIES_PER_LOOK;
+  /** The maps and sets that the call has got, unless they were altered before. */
+  readonly #collections: object[] = [];
+
+  constructor(heap: Heap | undefined) {
+    this.#heap = heap;
+  }
+
+  abstract storing(given: unknown, holder: object, key: unknown): void;
+  abstract suspect(real: object): void;
+  abstract freezing(): void;
+  abstract changing(undo: () => void, kept?: number): void;
   abstract adding(container: object, key: unknown): void;
   abstract deleting<C extends object>(container: C, kind: Keyed<C>): void;
   abstract reading(size: number, count: number): void;
   abstract wholly<T>(run: () => T): T;
   /** Gets each date and byte array at its first use, as their changes can't be seen. */
   protected abstract keep(value: Opaque): void;
-  /** Gets an object of the state whose keys may have been replaced by their copies. */
-  protected abstract replaced(holder: object): void;
 
   /** Calls `call` with the face of `state`. Returns the result without proxies. */
   run(state: object, call: (state: object) => unknown): unknown {
@@ -52,92 +72,73 @@ export abstract class Journal implements Watcher {
     const outer = swapRunning(this);
     let result: unknown;
     try {
-      result = call(this.face(state));
+      result = call(this.firstFace(state, undefined));
     } finally {
       swapRunning(outer);
       if (clone) HOST.structuredClone = clone;
     }
-    if (!isEntered(result) && this.#added.length === 0) return result;
-    this.#thawStored();
-    const returned = [result];
-    this.#added.push(returned);
-    this.#removeProxies();
-    return returned[0];
+    if (this.isAbandoned) throw TOO_LARGE;
+    const objects = this.settle?.(state);
+    return isEntered(result) ? (objects ?? new NewObjects(this)).prepare(result) : result;
   }
 
-  face(real: object): object {
-    let face = this.faces.get(real);
-    if (face !== undefined) return face;
-    face = real;
+  face(real: object, holder: object): object {
+    return this.faces.get(real) ?? this.firstFace(real, holder);
+  }
+
+  isOld(object: object): boolean {
+    return this.faces.has(object);
+  }
+
+  /**
+   * Counts what the journal keeps, and stops the call before that exhausts the heap. The margin is
+   * for the table of a map, which grows in one step, and for V8, which gives up before its limit.
+   */
+  count(entries = 1): void {
+    this.entries += entries;
+    if (this.entries < this.#looksAt || this.#heap === undefined) return;
+    const isShort = this.#heap().freeBytes < (this.entries * ENTRY_BYTES) / 2;
+    if (isShort || this.entries > ENTRIES_MAX) this.abandon();
+    this.#looksAt = this.entries + ENTRIES_PER_LOOK;
+  }
+
+  /** Called when the call has returned. Returns the new objects that it has prepared, if any. */
+  protected settle?(state: object): NewObjects | undefined;
+
+  /** Makes the face of an object at its first use. Only the state itself has no `holder`. */
+  protected firstFace(real: object, _holder: object | undefined): object {
+    this.count();
+    let face = real;
     const tag = format.tagOf(real);
-    if (tag === format.MAP || tag === format.SET) face = watchCollection(real, tag === format.MAP);
-    else if (tag === format.DATE || tag === format.BYTES) this.keep(real as Opaque);
+    if (tag === format.MAP || tag === format.SET) {
+      face = watchCollection(real, tag === format.MAP);
+      if (!isAltered(real)) this.#collections.push(real);
+    } else if (tag === format.DATE || tag === format.BYTES) this.keep(real as Opaque);
     else if (tag !== undefined || format.inheritsData(real)) face = viewOf(real);
     this.faces.set(real, face);
     return face;
   }
 
-  /** The changes of an object that the call has made need no journal: it is removed as a whole. */
-  stored(given: object, holder: object): object {
-    const real = realOf(given);
-    if (real !== given) return real;
-    if (this.#holders.at(-1) !== holder) this.#holders.push(holder);
-    if (this.faces.has(given)) return given;
-    const own = this.#thaw(given);
-    this.faces.set(own, given);
-    this.#added.push(own);
-    return own;
+  protected abandon(): never {
+    this.isAbandoned = true;
+    throw TOO_LARGE;
   }
 
-  sought(given: object): object {
-    return this.#thawed?.get(given) ?? realOf(given);
+  /** The maps and sets that the call has frozen, or has given properties. */
+  protected altered(): object[] {
+    return this.#collections.filter(isAltered);
   }
 
-  /** Proxies can't be taken out of a frozen object. A snapshot would thaw it anyway. */
-  #thaw(object: object): object {
-    if (!isFrozenRecord(object)) return object;
-    this.#thawed ??= new Map();
-    const copy = this.#thawed.get(object) ?? shallowCopy(object);
-    this.#thawed.set(object, copy);
-    return copy;
-  }
-
-  /** Replaces the objects that the call has frozen after it has stored them. */
-  #thawStored(): void {
-    if (!this.#added.some(isFrozenRecord)) return;
-    const frozen = new Set(this.#added.filter(isFrozenRecord));
-    for (const holder of new Set(this.#holders)) {
-      replaceIn(holder, (one) => (frozen.has(one) ? this.#thaw(one) : one));
-      this.replaced(holder);
-    }
-    for (const one of frozen) {
-      this.faces.delete(one);
-      this.#added.push(this.#thaw(one));
-    }
-  }
-
-  /** Doesn't recurse, as a state may have any depth. */
-  #removeProxies(): void {
-    const open = this.#added;
-    let seen: Set<object> | undefined;
-    const plain = (value: object): object => {
-      const real = realOf(value);
-      if (real !== value || this.faces.has(value)) return real;
-      const own = this.#thaw(value);
-      seen ??= new Set();
-      if (seen.size < seen.add(own).size) open.push(own);
-      return own;
-    };
-    for (let one = open.pop(); one; one = open.pop()) {
-      try {
-        replaceIn(one, plain);
-      } catch {
-        // An object that can't be read can't be stored either. The codec reports it with its path.
+  /** Takes back what it can of these alterations. Returns whether a property had data. */
+  protected resetCollections(): boolean {
+    let hadData = false;
+    for (const collection of this.altered()) {
+      for (const [name, value] of Object.entries(collection)) {
+        hadData ||= typeof value !== "function";
+        Reflect.deleteProperty(collection, name);
       }
+      this.needsThaw ||= isAltered(collection);
     }
+    return hadData;
   }
-}
-
-function isFrozenRecord(object: object): boolean {
-  return Object.isFrozen(object) && isRecord(object);
 }

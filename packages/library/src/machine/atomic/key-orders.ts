@@ -51,18 +51,19 @@ export class KeyOrders {
     this.#changed.set(container, order);
   }
 
-  /** The keys of the container have changed in another way, so its list is of no more use. */
-  forget(container: object): void {
-    this.#orders.delete(container);
-  }
-
-  /** Call it after each command. If that isn't done, all its deleted keys must be back by now. */
-  end(isDone: boolean): void {
-    if (this.#changed.size === 0) return;
+  /**
+   * Call it after each command. If that isn't done, all its deleted keys must be back by now.
+   * Returns the number of keys that it has moved.
+   */
+  end(isDone: boolean): number {
+    if (this.#changed.size === 0) return 0;
+    let moved = 0;
     for (const [container, { keys, kind, deletes }] of this.#changed) {
       if (!isDone) for (const key of keys) kind.moveToEnd(container, key);
+      moved += isDone ? 0 : keys.length;
       if (keys.length < KEPT_MIN || 2 * deletes > keys.length) this.#orders.delete(container);
     }
     this.#changed.clear();
+    return moved;
   }
 }

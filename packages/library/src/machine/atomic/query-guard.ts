@@ -2,161 +2,97 @@
  * Makes a query fail before it changes the state (application-7). Such a change would happen on one
  * member only, and no entry in the log would explain it.
  *
- * A journal makes a scan at least 20 times slower. So a query that has turned out to scan runs
- * unchecked for a while, and a scan that would block the member starts again without the journal.
- * It can't go on without: the query would then see some objects both as proxies and as they are.
+ * A journal makes a scan at least 20 times slower. So the checks of scans get a share of the time,
+ * and the other calls run under a cheaper journal that guards only the collections. A scan that
+ * would block the member starts again under that journal. It can't just go on: the query would then
+ * see some objects both as proxies and as they are.
  */
 
-import { shown } from "../../known-options.ts";
-import { areEqual } from "../../values/value-bytes.ts";
-import { Journal, type Opaque } from "./journal.ts";
+import { CollectionJournal } from "./collection-journal.ts";
+import type { Heap } from "./journal.ts";
+import { QueryJournal, SCAN_ITEMS } from "./query-journal.ts";
 
-/** A query that reads more objects, or more items of larger containers, is a scan. */
-const SCAN_ITEMS = 1000;
+/** The state that a query gets. */
+export interface Queried {
+  readonly value: object;
+  /** See `Journal`. */
+  needsThaw: boolean;
+}
+
+/** See `ApplicationMachineOptions`. */
+export interface QueryOptions {
+  readonly checksScans?: boolean | undefined;
+  readonly now?: () => number;
+  readonly heap?: Heap | undefined;
+}
+
+type Query = (state: object) => unknown;
+type Ending = { readonly result: unknown } | { readonly thrown: unknown };
+
+/** What is known about a query that has scanned. */
+interface Scan {
+  /** The most items that it has read. Infinity if a call was too large to count them. */
+  items: number;
+  /** When the time for its checks so far has been earned. */
+  paidAt: number;
+}
+
 /** The checks of this many take about 10 ms. */
 const ITEMS_MAX = 50_000;
-/** Copying and comparing this many bytes costs as much as checking an object. */
-const BYTES_PER_ITEM = 64;
-/** A check costs as much as some dozen scans, so on average scans lose a few percent. */
-const UNCHECKED_CALLS = 1000;
-
-const TOO_LARGE = new Error("The query is too large to be checked, and starts again");
+/** The checks of all scans get this much time at once, and this share in the long run. */
+const BURST_MS = 50;
+const SHARE = 0.05;
+/** The process may be suspended during a check, and that must not turn the checks off for long. */
+const CHARGE_MS_MAX = 200;
 
 export class QueryGuard {
-  /** For each query that scans, the calls until its next check. */
-  readonly #unchecked = new Map<string, number>();
-  /** The queries that have tried to change the state. They are always checked to their end. */
+  readonly #scans = new Map<string, Scan>();
+  /** The queries that have tried to change or freeze the state. They are checked to their end. */
   readonly #caught = new Set<string>();
 
-  /** Returns the result of `query`, or throws what it throws. `checksScans` checks all calls. */
-  run(
-    name: string,
-    state: object,
-    query: (state: object) => unknown,
-    checksScans: boolean,
-  ): unknown {
-    const left = this.#unchecked.get(name) ?? 0;
-    if (left > 0) {
-      this.#unchecked.set(name, left - 1);
-      return query(state);
+  /** Returns the result of `query`, or throws what it throws. */
+  run(name: string, state: Queried, query: Query, options: QueryOptions): unknown {
+    const ending =
+      this.#checked(name, state, query, options) ??
+      this.#attempt(new CollectionJournal(name, this.#scans.get(name)?.items), state, query);
+    if ("thrown" in ending) throw ending.thrown;
+    return ending.result;
+  }
+
+  /** Undefined if there is no time for a whole check, or if the call is too large for one. */
+  #checked(name: string, state: Queried, query: Query, options: QueryOptions): Ending | undefined {
+    const { checksScans = false, now, heap } = options;
+    const isAlways = checksScans || this.#caught.has(name);
+    const beganAt = now?.() ?? 0;
+    const scan = this.#scans.get(name);
+    const paidAt = Math.max(beganAt, scan?.paidAt ?? beganAt);
+    if (!isAlways && (paidAt - beganAt) * SHARE > BURST_MS) return undefined;
+    const journal = new QueryJournal(name, isAlways ? Number.POSITIVE_INFINITY : ITEMS_MAX, heap);
+    const ending = this.#attempt(journal, state, query);
+    const items = journal.isAbandoned ? Number.POSITIVE_INFINITY : journal.items;
+    if (items > SCAN_ITEMS) {
+      // Each query has an equal part of the share, so a frequent one can't take it from the others.
+      const queries = this.#scans.size + Number(scan === undefined);
+      const ms = queries * Math.min((now?.() ?? 0) - beganAt, CHARGE_MS_MAX);
+      const most = Math.max(items, scan?.items ?? 0);
+      this.#scans.set(name, { items: most, paidAt: paidAt + ms / SHARE });
     }
-    const isAlwaysChecked = checksScans || this.#caught.has(name);
-    const journal = new QueryJournal(name, isAlwaysChecked ? Number.POSITIVE_INFINITY : ITEMS_MAX);
-    let ending: { readonly result: unknown } | { readonly thrown: unknown };
+    return journal.isAbandoned ? undefined : ending;
+  }
+
+  /** Throws if the query has tried to change the state. */
+  #attempt(journal: QueryJournal, state: Queried, query: Query): Ending {
+    let ending: Ending;
     try {
-      ending = { result: journal.run(state, query) };
+      ending = { result: journal.run(state.value, query) };
     } catch (thrown) {
       ending = { thrown };
     }
     // The query may have caught the journal's errors, so only the journal knows what has happened.
     const failure = journal.end();
-    if (failure !== undefined) {
-      this.#caught.add(name);
-      throw failure;
-    }
-    if (!isAlwaysChecked && journal.items > SCAN_ITEMS) this.#unchecked.set(name, UNCHECKED_CALLS);
-    if (journal.isAbandoned) return query(state);
-    if ("thrown" in ending) throw ending.thrown;
-    return ending.result;
-  }
-}
-
-class QueryJournal extends Journal {
-  /** The query has read too much, and was stopped. */
-  isAbandoned = false;
-  readonly #name: string;
-  #itemsMax: number;
-  /** The items that were read from large containers. */
-  #read = 0;
-  #failure: Error | undefined;
-  /** Each puts back a date or bytes, and returns whether that was needed. */
-  readonly #restores: (() => boolean)[] = [];
-
-  constructor(name: string, itemsMax: number) {
-    super();
-    this.#name = name;
-    this.#itemsMax = itemsMax;
-  }
-
-  /** How much the query has touched. */
-  get items(): number {
-    return Math.max(this.faces.size, this.#read);
-  }
-
-  /** Call it once after `run`. Returns the error for a query that has tried to change the state. */
-  end(): Error | undefined {
-    for (const restore of this.#restores.reverse()) if (restore()) this.#fail();
-    return this.#failure;
-  }
-
-  override face(real: object): object {
-    if (this.faces.size > this.#itemsMax) this.#abandon();
-    return super.face(real);
-  }
-
-  changing(): never {
-    throw this.#fail();
-  }
-
-  adding(): never {
-    throw this.#fail();
-  }
-
-  deleting(): never {
-    throw this.#fail();
-  }
-
-  reading(size: number, count: number): void {
-    if (size > SCAN_ITEMS) this.#count(count);
-  }
-
-  wholly<T>(run: () => T): T {
-    const itemsMax = this.#itemsMax;
-    this.#itemsMax = Number.POSITIVE_INFINITY;
-    try {
-      return run();
-    } finally {
-      this.#itemsMax = itemsMax;
-    }
-  }
-
-  protected replaced(): void {
-    // A query has stored nothing.
-  }
-
-  protected keep(value: Opaque): void {
-    if (ArrayBuffer.isView(value)) {
-      this.#count(Math.floor(value.length / BYTES_PER_ITEM));
-      const copy = new Uint8Array(value);
-      this.#restores.push(() => {
-        if (areEqual(copy, value)) return false;
-        value.set(copy);
-        return true;
-      });
-    } else {
-      const time = value.getTime();
-      this.#restores.push(() => {
-        if (Object.is(time, value.getTime())) return false;
-        value.setTime(time);
-        return true;
-      });
-    }
-  }
-
-  #count(items: number): void {
-    this.#read += items;
-    if (this.#read > this.#itemsMax) this.#abandon();
-  }
-
-  #abandon(): never {
-    this.isAbandoned = true;
-    throw TOO_LARGE;
-  }
-
-  #fail(): Error {
-    this.#failure ??= new Error(
-      `Query ${shown(this.#name)} changes the state: let it work on a copy`,
-    );
-    return this.#failure;
+    state.needsThaw ||= journal.needsThaw;
+    if (failure || journal.hasFrozen || journal.needsThaw) this.#caught.add(journal.name);
+    if (failure !== undefined) throw failure;
+    return ending;
   }
 }

@@ -1,18 +1,25 @@
 /** How the faces of the state reach the journal of the running call. `journal.ts` has the terms. */
 
-import { isEntered } from "../../values/value-walker.ts";
+import { isEntered, isPrimitive } from "../../values/value-walker.ts";
 import type { Keyed } from "./key-orders.ts";
 
 /** What a journal hears from the faces. */
 export interface Watcher {
-  /** Returns what the call gets for an object of the state. */
-  face(real: object): object;
-  /** Returns what the state gets for an object that the call stores in `holder`. */
-  stored(given: object, holder: object): object;
-  /** Returns what the state has for an object that the call looks for. */
-  sought(given: object): object;
-  /** Call it before each change of the state, with the step that takes the change back. */
-  changing(undo: () => void): void;
+  /** False if the items of maps and sets are their own faces, so that iterating needs no help. */
+  readonly watchesItems: boolean;
+  /** Returns what the call gets for an object of the state that it has found in `holder`. */
+  face(real: object, holder: object): object;
+  /** Call it when the call stores anything but a primitive. `key` is as for `storedOf`. */
+  storing(given: unknown, holder: object, key: unknown): void;
+  /** Call it when an object gets a property or a prototype that the codec may refuse. */
+  suspect(real: object): void;
+  /** Call it when the call freezes or seals a proxy. */
+  freezing(): void;
+  /**
+   * Call it before each change of the state, with the step that takes the change back. `kept` is
+   * the number of items that this step holds.
+   */
+  changing(undo: () => void, kept?: number): void;
   /** Call it before a key is added to a map, a set or a plain object. */
   adding(container: object, key: unknown): void;
   /** Call it before a key is deleted from one of these. */
@@ -32,6 +39,10 @@ export interface Original {
 
 /** The proxies and methods of ours answer this key with their `Original`. */
 export const ORIGINAL: unique symbol = Symbol("original");
+
+/** The place of a value that is a key of a map or an item of a set, and that of a prototype. */
+export const AS_KEY: unique symbol = Symbol("key");
+export const AS_PROTOTYPE: unique symbol = Symbol("prototype");
 
 /** The journal of the call that is running. */
 export let running: Watcher | undefined;
@@ -54,17 +65,14 @@ export function realOf<T>(value: T): T {
   return (originalOf(value)?.real as T | undefined) ?? value;
 }
 
-/** What the running call gets for a value of the state. */
-export function faceOf<T>(value: T): T {
-  return running && isEntered(value) ? (running.face(value) as T) : value;
+/** What the running call gets for a value that `holder` has. */
+export function faceOf<T>(value: T, holder: object): T {
+  return running && isEntered(value) ? (running.face(value, holder) as T) : value;
 }
 
-/** What the state gets for a value that the running call stores in `holder`. */
-export function storedOf(value: unknown, holder: object): unknown {
-  return running && isEntered(value) ? running.stored(value, holder) : realOf(value);
-}
-
-/** What the state has for a value that the running call looks for. */
-export function soughtOf(value: unknown): unknown {
-  return running && isEntered(value) ? running.sought(value) : realOf(value);
+/** What the state gets for a value that the running call stores in `holder`, at `key`. */
+export function storedOf(value: unknown, holder: object, key: unknown): unknown {
+  if (isPrimitive(value)) return value;
+  running?.storing(value, holder, key);
+  return realOf(value);
 }

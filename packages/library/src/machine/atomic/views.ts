@@ -5,9 +5,18 @@
  * what a frozen target has, so it couldn't return the faces of a frozen object's values.
  */
 
+import { isPlain } from "../../values/properties.ts";
 import { ARRAY_METHODS, keepTail } from "./array-methods.ts";
 import type { Keyed } from "./key-orders.ts";
-import { faceOf, ORIGINAL, type Original, realOf, running, soughtOf, storedOf } from "./running.ts";
+import {
+  AS_PROTOTYPE,
+  faceOf,
+  ORIGINAL,
+  type Original,
+  realOf,
+  running,
+  storedOf,
+} from "./running.ts";
 
 type Fields = Record<PropertyKey, unknown>;
 
@@ -55,10 +64,10 @@ class View implements ProxyHandler<object>, Original {
     if (key === ORIGINAL) return receiver === this.proxy ? this : undefined;
     if (this.isLocked) return Reflect.get(shell, key);
     const value = this.real[key];
-    if (!this.#isArray) return faceOf(value);
+    if (!this.#isArray) return faceOf(value, this.real);
     if (typeof value === "function") return ARRAY_METHODS.get(value) ?? value;
     if (key !== "length") running?.reading(this.real["length"] as number, 1);
-    return faceOf(value);
+    return faceOf(value, this.real);
   }
 
   set(shell: object, key: PropertyKey, given: unknown, receiver: object): boolean {
@@ -67,12 +76,12 @@ class View implements ProxyHandler<object>, Original {
     if (receiver !== this.proxy) return Reflect.set(real, key, given, receiver);
     if (this.isLocked && !Reflect.set(shell, key, given)) return false;
     const isOwn = Object.hasOwn(real, key);
-    if (isOwn && Object.is(real[key], soughtOf(given))) return true;
+    if (isOwn && Object.is(real[key], realOf(given))) return true;
     if (!isOwn && key === "__proto__" && key in real) {
       return typeof given !== "object" || this.setPrototypeOf(shell, given);
     }
     this.#writing(key, isOwn, given);
-    return Reflect.set(real, key, storedOf(given, real));
+    return Reflect.set(real, key, storedOf(given, real, key));
   }
 
   defineProperty(shell: object, key: PropertyKey, property: PropertyDescriptor): boolean {
@@ -90,11 +99,11 @@ class View implements ProxyHandler<object>, Original {
     if (old !== undefined) running?.changing(() => Reflect.defineProperty(real, key, old));
     const isAccessor = "get" in property || "set" in property;
     const own =
-      "value" in property ? { ...property, value: storedOf(property.value, real) } : property;
-    return Reflect.defineProperty(real, key, {
-      ...own,
-      ...(isAccessor ? { configurable: true } : PLAIN),
-    });
+      "value" in property ? { ...property, value: storedOf(property.value, real, key) } : property;
+    const open = isAccessor ? { configurable: true } : PLAIN;
+    const isDefined = Reflect.defineProperty(real, key, { ...own, ...open });
+    if (!isPlain(Reflect.getOwnPropertyDescriptor(real, key))) running?.suspect(real);
+    return isDefined;
   }
 
   deleteProperty(shell: object, key: PropertyKey): boolean {
@@ -123,7 +132,7 @@ class View implements ProxyHandler<object>, Original {
     const property = Reflect.getOwnPropertyDescriptor(this.real, key);
     if (property === undefined) return undefined;
     if ("value" in property) {
-      property.value = faceOf(property.value);
+      property.value = faceOf(property.value, this.real);
       property.writable = true;
     }
     // It must fit the shell, which has no property but the length of an array.
@@ -132,18 +141,21 @@ class View implements ProxyHandler<object>, Original {
   }
 
   getPrototypeOf(): object | null {
-    return faceOf(Reflect.getPrototypeOf(this.real));
+    return faceOf(Reflect.getPrototypeOf(this.real), this.real);
   }
 
   setPrototypeOf(_shell: object, prototype: object | null): boolean {
     const old = Reflect.getPrototypeOf(this.real);
     running?.changing(() => Reflect.setPrototypeOf(this.real, old));
-    return Reflect.setPrototypeOf(this.real, storedOf(prototype, this.real) as object | null);
+    running?.suspect(this.real);
+    const own = storedOf(prototype, this.real, AS_PROTOTYPE) as object | null;
+    return Reflect.setPrototypeOf(this.real, own);
   }
 
   /** This lasts only for the call. It couldn't be undone, and wouldn't outlast a snapshot. */
   preventExtensions(shell: object): boolean {
     if (this.isLocked) return true;
+    running?.freezing();
     Object.defineProperties(shell, Object.getOwnPropertyDescriptors(this.proxy));
     Object.setPrototypeOf(shell, this.getPrototypeOf());
     this.isLocked = true;
@@ -154,6 +166,7 @@ class View implements ProxyHandler<object>, Original {
   #writing(key: PropertyKey, isOwn: boolean, value: unknown): void {
     const { real } = this;
     if (running === undefined) return;
+    if (typeof key === "symbol") running.suspect(real);
     if (this.#isArray && key === "length") {
       const array = real as unknown as unknown[];
       keepTail(array, Math.min(array.length, Math.max(0, Math.trunc(Number(value)) || 0)));

@@ -6,6 +6,8 @@ import type { Version } from "../version.ts";
 
 /** A member that is blocked for longer delays its heartbeats noticeably. */
 const SLOW_MS = 100;
+/** A smaller journal takes a few ms, so the command or a pause of the process has taken the rest. */
+const LARGE_JOURNAL = 10_000;
 
 export class AtomicWarnings {
   readonly #options: ApplicationMachineOptions;
@@ -24,7 +26,8 @@ export class AtomicWarnings {
   }
 
   /** Call it after each atomic command, when a failed one has been undone. */
-  end(name: string): void {
+  end(name: string, journalSize: number): void {
+    if (journalSize < LARGE_JOURNAL) return;
     const ms = (this.#options.now?.() ?? 0) - this.#beganAt;
     if (ms <= SLOW_MS) return;
     const what = `needed ${Math.round(ms)} ms for command ${shown(name)}, and could do nothing else`;
