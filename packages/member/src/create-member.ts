@@ -3,7 +3,13 @@
  * `testCluster` and the simulator differ only in the host that they pass.
  */
 
-import { type ClusterPort, FailureCounts, JoinedSignal, ReadMemory } from "@holdfast/library";
+import {
+  type ClusterPort,
+  FailureCounts,
+  JoinedSignal,
+  type KeyedHash,
+  ReadMemory,
+} from "@holdfast/library";
 import type { Clock, ReplayHook, Replica, ReplicaHooks, ReplicaOptions } from "@holdfast/replica";
 import type { Administration } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
@@ -38,6 +44,8 @@ export interface MemberHost {
   readonly date: () => number;
   /** An integer from 0 to 2^32 - 1 that outsiders can't guess. */
   readonly random: () => number;
+  /** Makes the ids of `at.uuid()` from the cluster's seed. */
+  readonly keyedHash: KeyedHash;
   /** Default: the member stays alone, so it calls no other and compares no priorities. */
   readonly peers?: PeerAccess | undefined;
   /** Finds the other members, and needs `peers`. Default: the host gives the replica a list. */
@@ -56,7 +64,8 @@ export interface MemberHost {
   ): Promise<Replica<unknown>>;
 }
 
-export interface MemberOptions extends Omit<MemberMachineOptions, "clock" | "date" | "hashSeed"> {
+export interface MemberOptions
+  extends Omit<MemberMachineOptions, "clock" | "date" | "hashSeed" | "keyedHash"> {
   /** Default: the member writes no backups. */
   readonly backups?: HostedBackups | undefined;
 }
@@ -81,11 +90,11 @@ export interface Member extends ClusterPort, Administration, Pick<PeerParts, "re
 
 /** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
-  const { clock, date, random, peers, discovery, restorer } = host;
+  const { clock, date, random, keyedHash, peers, discovery, restorer } = host;
   const { budget } = options;
 
   // The replicated state comes first, because opening the replica replays the log into it.
-  const machine = new MemberMachine({ ...options, clock, date, hashSeed: random() });
+  const machine = new MemberMachine({ ...options, clock, date, keyedHash, hashSeed: random() });
   const { quarantine, lastWrite } = machine.agreement;
   const onReplay = (replica: Replica<unknown>): void => {
     machine.valueSources = { replica, peers };
@@ -109,7 +118,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const calls = new MemberCalls(replica, clock, timeouts);
   const stopped = new JoinedSignal();
   const copies = new UpgradeCopies({ replica, machine, reports, clock, heap: options.heap });
-  const releases = new Releases(calls, machine, stopped, copies);
+  const releases = new Releases(calls, machine, stopped, copies, random);
   const parts = { replica, machine, calls, releases, stopped, clock, date, random, budget };
   const application = new MemberApplication({ ...parts, calls: calls.behind(quarantine.state) });
   const storeCalls = calls.behind(quarantine.store);

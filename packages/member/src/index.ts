@@ -43,7 +43,10 @@ export { MemberCalls } from "./calls/member-calls.ts";
 export { closeHosted } from "./close-hosted.ts";
 export type { CopyFolder } from "./consistency/copy-files.ts";
 export { DIFFERS } from "./consistency/quarantine.ts";
+export { hashOutcome } from "./consistency/result-hashes.ts";
+export { machineOf, type Shadow, type Shadows, type Witness } from "./consistency/shadows.ts";
 export { digestSlice } from "./consistency/state-digest.ts";
+export { hashState } from "./consistency/state-file.ts";
 export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
 export { Discovery } from "./discovery/discovery.ts";
 export {

@@ -1,7 +1,7 @@
 /** Replicas that find each other by a name, on a simulated network whose addresses are places. */
 
 import assert from "node:assert/strict";
-import { CallError, type OperatorRequest } from "@holdfast/library";
+import { CallError, type OperatorRequest, weakHash } from "@holdfast/library";
 import { makeConfig, membersOf } from "@holdfast/raft";
 import { type Network, openReplica, type Receiver } from "@holdfast/replica";
 import { hostPump, Random, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
@@ -99,6 +99,7 @@ export class DiscoveryScene {
     const member = await createMember(
       {
         ...{ clock, random, discovery, restorer, date: () => Math.floor(DATE_MS + clock.now()) },
+        keyedHash: weakHash,
         peers: { random, hash: String, call: (to, request) => this.#call(host, to, request) },
         openReplica: (own) =>
           openReplica({

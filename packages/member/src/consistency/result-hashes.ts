@@ -11,6 +11,6 @@ export function hashOutcome(hashes: Map<string, Hash>, name: string, outcome: Ou
   }
   // The messages of errors differ between versions of Node.
   if (outcome.kind === "failed") hash.word(0);
-  else if (outcome.isOpaque) hash.text(outcome.kind);
-  else hash.bytes(outcome.answer);
+  else if (outcome.compared === undefined) hash.text(outcome.kind);
+  else hash.bytes(outcome.compared);
 }

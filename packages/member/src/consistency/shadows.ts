@@ -1,7 +1,7 @@
 /** The machines of a member, and second ones beside them in which a copy is prepared. */
 
 import { StoreMachine } from "@holdfast/kv";
-import { ApplicationMachine } from "@holdfast/library";
+import type { ApplicationMachine, ApplicationMachineOptions } from "@holdfast/library";
 import { EMPTY } from "@holdfast/raft";
 import { type Clock, combineMachines, type Machine } from "@holdfast/replica";
 import type { Part } from "./ledger-entries.ts";
@@ -14,6 +14,13 @@ export interface Machines {
 export interface Shadow extends Machines {
   /** Whether the lease of the next command was held. */
   isHeld: boolean;
+}
+
+/** Learns all that changes the state of a member's machine, in order to repeat that later. */
+export interface Witness
+  extends Required<Pick<ApplicationMachineOptions, "onOutcome" | "revalidate">> {
+  /** Called after an entry, with a step that does the same to a shadow. */
+  applied(index: number, step: (shadow: Shadow) => unknown): void;
 }
 
 const TURN_MS = 5;
@@ -30,11 +37,9 @@ export class Shadows {
     this.#hashSeed = hashSeed;
   }
 
-  create(): Shadow {
+  create(options?: ApplicationMachineOptions): Shadow {
     const shadow: Shadow = {
-      application: new ApplicationMachine(this.own.application.newest.declared, {
-        isHeld: () => shadow.isHeld,
-      }),
+      application: this.own.application.sibling({ isHeld: () => shadow.isHeld, ...options }),
       store: new StoreMachine({ hashSeed: this.#hashSeed, pause: () => this.#pause() }),
       isHeld: false,
     };

@@ -4,6 +4,7 @@
  */
 
 import {
+  atOnce,
   encodeChunksFor,
   valueFormat as format,
   Hash,
@@ -56,8 +57,7 @@ interface Frame {
 
 /** Hashes one slice in a single step. */
 export function digestSlice(state: object, from: Cursor): Slice {
-  const steps = new SliceReader().read(state, from, 0);
-  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+  return atOnce(new SliceReader().read(state, from, 0));
 }
 
 /** Adds the first slice to `marks`. Undefined unless it is the whole state, in a single step. */
@@ -75,9 +75,8 @@ export function digestSmall(state: object, marks: Map<string, number>): Marks | 
  * that it is in, so the reader keeps its place for as long as the state doesn't change.
  */
 export class SliceReader {
-  #place:
-    | { readonly frames: Frame[]; readonly cursor: string; readonly changes: number }
-    | undefined;
+  /** By state, so that it doesn't keep one in memory that has been replaced. */
+  readonly #places = new WeakMap<object, { frames: Frame[]; cursor: string; changes: number }>();
   /** The slices since the beginning of the state. */
   #count = 0;
   /** Objects that have been read to their end, among those in which a slice has begun. */
@@ -85,12 +84,9 @@ export class SliceReader {
 
   /** Yields only within a long value. `changes` counts whatever may have changed the state. */
   *read(state: object, from: Cursor, changes: number): Generator<void, Slice> {
-    const place = this.#place;
-    this.#place = undefined;
-    const goesOn =
-      place?.frames[0]?.object === state &&
-      place.changes === changes &&
-      place.cursor === from.join();
+    const place = this.#places.get(state);
+    this.#places.delete(state);
+    const goesOn = place?.changes === changes && place.cursor === from.join();
     const frames = goesOn ? place.frames : [];
     const walk = new Walk(state, frames);
     try {
@@ -100,7 +96,7 @@ export class SliceReader {
       const { marks, next, flaw } = yield* walk.slice();
       if (from.length === 0) this.#beginRound();
       if (next === undefined) return { marks, next, flaw };
-      this.#place = { frames, cursor: next.join(), changes };
+      this.#places.set(state, { frames, cursor: next.join(), changes });
       return { marks, next: this.#skipRepeat(next, before, frames), flaw };
     } catch {
       // A getter or a proxy has thrown.

@@ -84,17 +84,31 @@ export async function encodeState(
  * says so, and if an equal state might have another hash.
  */
 export async function hashState(
+  application: ApplicationMachine,
+  shadows: Shadows,
+  isOutdated?: () => boolean,
+): Promise<number | undefined> {
+  if (!application.current.version.isPlain) return undefined;
+  return await hashValues(application, shadows, isOutdated);
+}
+
+/**
+ * Like `hashState`, for any machine. Unlike the bytes of a state, this hash doesn't depend on which
+ * of its objects are identical. With its own `snapshot`, a machine may keep its data in classes,
+ * which the hash doesn't cover, so it is undefined then.
+ */
+export async function hashValues(
   { current, timers }: ApplicationMachine,
   shadows: Shadows,
   isOutdated: () => boolean = () => false,
 ): Promise<number | undefined> {
-  if (!current.version.isPlain) return undefined;
   const reader = new SliceReader();
   const hash = new Hash().word(timers.digest);
   let from: Cursor | undefined = [];
   function* steps(): Generator<void, void> {
     for (let count = 1; from !== undefined && count < SLICES_WITH_REPEATS; count++) {
       const slice: Slice = yield* reader.read(current.value, from, 0);
+      if (slice.flaw !== undefined && !current.version.isPlain) return;
       for (const value of slice.marks.values()) hash.word(value);
       from = slice.next;
       yield;

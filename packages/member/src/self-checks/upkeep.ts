@@ -216,6 +216,7 @@ export class Upkeep {
     const times = [this.#settle(now), this.#judge(view), this.#disputes.look(view)];
     times.push(this.repairs.look(now), this.saver.look(now), this.#spareSlabs.look(now));
     times.push(this.#transfer.look(now, role === "leader", view.self), this.#compareAgain(view));
+    times.push(this.#machine.formatHold.look(clock.now()));
     if (this.#canCheck) times.push(this.#checks.look(now, role === "leader"));
     this.#machine.snapshots?.reconsider();
     const next = Math.min(...times);
@@ -224,10 +225,10 @@ export class Upkeep {
 
   /** Like the following ones, returns when to look again. */
   #settle(now: number): number {
-    const { isAtRest, lacksFields } = this.#releases;
-    if (isAtRest && !lacksFields) return Number.POSITIVE_INFINITY;
-    // Queries don't wait for the record of the fields, which the next start should find.
-    const kind = lacksFields ? "command" : "query";
+    const { isAtRest, lacksRules } = this.#releases;
+    if (isAtRest && !lacksRules) return Number.POSITIVE_INFINITY;
+    // Queries don't wait for that record. But timers need the format, and the next start the fields.
+    const kind = lacksRules ? "command" : "query";
     this.#releases.lookAtMemory();
     if (!this.#isSettling && this.#releases.isUnsettled(kind)) {
       this.#isSettling = true;

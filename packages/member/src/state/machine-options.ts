@@ -7,6 +7,7 @@ import type { Budget } from "../basics/budget.ts";
 import type { MemberReplica } from "../basics/member-replica.ts";
 import type { MemberSettings } from "../basics/settings.ts";
 import type { CopyFolder } from "../consistency/copy-files.ts";
+import type { Witness } from "../consistency/shadows.ts";
 import type { QuotaReports } from "../space/quota.ts";
 
 export interface MemberMachineOptions extends MemberSettings {
@@ -21,8 +22,10 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   readonly checksScans?: ApplicationMachineOptions["checksScans"];
   readonly aheadBytes?: ApplicationMachineOptions["aheadBytes"];
-  /** Measures the heap. Default: there is always enough memory for the copy that `upgrade` gets. */
-  readonly heap?: (() => { readonly usedBytes: number; readonly freeBytes: number }) | undefined;
+  readonly heap?: ApplicationMachineOptions["heap"];
+  readonly keyedHash?: ApplicationMachineOptions["keyedHash"];
+  /** Only `testCluster` has one. */
+  readonly witness?: Witness | undefined;
   /** Default: a state that is replaced is not kept. */
   readonly folder?: CopyFolder | undefined;
   /** Commands after which the member asks for a snapshot in any case. Default: no limit. */

@@ -82,7 +82,8 @@ export class Announcer {
 
   /** Resolves once the hold of `expectWorkers` has ended, or an old worker has come after all. */
   async untilHoldEnds(isHeld: () => boolean): Promise<void> {
-    while (isHeld() && !this.#hasSeenOldWorker && !this.#isClosed) await sleep(LOOK_MS);
+    while (isHeld() && this.mayHaveOldWorker() && !this.#hasSeenOldWorker && !this.#isClosed)
+      await sleep(LOOK_MS);
   }
 
   /** Call it when the worker in this process begins to close. The others may be stopping too. */

@@ -1,6 +1,6 @@
 /** Runs a member on a real directory, TCP and the system clock. */
 
-import { randomInt } from "node:crypto";
+import { createHmac, randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { HandlePlatform, Machine, Observe } from "@holdfast/library";
@@ -69,6 +69,12 @@ export interface MemberOptions<S, C, Q>
 /** kubeadm never changes the list of its first server (identity-19). */
 const OF_SERVER = { mustStayAlone: false };
 
+/** Outsiders can't guess these numbers, nor a hash without its key. */
+const SECRETS: Pick<MemberHost, "random" | "keyedHash"> = {
+  random: () => randomInt(2 ** 32),
+  keyedHash: (key, text) => createHmac("sha256", key).update(text).digest(),
+};
+
 type BackupSettings = Pick<MemberOptions<never, never, never>, "backup" | "dir">;
 
 /** `options` have passed `checkOptionsOf`. Rejects like `openNode`, with nothing left open. */
@@ -123,9 +129,9 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   };
   const host: MemberHost = {
     ...platform,
+    ...SECRETS,
     discovery,
     restorer: restorerOf(options, platform.clock),
-    random: () => randomInt(2 ** 32),
     peers: peerAccess((address, request) => {
       assert(network !== undefined, "openMember: a call before the network is open");
       return network.call(address, request);

@@ -57,6 +57,8 @@ export class FormatSwitch implements WriteGate {
   get awaited(): readonly NodeId[] {
     if (!this.isPending) return [];
     const { core, handshakes, target } = this.#parts;
+    // A hold may have ended since the last upkeep.
+    handshakes.followFormats();
     return receiversOf(core.raft.log.members).filter(
       (id) => handshakes.peers.formatOf(id) < target,
     );

@@ -51,7 +51,7 @@ export interface HandshakeOptions
   /** What this node can read. Default: the formats of this release. */
   readonly formats?: Formats;
   /** See `ReplicaHooks`. */
-  readonly holdsFormat?: (() => boolean) | undefined;
+  readonly holdsFormat?: ((stored: number) => boolean) | undefined;
   /** See `ReplicaOptions`. */
   readonly release?: Uint8Array | undefined;
 }
@@ -426,6 +426,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
 /** A hold hides the newest format, unless the directory has that already. */
 function announcedFormats({ formats = FORMATS, holdsFormat, identity }: HandshakeOptions): Formats {
-  const isHeld = (identity.format ?? 0) < formats.newest && holdsFormat?.() === true;
+  const stored = identity.format ?? 0;
+  const isHeld = stored < formats.newest && holdsFormat?.(stored) === true;
   return isHeld ? { ...formats, newest: formats.oldest } : formats;
 }
