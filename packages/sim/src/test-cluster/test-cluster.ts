@@ -38,6 +38,7 @@ export interface TestCluster<C = NoCalls, Q = QueriesOf<C>> extends Cluster<C, Q
   /**
    * Closes the member, and opens it again from what it has stored. That takes no time. All handles
    * keep working, with their locks, watches and schedules. Rejects if the member can't start.
+   * Like `close`, it also runs the commands again, and rejects if one has another effect.
    */
   restart(): Promise<void>;
   /**

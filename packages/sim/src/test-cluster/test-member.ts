@@ -14,14 +14,16 @@ import {
   type Observe,
   Refused,
   type StoreEvents,
+  weakHash,
 } from "@holdfast/library";
-import { createMember, type Member, type MemberHost } from "@holdfast/member";
+import { createMember, type Member, type MemberHost, type Shadows } from "@holdfast/member";
 import { makeConfig, membersOf } from "@holdfast/raft";
 import { type Clock, openReplica, type ReplicaOptions, type Signal } from "@holdfast/replica";
 import { type Random, SimDisk } from "@holdfast/virtual";
 import { contexts } from "./host-controller.ts";
 import type { ManualClock } from "./manual-clock.ts";
 import type { PlannedFailures } from "./planned-failures.ts";
+import { ReplayCheck } from "./replay-check.ts";
 
 export interface TestMemberOptions {
   readonly clock: ManualClock;
@@ -39,6 +41,7 @@ interface Life {
   readonly declared: AnyMachine | undefined;
   /** Fires when a restart is about to close the member. */
   readonly replaced: JoinedSignal;
+  readonly check: ReplayCheck;
 }
 
 /** Log time needs a step in each election timeout (log-time-3), so it is a long one. */
@@ -57,6 +60,9 @@ export class TestMember {
   readonly #waiting: (() => void)[] = [];
   /** The report of an `upgrade` that has failed since the last start. */
   #failedUpgrade: MachineEvent | undefined;
+  /** What a replay has found, until `restart` or `close` has rejected with it. */
+  #difference: Error | undefined;
+  #hasFailed = false;
   #isClosed = false;
 
   constructor(options: TestMemberOptions) {
@@ -112,6 +118,7 @@ export class TestMember {
       clock,
       date,
       random: () => random.word(),
+      keyedHash: weakHash,
       openReplica: (own) =>
         openReplica({ ...this.#replicaOptions, ...own, onFailure: (error) => onFailure(error) }),
     };
@@ -121,8 +128,10 @@ export class TestMember {
       // A switch of the version is what the test has asked for, so it isn't a warning.
       if (event.kind !== "upgraded") this.#options.observe(event);
     };
+    const last: Life | undefined = this.#life;
+    const check = new ReplayCheck(last && { check: last.check, shadows: shadowsOf(last.member) });
     const member = await contexts.detach(() =>
-      createMember(host, { declared, observe, checksScans: true }),
+      createMember(host, { declared, observe, checksScans: true, witness: check }),
     );
     // The member elects itself, and applies its log.
     await clock.advance(0);
@@ -135,14 +144,17 @@ export class TestMember {
       await clock.during(closeMember(member));
       throw stoppedBy;
     }
-    onFailure = this.#options.onFailure;
-    this.#life = { member, declared, replaced: new JoinedSignal() };
+    onFailure = (error) => {
+      this.#hasFailed = true;
+      this.#options.onFailure(error);
+    };
+    this.#life = { member, declared, replaced: new JoinedSignal(), check };
   }
 
   /**
    * Closes the member, and opens it with the machine `next`, by default the same one. If it can't
    * start with `next`, it starts with its old machine, and the call rejects. The call also rejects
-   * if the `upgrade` of `next` fails.
+   * if the `upgrade` of `next` fails, and without `next` if a command wasn't deterministic.
    */
   async restart(next?: AnyMachine): Promise<void> {
     if (this.#isClosed) throw new NotDone("closed", "The test cluster was closed");
@@ -157,10 +169,27 @@ export class TestMember {
     await restarted;
   }
 
+  /** Rejects if a command wasn't deterministic. */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#restarting !== undefined) await this.#restarting;
     await closeMember(this.current);
+    await this.#replay();
+    this.#throwDifference();
+  }
+
+  /** Call it when the member is closed. One that has stopped may be in the middle of an entry. */
+  async #replay(): Promise<void> {
+    const { member, check } = this.#life;
+    if (this.#hasFailed) return;
+    const difference = await contexts.detach(() => check.verdict(shadowsOf(member)));
+    this.#difference ??= difference;
+  }
+
+  #throwDifference(): void {
+    const difference = this.#difference;
+    this.#difference = undefined;
+    if (difference !== undefined) throw difference;
   }
 
   async #restart(next: AnyMachine | undefined): Promise<void> {
@@ -173,12 +202,14 @@ export class TestMember {
     await clock.advance(0);
     replaced.fire();
     await clock.during(closeMember(member));
+    await this.#replay();
     try {
       await this.start(next ?? declared);
     } catch (error) {
       await this.start(declared).catch(this.#options.onFailure);
       throw error;
     }
+    if (next === undefined) this.#throwDifference();
     const failed = this.#failedUpgrade;
     if (next === undefined || failed === undefined) return;
     throw new Refused(`The cluster ${failed.text}`);
@@ -238,6 +269,10 @@ export class TestMember {
       }
     });
   }
+}
+
+function shadowsOf(member: Member): Shadows {
+  return member.machine.agreement.shadows;
 }
 
 async function closeMember(member: Member): Promise<void> {
