@@ -1,5 +1,6 @@
 /** Opens and closes a member as `open` does, on simulated ports. Every world of members uses it. */
 
+import { weakHash } from "@holdfast/library";
 import {
   closeHosted,
   createMember,
@@ -64,6 +65,7 @@ export async function openSimulated(
   const config = makeConfig({ id, members: membersOf(ports.listed), ...timing, ...ports.limits });
   const host: MemberHost = {
     ...{ clock, random, peers, discovery, restorer, date: platform.date },
+    keyedHash: weakHash,
     async openReplica(own, machine) {
       ports.onMachine?.(machine);
       const opened = await openReplica({ ...ports.replica, ...own, config, clock });

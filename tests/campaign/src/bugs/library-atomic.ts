@@ -3,6 +3,7 @@
 import type { PlantedBug } from "./bug.ts";
 import { inLibrary } from "./checks.ts";
 
+const JOURNAL = "library/machine/atomic/undo-journal.js";
 const REMAINS = "do: nothing remains";
 
 /** `file` is in the folder of the machine. */
@@ -18,7 +19,7 @@ function bug(
 export const LIBRARY_ATOMIC_BUGS: readonly PlantedBug[] = [
   bug(
     ["refusal-not-undone", "A command that refuses keeps its changes", "application-24"],
-    ["run-command", 'outcome.kind === "done"', 'outcome.kind !== "failed"'],
+    ["run-command", 'end(outcome.kind === "done"', 'end(outcome.kind !== "failed"'],
     "do:",
     "at.schedule:",
   ),
@@ -49,4 +50,20 @@ export const LIBRARY_ATOMIC_BUGS: readonly PlantedBug[] = [
     "platform:",
     "members:",
   ),
+  {
+    name: "constant-stays-shared",
+    title: "The state keeps a constant that a command has stored",
+    cites: ["application-26"],
+    changes: [
+      { file: JOURNAL, find: "objects, this.#isStrict, this", put: "objects, false, this" },
+    ],
+    ...inLibrary("api", ["the state owns its values"]),
+  },
+  {
+    name: "unstorable-value-stays",
+    title: "A command that stores a function succeeds",
+    cites: ["application-26"],
+    changes: [{ file: JOURNAL, find: "throw flaw;", put: ";" }],
+    ...inLibrary("api", ["bad input fails its call"]),
+  },
 ];

@@ -76,7 +76,7 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
   ),
   versionBug(
     ["class-names-compared", "A minified build counts as changed code", "application-10"],
-    ["run-command", "at.agreed?.format !== undefined", "false"],
+    ["run-command", "agreed?.format === undefined", "true"],
     "a new build is no change",
   ),
   bug(

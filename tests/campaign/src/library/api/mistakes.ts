@@ -7,6 +7,8 @@ import { BAD_VALUES, cycle } from "./samples.ts";
 import { fail, MISTAKES, SHELF } from "./shelf.ts";
 
 const HOURLY = { everyMs: 3_600_000 };
+/** A state can hold the values that are refused with these messages. */
+const ONLY_IN_STATES = /an array|nested/;
 const PUT = { put: "k", value: "v" };
 
 /** The field that `ConfigError` must name, or a pattern for another error; then the call. */
@@ -74,6 +76,8 @@ export async function mistakes(caller: Caller): Promise<void> {
   for (const [nth, [value, message]] of BAD_VALUES.entries()) {
     bad.push([() => calls.do.ring(value as never), message.replace("$", "input")]);
     bad.push([() => calls.do.returnBad(nth), message.replace("$", "result")]);
+    if (!ONLY_IN_STATES.test(message))
+      bad.push([() => calls.do.storeBad(nth), message.replace("$", 'state.items.get("bad")')]);
   }
   for (const [name, [, error]] of Object.entries(MISTAKES))
     bad.push([() => callBoth(caller, name), error]);

@@ -86,7 +86,7 @@ async function stopAll(cluster: ScriptedCluster): Promise<void> {
 async function storeBad(cluster: ScriptedCluster, caller: Caller): Promise<void> {
   // The member that has refused to start may be the caller's.
   await cluster.settle();
-  await caller.calls.do.storeBad(cluster.dice.pick(["function", "getter"]));
+  await caller.calls.do.smuggle(cluster.dice.pick(["function", "getter"]));
   await cluster.untilLogged(/can't take snapshots .*get\("kept"\).total/);
   const replica = cluster.dice.pick(await cluster.settle()).parts?.replica;
   await cluster.fails("no snapshot loses a value", () => replica?.snapshot(), '("kept").total');

@@ -28,8 +28,11 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   typo: [(at) => at.schedule("t", { afterMs: 1, command: "pt" }), /^COMMAND_FAILED .*got pt/],
   number: [(at) => at.cancel(7 as never), /^COMMAND_FAILED .*must be text/],
   field: [() => fail(Object.assign(new Refused("Sold out"), { retry: fail })), /^REFUSED Sold out/],
-  huge: [() => new Uint8Array(1 << 21), /^HOLDFAST_VALUE .*1 MiB/],
+  huge: [() => new Uint8Array(1 << 21), /^COMMAND_FAILED .*1 MiB/],
 };
+
+/** The list is sealed, so that a run in which records share it can't spoil the next runs. */
+const DEFAULTS = { roles: Object.seal(["member"]) };
 
 type Call<I> = (state: Shelf, input: I, at: At) => unknown;
 
@@ -40,7 +43,12 @@ export interface Commands {
   readonly touch: Call<string>;
   readonly err: Call<string>;
   readonly returnBad: Call<number>;
-  readonly storeBad: Call<"function" | "getter">;
+  readonly storeBad: Call<number>;
+  /** Stores a value behind the back of the journal. */
+  readonly smuggle: Call<"function" | "getter">;
+  /** `enroll` stores a constant of the program, and `promote` changes what it has stored. */
+  readonly enroll: Call<string>;
+  readonly promote: Call<string>;
   readonly remind: Call<readonly [key: string, afterMs: number]>;
   readonly ring: Call<string>;
 }
@@ -57,10 +65,14 @@ export const SHELF: Machine<Shelf, Commands, Queries> = {
     build: ({ items }, key) => void items.set(key, drawStored(key)),
     touch: ({ items }, key) => touch(items.get(key)),
     err: (_, name, at) => MISTAKES[name]?.[0](at),
-    returnBad: (_, nth) => BAD_VALUES[nth]?.[0],
-    storeBad: ({ items }, kind) => {
+    returnBad: ({ items }, nth) => items.set("bad", nth) && BAD_VALUES[nth]?.[0],
+    storeBad: ({ items }, nth) => void items.set("bad", BAD_VALUES[nth]?.[0]),
+    enroll: ({ items }, key) => void items.set(key, { ...DEFAULTS }),
+    promote: ({ items }, key) => (items.get(key) as typeof DEFAULTS).roles.push(key),
+    smuggle: ({ items }, kind) => {
       const property = kind === "getter" ? { get: () => 1 } : { value: fail };
-      items.set("kept", Object.defineProperty({}, "total", { enumerable: true, ...property }));
+      const value = Object.defineProperty({}, "total", { enumerable: true, ...property });
+      Map.prototype.set.call(items, "kept", value);
     },
     remind: (_, [key, afterMs], at) => at.schedule(key, { afterMs, command: "ring", input: key }),
     ring: ({ items }, key) => void items.set(key, "rung"),

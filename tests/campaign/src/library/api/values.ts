@@ -28,8 +28,14 @@ export async function values(caller: Caller): Promise<void> {
       cluster.equal("a call keeps any value", render(await calls.ask.get(key)), render(value));
     }
     await calls.do.build(table);
+    items.set(table, drawStored(table));
+    for (const key of ["ann", "bob"]) {
+      await calls.do.enroll(key);
+      const count = await calls.do.promote(key).catch(String);
+      cluster.equal("the state owns its values", count, 2);
+      items.set(key, { roles: ["member", key] });
+    }
   });
-  items.set(table, drawStored(table));
   // A snapshot that has seen a later command would apply that command twice after the restart.
   const touches = listOf(4, async () => {
     await world.clock.sleep(dice.between(0, 4 * world.plan.latencyMs));
