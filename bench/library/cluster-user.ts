@@ -9,16 +9,27 @@ import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import { measureOverload, type OverloadRequest, warmUp } from "./overload-loads.ts";
 
 export interface CallLoad {
-  readonly call: "do" | "ask" | "put" | "get";
+  readonly call: "do" | "record" | "ask" | "put" | "get";
   readonly clients: number;
   readonly durationMs: number;
 }
 
 const VALUE = "v".repeat(256);
+/** With these, `signUp` stores a record of ten fields. */
+const PERSON = { name: "Ann", email: "ann@example.com" };
+const ADDRESS = { street: "Storgata 1", zip: "0150", city: "Oslo", country: "NO" };
+const ACCOUNTS = 1000;
 
 const counter = machine({
-  state: () => ({ total: 0 }),
-  commands: { add: (state, by: number) => (state.total += by) },
+  state: () => ({ total: 0, accounts: new Map<number, object>() }),
+  commands: {
+    add: (state, by: number) => (state.total += by),
+    signUp(state, { name, email }: typeof PERSON) {
+      const id = ++state.total % ACCOUNTS;
+      const account = { id, name, email, euros: 0, plan: "basic", isActive: true };
+      state.accounts.set(id, Object.assign(account, ADDRESS));
+    },
+  },
   queries: { total: (state) => state.total },
 });
 
@@ -53,6 +64,7 @@ process.on("message", (request: CallLoad | OverloadRequest | "cpu") => {
   const { call, ...load } = request;
   const calls = {
     do: () => cluster.do.add(1),
+    record: () => cluster.do.signUp(PERSON),
     ask: () => cluster.ask.total(),
     put: () => cluster.kv.put("key", VALUE),
     get: () => cluster.kv.get("key"),

@@ -34,6 +34,8 @@ const CASES: readonly Case[] = [
     [from, "do", 1],
     [from, "ask", 1],
   ]),
+  ["leader", "record", 64],
+  ["leader", "record", 1],
   ["follower", "put", 64],
   ["client", "put", 64],
   ["client", "put", 1],

@@ -7,6 +7,8 @@ import { machine, nextVersion } from "@holdfast/library";
 import { withMembers } from "./member-scene.ts";
 
 const faulty = machine({
+  // An atomic command couldn't leave a state that is unstorable.
+  atomic: false,
   state: () => ({ kept: undefined as unknown }),
   commands: {
     fail: (_state, why: string) => assert.fail(why),

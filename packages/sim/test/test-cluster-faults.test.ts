@@ -56,7 +56,8 @@ test("a restart builds the state again from what the member has stored", async (
 
   await cluster.restart();
 
-  assert.equal(runs, 2);
+  // The command has also run in the check for determinism.
+  assert.equal(runs, 3);
 });
 
 test("calls before and during restarts take effect once, in their order", async () => {

@@ -49,17 +49,14 @@ export function shallowCopy(object: object): object {
   return Object.setPrototypeOf({ ...object }, prototype);
 }
 
-/**
- * Replaces all but the primitives that `holder` has as a value, a key or a prototype. With
- * `isCopy`, the holder comes from `shallowCopy`, and so has no getters.
- */
-export function replaceIn(holder: object, change: Change, isCopy = false): void {
+/** Replaces all but the primitives that `holder` has as a value, a key or a prototype. */
+export function replaceIn(holder: object, change: Change): void {
   const tag = format.tagOf(holder);
   if (tag === format.MAP || tag === format.SET) {
     replaceInCollection(holder as Collection, tag === format.MAP, change);
   } else if (tag !== format.DATE && !ArrayBuffer.isView(holder)) {
     // Instances of classes are included, as a proxy in one would outlive its call.
-    replaceInProperties(holder as Fields, change, isCopy);
+    replaceInProperties(holder as Fields, change);
     if (tag === undefined && format.inheritsData(holder)) {
       Reflect.setPrototypeOf(holder, change(Object.getPrototypeOf(holder)) as object);
     }
@@ -77,7 +74,7 @@ export function copyOf(value: unknown): unknown {
   };
   const root = copy(value);
   // The loop also visits the copies that it adds.
-  for (const made of copies.values()) replaceIn(made, copy, true);
+  for (const made of copies.values()) replaceIn(made, copy);
   return root;
 }
 
@@ -102,15 +99,20 @@ export function thawState(state: object): object {
   return root;
 }
 
-function replaceInProperties(holder: Fields, change: Change, isCopy: boolean): void {
-  const isRegular = isRegularArray(holder);
-  const isPlain = isRegular || isCopy;
-  for (const name of isRegular ? holder.keys() : Object.keys(holder)) {
-    // A getter isn't called, as it could make new objects without end.
-    const value = isPlain ? holder[name] : Object.getOwnPropertyDescriptor(holder, name)?.value;
-    if (isPrimitive(value)) continue;
-    const changed = change(value);
-    if (changed !== value) Reflect.set(holder, name, changed);
+function replaceInProperties(holder: Fields, change: Change): void {
+  const replace = (name: PropertyKey, value: unknown): void => {
+    const changed = isPrimitive(value) ? value : change(value);
+    if (!Object.is(changed, value)) Reflect.set(holder, name, changed);
+  };
+  if (isRegularArray(holder)) {
+    for (let at = 0; at < holder.length; at++) replace(at, holder[at]);
+    return;
+  }
+  // V8 reads properties fastest in this kind of loop.
+  for (const name in holder) {
+    if (isPrimitive(holder[name])) continue;
+    // The value of a getter isn't followed, as it could make new objects without end.
+    replace(name, Object.getOwnPropertyDescriptor(holder, name)?.value);
   }
 }
 

@@ -32,7 +32,7 @@ export class NewObjects {
   /** By new object, the one that takes its place. */
   readonly owns: Map<object, object> = new Map();
   readonly #origins: Origins;
-  /** The new objects whose values haven't been prepared yet. */
+  /** Those of them whose values haven't been prepared yet. */
   readonly #open: object[] = [];
 
   constructor(origins: Origins) {
@@ -45,16 +45,15 @@ export class NewObjects {
    */
   prepare(value: object, storing?: Storing): object {
     const root = this.#own(value, storing);
-    for (let given = this.#open.pop(); given; given = this.#open.pop()) {
+    for (let own = this.#open.pop(); own; own = this.#open.pop()) {
       this.#origins.count();
-      const own = this.owns.get(given) as object;
       const change = (inner: unknown): unknown => {
         if (isEntered(inner)) return this.#own(inner, storing);
         if (!BUILT_INS.includes(realOf(inner))) storing?.suspect(own);
         return realOf(inner);
       };
       try {
-        replaceIn(own, change, own !== given);
+        replaceIn(own, change);
       } catch {
         storing?.suspect(own);
       }
@@ -80,7 +79,7 @@ export class NewObjects {
       storing?.suspect(own);
     }
     this.owns.set(given, own);
-    this.#open.push(given);
+    this.#open.push(own);
     return own;
   }
 }
