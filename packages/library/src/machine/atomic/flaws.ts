@@ -35,7 +35,7 @@ export function isStorable(object: object): boolean {
 }
 
 /** What the codec says of this object, without going into the objects in it. */
-export function flawOf(object: object): ValueError | undefined {
+export function flawOf(object: object, root: string = STATE.root): ValueError | undefined {
   let entered = 0;
   const ignore = (): void => {};
   const sink: Sink = {
@@ -43,7 +43,7 @@ export function flawOf(object: object): ValueError | undefined {
     enter: () => entered++ === 0,
   };
   try {
-    new ValueWalker(object, STATE, sink).walk();
+    new ValueWalker(object, { ...STATE, root }, sink).walk();
     return undefined;
   } catch (error) {
     if (error instanceof ValueError) return error;
@@ -78,17 +78,11 @@ export function* searchFlaw(
     if (isOpen.get(object) === false || !enters(object)) continue;
     way.push(object);
     if (isOpen.has(object)) return new ValueError(pathOf(STATE.root, way), CYCLE);
-    const flaw = isSuspect(object) && flawOf(object);
-    if (flaw) return placed(flaw, way);
+    if (isSuspect(object) && flawOf(object)) return flawOf(object, pathOf(STATE.root, way));
     rests.push(objectsIn(object).reverse());
     if (isOpen.set(object, true).size % STEP_OBJECTS === 0) yield;
   }
   return undefined;
-}
-
-/** Completes the path of a flaw in the last object of `way`. */
-function placed({ path, reason }: ValueError, way: readonly object[]): ValueError {
-  return new ValueError(pathOf(STATE.root, way) + path.slice(STATE.root.length), reason);
 }
 
 function objectsIn(holder: object): object[] {

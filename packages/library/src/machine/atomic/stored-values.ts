@@ -53,7 +53,7 @@ export class StoredValues {
     { owns }: NewObjects,
   ): ((state: object) => ValueError | undefined) | undefined {
     if (this.#suspects === undefined && this.#links === undefined) return undefined;
-    const flawed = new Set([...(this.#suspects ?? [])].filter(flawOf));
+    const flawed = new Set([...(this.#suspects ?? [])].filter((one) => flawOf(one)));
     const cyclic = this.#searchCycle(reads);
     if (flawed.size === 0 && cyclic === undefined) return undefined;
     return (state) => {
