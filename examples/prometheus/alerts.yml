@@ -85,6 +85,14 @@ groups:
           summary: The store of {{ $labels.job }} is at {{ $value | humanizePercentage }} of its quota.
           description: Delete keys, or raise the quota of all members, before writes are refused (limits.md).
 
+      - alert: HoldfastIdempotencyKeysNear
+        expr: max by (cluster, namespace, job) (holdfast_idempotency_bytes / (holdfast_idempotency_quota_bytes > 0)) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The idempotency keys of {{ $labels.job }} take {{ $value | humanizePercentage }} of their memory.
+          description: Lower rememberMs, or give all members more memory, before new keys are refused (limits.md).
+
       - alert: HoldfastBackupOverdue
         expr: holdfast_backup_age_seconds > 2 * holdfast_backup_interval_seconds
         for: 5m
@@ -111,6 +119,14 @@ groups:
         annotations:
           summary: A command of the machine of {{ $labels.job }} throws.
           description: Find its stack in the log of a member, and correct it in a new version (changing-code.md).
+
+      - alert: HoldfastTimersFailing
+        expr: max by (cluster, namespace, job) (holdfast_timers_failing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} timers of the machine of {{ $labels.job }} keep failing."
+          description: holdfast status names them and their error. Correct their command in a new version (machine.md).
 
       # A pause doesn't end this alert, because the work of the failed run is still not done.
       # A member that isn't ready may have missed a dismissal or a success.

@@ -39,22 +39,25 @@ export function hasMachine({ machines }: Pick<StorePage, "machines">): boolean {
   return machines.some(({ version }) => version > 0);
 }
 
-export function timerTable({ timers, timerCount }: MachineState): Table {
+export function timerTable({ timers, timerCount, failingCount = 0 }: MachineState): Table {
   const more = timerCount - timers.length;
+  const failing = failingCount > 0 ? `, ${formatCount(failingCount)} failing` : "";
   return {
     heads: [
       ["Key", "id"],
       ["Due in", "number"],
       ["Command", "key"],
+      ...(failingCount > 0 ? ([["Last error", "key"]] as const) : []),
     ],
-    rows: timers.map(({ key, leftMs, command, input }) => [
+    rows: timers.map(({ key, leftMs, command, input, failure }) => [
       { label: key },
       formatDuration(leftMs),
       input === undefined
         ? "has a large input"
         : { label: `${command}(${input.text === "undefined" ? "" : previewOf(input)})` },
+      ...(failingCount > 0 ? [failure ? `Attempt ${failure.count}: ${failure.message}` : ""] : []),
     ]),
-    count: timerCount > 0 ? formatCount(timerCount) : "",
+    count: timerCount > 0 ? formatCount(timerCount) + failing : "",
     note: more > 0 ? `${formatCount(more)} more come later.` : noneOf(timers, "None is set."),
   };
 }

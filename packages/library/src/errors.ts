@@ -54,6 +54,14 @@ const FIXED_MESSAGES: ReadonlyMap<string, string> = new Map([
   ["bad-file", "The file can't be used"],
 ]);
 
+/** What the caller of a refused command can tell it by. */
+export interface RefusedOptions {
+  /** Default `REFUSED`. */
+  readonly code?: string | undefined;
+  /** For web frameworks. Default 409. */
+  readonly statusCode?: number | undefined;
+}
+
 /**
  * Your machine has refused the command, for the reason in the message. Every member gives the same
  * answer, so correct the request instead of sending it again.
@@ -79,9 +87,11 @@ export class Refused extends Error {
   readonly code: string = "REFUSED";
   readonly statusCode: number = 409;
 
-  constructor(message: string) {
+  constructor(message: string, options?: RefusedOptions) {
     super(message);
     this.name = "Refused";
+    this.code = options?.code ?? this.code;
+    this.statusCode = options?.statusCode ?? this.statusCode;
   }
 }
 
@@ -151,7 +161,8 @@ export class NotDone extends Error {
    * - `no-machine`: The member that was called doesn't serve this kind of call. Use another member.
    * - `malformed`: The member can't read the call. Use the same version of Holdfast everywhere.
    * - `too-large`: The request or its answer exceeds a size limit. Send less, or ask for less.
-   * - `no-space`: The store has reached its quota. Delete keys, or raise the quota.
+   * - `no-space`: The store or the idempotency keys have reached their quota. Delete keys, or raise
+   *   the quota.
    * - `unreadable`: The call needs a value that the disk hasn't delivered, nor has another member.
    *   Try again or use another member, and read the status of this one.
    * - `compacted`: The store no longer has the revision that the call needs. Read the current

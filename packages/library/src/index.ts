@@ -16,6 +16,7 @@ export {
   EXPIRED,
   encodeLimited,
   encodePacket,
+  KEYED_RUN,
   type Leader,
   LOST,
   type OperatorRequest,
@@ -37,6 +38,7 @@ export {
   isRefused,
   NotDone,
   Refused,
+  type RefusedOptions,
   readFrom,
   Unknown,
 } from "./errors.ts";
@@ -90,13 +92,15 @@ export { type DoneTask, forgetMarks, markKeys, readMarks } from "./locks/mark-li
 export { WorkLog } from "./locks/work-log.ts";
 export {
   encodeAnswer,
+  encodeNotDone,
   encodeRefusal,
   encodeUnvalidated,
   isResult,
+  KEPT_BYTES_MAX,
   readAnswer,
   textOf,
 } from "./machine/answer-bytes.ts";
-export { ApplicationMachine, KEPT_BYTES_MAX } from "./machine/application-machine.ts";
+export { ApplicationMachine } from "./machine/application-machine.ts";
 export type { ApplicationMachineOptions } from "./machine/application-options.ts";
 export {
   type Call,
@@ -106,10 +110,13 @@ export {
   encodeCall,
   encodeInput,
 } from "./machine/call-bytes.ts";
-export { addedField } from "./machine/check-code.ts";
+export { addedField, orphanedTimer } from "./machine/check-code.ts";
 export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
 export { ATOMIC_FORMAT, OWNING_FORMAT } from "./machine/command-context.ts";
+export { failingTimersText } from "./machine/failing-timers.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
+export { areTerms, type Idempotency } from "./machine/idempotency/keys.ts";
+export { KeyRecords, type SavedRecords } from "./machine/idempotency/records.ts";
 export { reporting, type Valid, validated, validatedNow } from "./machine/inputs.ts";
 export type { Proposal } from "./machine/ledger.ts";
 export {
@@ -144,6 +151,7 @@ export {
 } from "./machine/release.ts";
 export type { Outcome } from "./machine/run-command.ts";
 export {
+  callIn,
   type NamedInput,
   type Probe,
   probeOf,
@@ -151,13 +159,20 @@ export {
   SWITCH_VERSION,
   simulated,
 } from "./machine/simulated.ts";
-export { type Scheduled, Timers } from "./machine/timers.ts";
+export { dueTimeOf, type Scheduled, Timers } from "./machine/timers.ts";
 export type { Upgraded } from "./machine/upgrade.ts";
 export { STATE } from "./machine/version.ts";
 export type { MapChange } from "./maps/map-changes.ts";
 export type { SharedMap } from "./maps/shared-map.ts";
 export type { LeaseThread, Platform, StandIn } from "./platform.ts";
-export type { ApplicationPort, Caller, ClusterPort, Holder, PortCallOptions } from "./port.ts";
+export type {
+  ApplicationPort,
+  Caller,
+  ClusterPort,
+  Holder,
+  KeyTerms,
+  PortCallOptions,
+} from "./port.ts";
 export {
   type Backlog,
   type BacklogSummary,
@@ -229,7 +244,7 @@ export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
 export { CallMemory } from "./waiting/call-memory.ts";
 export { CallWindow, type WindowSlot } from "./waiting/call-window.ts";
 export { Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
-export { lacksFormat, whileMembersAreOld } from "./waiting/old-members.ts";
+export { lacksFormat, lacksKeys, whileMembersAreOld } from "./waiting/old-members.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, latch, pause, settles } from "./waiting/signals.ts";
 export { Turns } from "./waiting/turns.ts";

@@ -56,8 +56,17 @@ export interface Caller {
 export interface PortCallOptions extends CallOptions, Caller {
   /** The command is refused unless this key of the store still exists when it is applied. */
   readonly holder?: Holder;
+  /** Only for a command. */
+  readonly idempotency?: KeyTerms | undefined;
   /** Gets the size of the input, before the port keeps a copy of it. That may throw `NotDone`. */
   readonly share?: Pick<CallShare, "take"> | undefined;
+}
+
+/** The option `idempotency` of a call, once it has been checked. */
+export interface KeyTerms {
+  readonly key: string;
+  readonly scope: string;
+  readonly rememberMs: number;
 }
 
 /** The key of a lease in the store, and the revision that has created it. */

@@ -124,7 +124,7 @@ test("Temporal.Now gives the date of the entry, and the host's clock afterwards"
 
 test("application-28 ids come from the host's hash of the seed, for each entry, timer and call", () => {
   const asked: string[] = [];
-  const keyedHash = (key: string, text: string): Uint8Array => {
+  const keyedHash = (key: string, text: string | Uint8Array): Uint8Array => {
     asked.push(`${key}: ${text}`);
     return createHmac("sha256", key).update(text).digest();
   };

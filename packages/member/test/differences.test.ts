@@ -232,7 +232,7 @@ test("an upgrade that depends on when it runs makes one member unready, but neve
 
 test("a later command that makes the state unstorable is reported with the path", () =>
   withMembers(async (stage) => {
-    const [one] = await stage.startAll(shopIn("a"));
+    const [one] = await stage.startAll({ ...shopIn("a"), atomic: false });
     for (const name of ["attach", "visit", "attach"] as const) await one.cluster.do[name]();
     await stage.clock.sleep(10_000);
     assert.match(String(one.events[0]?.text), /state\.hook\[0\]: a function can't be stored/);

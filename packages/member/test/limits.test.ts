@@ -17,6 +17,7 @@ const DAY_MS = 86_400_000;
 const TOO_LARGE = { name: "NotDone", reason: "too-large" };
 const NO_SPACE = { name: "NotDone", reason: "no-space" };
 const BAD_VALUE = { name: "ValueError" };
+const FAILED = { code: "COMMAND_FAILED", message: /result/ };
 const BAD_TTL = { message: /ttlMs/ };
 
 type Handle = Awaited<ReturnType<typeof startThree>>["leader"]["cluster"];
@@ -41,9 +42,9 @@ const BOUNDS: Record<string, Bound> = {
     4 * MIB,
     TOO_LARGE,
   ],
-  "size of a result": [(one, size) => one.do.give(size), MIB - 20, MIB + 1, BAD_VALUE],
+  "size of a result": [(one, size) => one.do.give(size), MIB - 20, MIB + 1, FAILED],
   "nesting of an input": [(one, levels) => one.do.take(nested(levels)), 499, 500, BAD_VALUE],
-  "nesting of a result": [(one, levels) => one.do.nest(levels), 499, 500, BAD_VALUE],
+  "nesting of a result": [(one, levels) => one.do.nest(levels), 499, 500, FAILED],
   "TTL of a key": [
     ({ kv }, ttlMs) => kv.put("key", "", { ttlMs }),
     3650 * DAY_MS,
@@ -67,8 +68,7 @@ for (const [name, [call, within, beyond, error]] of Object.entries(BOUNDS)) {
         const failing = assert.rejects(async () => call(cluster, beyond), error);
         await Promise.all([failing, cluster.do.take(0)]);
       }
-      const runs = name === "size of a result" ? 4 : 2;
-      assert.equal(await follower.cluster.ask.runs(), runs);
+      assert.equal(await follower.cluster.ask.runs(), 2);
       await call(follower.cluster, within);
     }));
 }

@@ -162,7 +162,7 @@ test("Map, Set and Date in the state survive a restart; what can't is reported a
   assert.deepEqual(after, before);
   assert.ok(after?.since instanceof Date && after.roles.has("reader"));
 
-  await again.do.spoil();
+  await assert.rejects(again.do.spoil(), /state\.odd\.onClick/);
   assert.match(warnings.join("\n"), /state\.odd\.onClick/);
 });
 

@@ -42,6 +42,11 @@ export interface ReplicaHooks {
   readonly mustStayAlone?: boolean;
   /** While this returns true, the cluster doesn't begin the newest format (formats-4). */
   readonly holdsFormat?: () => boolean;
+  /**
+   * The most log time that a crash may cost a deadline (log-time-5). Default 4500 ms. A virtual
+   * clock that skips a month needs Infinity.
+   */
+  readonly lostMsMax?: number;
 }
 
 export interface ReplicaOptions<R> {

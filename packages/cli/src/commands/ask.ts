@@ -2,10 +2,10 @@
 
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
-import { type MachineNames, shown } from "@holdfast/node";
+import { type Idempotency, type MachineNames, shown } from "@holdfast/node";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
-import type { Settings } from "../program/flags.ts";
+import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
 import { decodeInput, parseInput } from "../program/json-input.ts";
 import { harmless, printLine, table } from "../program/output.ts";
@@ -15,6 +15,14 @@ import { readMachine } from "../remote/read-machine.ts";
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null };
 const STRINGS_AND_NUMBERS = /"(?:[^"\\]|\\.)*"|\d[\d.e+-]*/gi;
+
+const KEY_FLAGS: readonly Flag[] = [
+  { name: "idempotency-key", value: "KEY", help: "Run the command only once for this key" },
+  { name: "scope", value: "KEY", help: "The scope of that key, such as a customer" },
+  { name: "remember-ms", value: "MS", help: "How long to remember that key; required with it" },
+];
+/** A hundred years. */
+const REMEMBER_MS_MAX = 3_155_760_000_000;
 
 export const ask: Command = {
   call: "holdfast ask",
@@ -30,11 +38,12 @@ export const doCommand: Command = {
   call: "holdfast do",
   summary: "Run a command of the application's state machine, or list the commands",
   operands: ["[NAME]", "[JSON]"],
-  flags: CLIENT_FLAGS,
+  flags: [...KEY_FLAGS, ...CLIENT_FLAGS],
   examples: [
     "holdfast do",
     `holdfast do deposit '{"name":"ann","amount":20}'`,
     "holdfast do setPrices - < prices.json",
+    `holdfast do refund '"order 7"' --idempotency-key ticket-42 --remember-ms 86400000`,
   ],
   run: (settings, [name, json]) =>
     name === undefined ? list(settings, "commands") : call(settings, "do", name, json),
@@ -47,6 +56,7 @@ async function call(
   name: string,
   operand: string | undefined,
 ): Promise<number> {
+  const idempotency = idempotencyIn(settings);
   const mayIgnoreData = verb === "do" && operand === undefined && mayHavePipedInput();
   if (mayIgnoreData && (await requiresInput(settings, name)) && (await receivesPipedInput())) {
     const problem = `${shown(name)} would run without the data on standard input`;
@@ -57,7 +67,7 @@ async function call(
   if (verb === "do" && json !== undefined) checkDigits(json);
   const answer = await withClient(
     settings,
-    async (client, limits) => client.with(limits)[verb][name]?.(input),
+    async (client, limits) => client.with({ ...limits, idempotency })[verb][name]?.(input),
     { [verb === "do" ? "commands" : "queries"]: { [name]: () => undefined } },
   ).catch((cause: Error) => {
     if (operand !== undefined || Object(cause.cause).code !== "INVALID_INPUT") throw cause;
@@ -69,6 +79,18 @@ async function call(
     printLine(harmless(typeof answer === "string" ? answer : inspect(answer, IN_FULL)));
   }
   return 0;
+}
+
+/** Throws `UsageError`. */
+function idempotencyIn(settings: Settings): Idempotency | undefined {
+  const key = settings.get("idempotency-key");
+  if (key !== undefined) {
+    const rememberMs = wholeNumber(settings, "remember-ms", { min: 1, max: REMEMBER_MS_MAX });
+    return { key, scope: settings.get("scope"), rememberMs };
+  }
+  const stray = KEY_FLAGS.find(({ name }) => settings.has(name));
+  if (stray !== undefined) throw new UsageError(`--${stray.name} needs --idempotency-key`);
+  return undefined;
 }
 
 /** An unknown name counts as taking no input, so that the call itself reports the mistake. */

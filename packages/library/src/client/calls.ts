@@ -8,6 +8,7 @@ import type { Clock, Signal } from "@holdfast/replica";
 import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica";
 import { Refused } from "../errors.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { lacksKeys } from "../waiting/old-members.ts";
 import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED, SUPERSEDED } from "../waiting/retry.ts";
 import { latch, settles } from "../waiting/signals.ts";
 import { answersTo, type FollowedCall } from "./followed-call.ts";
@@ -22,6 +23,7 @@ import {
   EXPIRED,
   encodeLimited,
   encodePacket,
+  KEYED_RUN,
   LOST,
   type Packet,
   REFUSED,
@@ -328,9 +330,11 @@ export class Calls {
 
   /** A member with the old code can't know that a name is new, and refuses the call. */
   #orLater(packet: Packet): Packet {
-    const isUnknown = packet[1] === "refused" && packet[2] === "unknown-name";
-    if (!isUnknown || this.#options.awaitsNames?.() !== true) return packet;
-    const [id, , , message] = packet;
+    const [id, word, reason, message] = packet;
+    if (word !== "refused") return packet;
+    if (reason === "unknown-call" && String(message).includes(KEYED_RUN))
+      return [id, "later", OLD_MEMBERS, lacksKeys().message];
+    if (reason !== "unknown-name" || this.#options.awaitsNames?.() !== true) return packet;
     return [id, "later", OLD_MEMBERS, `${message}: restart the processes that have older code`];
   }
 

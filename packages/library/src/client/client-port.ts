@@ -20,6 +20,7 @@ import { FAILED_CALL } from "./call-error.ts";
 import { Calls, type CallsOptions } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import { Pacing } from "./pacing.ts";
+import { KEYED_RUN } from "./packets.ts";
 import { watchQuery } from "./query-watch.ts";
 import { type Call, CallEnded } from "./waiting-call.ts";
 import { WatchStarts } from "./watch-starts.ts";
@@ -114,8 +115,13 @@ class ClientApplication implements ApplicationPort {
     const args = callArgs(name, input, options);
     // The command may reach a member that is behind the one that has named this version.
     const { runningVersion } = this;
-    const all = runningVersion > 1 ? [name, args[1], args[2], args[3], runningVersion] : args;
-    const send = (limits: CallOptions) => this.#session.run(["run", ...all], limits);
+    const { idempotency: terms } = options;
+    const isLong = runningVersion > 1 || terms !== undefined;
+    const all = isLong ? [name, args[1], args[2], args[3], runningVersion] : args;
+    const call: Call = terms
+      ? [KEYED_RUN, ...all, terms.key, terms.scope, terms.rememberMs]
+      : ["run", ...all];
+    const send = (limits: CallOptions) => this.#session.run(call, limits);
     // An earlier write of keys may be waiting for the start of a watch.
     const sent = this.#starts.isHolding ? this.#starts.after(options, send) : send(options);
     return sent as Promise<Uint8Array>;

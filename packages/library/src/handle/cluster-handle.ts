@@ -1,7 +1,6 @@
 /** The handle on a cluster, over the port of a member or a client. */
 
 import { ConfigError } from "@holdfast/raft";
-import { TIMEOUT_MS } from "@holdfast/replica";
 import { NotDone, Refused, readFrom, stoppedBy } from "../errors.ts";
 import { FailedCalls } from "../failed-calls.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
@@ -10,11 +9,12 @@ import type { LeadOptions, LockOptions, OnceOptions } from "../locks/lease-optio
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
+import { checkIdempotency, termsOf } from "../machine/idempotency/keys.ts";
 import type { Machine } from "../machine/machine.ts";
 import { Version } from "../machine/version.ts";
 import type { SharedMap } from "../maps/shared-map.ts";
 import type { Platform } from "../platform.ts";
-import type { Caller, ClusterPort, PortCallOptions } from "../port.ts";
+import type { Caller, ClusterPort, Holder, KeyTerms, PortCallOptions } from "../port.ts";
 import { bindTimes } from "../schedules/timetable.ts";
 import { CallShare } from "../waiting/call-memory.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
@@ -94,19 +94,26 @@ export class ClusterHandle<S, C extends object, Q extends object>
     checkCall(options);
     const { commands = {}, queries = {} } = this.#options.machine ?? {};
     const { application } = this.#options.port;
-    const { lease, ...limits } = options;
+    const { lease, idempotency: given, ...limits } = options;
+    // The program may change its object before the call.
+    const idempotency = given && { ...given };
     const { callMemory } = this.#options.platform;
-    const send = (caller: Caller | undefined, start: Start): Promise<Uint8Array> => {
+    const send = (
+      caller: Caller | undefined,
+      start: Start,
+      terms?: KeyTerms,
+    ): Promise<Uint8Array> => {
       const share = callMemory && new CallShare(callMemory);
-      const call = { share, inContext: caller?.inContext, ...limits };
-      const all = lease === undefined ? call : { ...call, holder: holderOf(lease) };
+      const call = { share, inContext: caller?.inContext, idempotency: terms, ...limits };
+      const all = lease === undefined ? call : { ...call, holder: holderOf(lease, terms) };
       return share === undefined ? start(all) : share.during(() => start(all));
     };
     const calls = {
       do: byName(commands, (name, given) =>
         this.#call("do", name, (caller) => {
           callMemory?.foresee(given[0]);
-          const answer = send(caller, (call) => this.#gate.run(name, inputOf(name, given), call));
+          const start: Start = (call) => this.#gate.run(name, inputOf(name, given), call);
+          const answer = send(caller, start, idempotency && termsOf(idempotency));
           // A release doesn't queue behind commands, so it could otherwise overtake this one.
           if (lease !== undefined) heldLease(lease).outlast(answer);
           return readFrom(answer, readAnswer);
@@ -262,7 +269,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     );
   }
 
-  /** Only the first answer has a time limit. */
+  /** Only the first answer can have a time limit. */
   async *#answers(
     name: string,
     input: unknown,
@@ -270,16 +277,19 @@ export class ClusterHandle<S, C extends object, Q extends object>
     caller: Caller | undefined,
   ): AsyncGenerator<unknown, void> {
     const { port, platform } = this.#options;
-    const { signal, lease, timeoutMs = port.store.timeoutMs ?? TIMEOUT_MS } = call;
+    const { signal, lease, timeoutMs = Number.POSITIVE_INFINITY } = call;
     const stop = new JoinedSignal(signal, lease?.signal, this.#endOfWatches);
     let [isLate, hasBegun] = [false, false];
-    const timer = platform.clock.setTimer(timeoutMs, () => {
+    const giveUp = (): void => {
       isLate = !stop.aborted;
       stop.fire();
-    });
+    };
+    const timer = Number.isFinite(timeoutMs)
+      ? platform.clock.setTimer(timeoutMs, giveUp)
+      : undefined;
     try {
       for await (const bytes of port.application.watch(name, input, stop, caller)) {
-        timer.cancel();
+        timer?.cancel();
         hasBegun = true;
         yield readAnswer(bytes);
       }
@@ -287,7 +297,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
       if (hasBegun) this.#recipes.log.watchEnded(name, error);
       throw error;
     } finally {
-      timer.cancel();
+      timer?.cancel();
       stop.fire();
     }
     throwFailure(this.#end.signal);
@@ -299,10 +309,11 @@ export class ClusterHandle<S, C extends object, Q extends object>
 
 /** Throws `ConfigError`. */
 function checkCall(options: CallOptions): void {
-  checkNames(options, ["signal", "timeoutMs", "lease"]);
+  checkNames(options, ["signal", "timeoutMs", "lease", "idempotency"]);
   checkSignal(options.signal);
   checkDuration("timeoutMs", options.timeoutMs);
   if (options.lease !== undefined) heldLease(options.lease);
+  if (options.idempotency !== undefined) checkIdempotency(options.idempotency);
 }
 
 /**
@@ -341,8 +352,10 @@ function inputOf(name: string, args: readonly unknown[]): unknown {
 }
 
 /** Looks at the clocks first, so that a holder which stood still learns at once that it is late. */
-function holderOf(lease: Lease): { readonly key: Uint8Array; readonly token: number } {
+function holderOf(lease: Lease, terms: KeyTerms | undefined): Holder {
   const { restMs, key, token } = heldLease(lease);
-  if (restMs === 0) throw new Refused("The lease is not held any more, so nothing was changed");
-  return { key, token };
+  if (restMs > 0) return { key, token };
+  // The key may have a record, which wins. No lease has this token, so the command can't run.
+  if (terms !== undefined) return { key, token: 0 };
+  throw new Refused("The lease is not held any more, so nothing was changed");
 }

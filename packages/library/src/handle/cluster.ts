@@ -3,6 +3,7 @@
 import type { Signal } from "@holdfast/replica";
 import type { Lease, LeaseOptions } from "../locks/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../locks/lease-options.ts";
+import type { Idempotency } from "../machine/idempotency/keys.ts";
 import type { Calls, Input, NoCalls, Output } from "../machine/machine.ts";
 import type { SharedMap } from "../maps/shared-map.ts";
 import type { ScheduledRun, ScheduleOptions } from "../schedules/schedule-options.ts";
@@ -35,17 +36,19 @@ export interface ClusterStatus {
   readonly trouble?: string | undefined;
 }
 
-/** What `with` takes: when a call ends, and the lease that it needs. */
+/** What `with` takes: when a call ends, the lease that it needs, and its idempotency key. */
 export interface CallOptions {
   /** Ends the wait. */
   readonly signal?: Signal | undefined;
   /**
    * How long to wait for the answer, in ms. Default 5000; up to a minute on a member that has not
-   * reached a majority since its start.
+   * reached a majority since its start. By default a watch waits for its first answer without limit.
    */
   readonly timeoutMs?: number | undefined;
   /** The command is refused unless this lease is still held when it is carried out. */
   readonly lease?: Lease | undefined;
+  /** A later call of the command with this key gets the answer of the first, and runs nothing. */
+  readonly idempotency?: Idempotency | undefined;
 }
 
 /** What `close` takes. */
@@ -84,8 +87,8 @@ export interface MachineCalls<C, Q> {
   /**
    * Yields the answer to a query, and again when it has changed. Of changes that follow each other
    * closely you may get only the last. If the answer may have changed and changed back while your
-   * loop was busy, you get it again. Goes on after lost connections. Rejects with `NotDone` if the
-   * first answer doesn't come in time.
+   * loop was busy, you get it again. It waits through outages, unless `with` gives its first
+   * answer a time limit.
    *
    * @example
    * ```ts
@@ -103,7 +106,7 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
   extends MachineCalls<C, Q>,
     AsyncDisposable {
   /**
-   * The same calls with a time limit, a signal or a lease.
+   * The same calls with a time limit, a signal, a lease or an idempotency key.
    *
    * @example
    * ```ts
@@ -122,7 +125,7 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
    * await cluster.activate(bank.version ?? 1);
    * ```
    */
-  activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
+  activate(version: number, options?: Omit<CallOptions, "lease" | "idempotency">): Promise<void>;
   /**
    * Waits for `name`, holds it while `task` runs, and ends like it. `close` waits for the task.
    *

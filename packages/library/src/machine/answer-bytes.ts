@@ -23,6 +23,8 @@ const ANSWER: Purpose = { ...RESULT, depthMax: ANSWER_DEPTH_MAX };
  * needs much longer would be replaced (application-5).
  */
 export const RESULT_BYTES_MAX: number = 1 << 20;
+/** Larger answers are not kept for callers whose answer got lost, nor for repeated calls. */
+export const KEPT_BYTES_MAX: number = 64 << 10;
 const FIELD_BYTES_MAX = 16 << 10;
 /** Messages may quote inputs of any size. */
 const MESSAGE_MAX = 4096;

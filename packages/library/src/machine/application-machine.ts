@@ -1,6 +1,6 @@
 /**
  * Runs a user's machine as one of the state machines on the log. Beside the state it keeps the
- * ledger: the version and the commands that all members have agreed on, and the timers.
+ * ledger: what all members have agreed on, the timers, and the records of idempotency keys.
  */
 
 import type { EvolvingMachine } from "@holdfast/replica";
@@ -8,15 +8,22 @@ import { MachineVersionError, type Moment, type ResultCodec } from "@holdfast/re
 import { isRefused, NotDone, Refused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import type { Holder } from "../port.ts";
+import { atOnce, inTurns } from "../steps.ts";
 import { decodeChunks } from "../values/value-codec.ts";
-import { encodeAnswer, encodeNotDone, encodeRefusal } from "./answer-bytes.ts";
+import { encodeAnswer, encodeNotDone, encodeRefusal, KEPT_BYTES_MAX } from "./answer-bytes.ts";
 import type { ApplicationMachineOptions } from "./application-options.ts";
 import { AtomicWarnings } from "./atomic/warnings.ts";
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
-import { checkNotSkipped, checkUpgrades } from "./check-code.ts";
+import { checkNotSkipped, checkUpgrades, lackedCommand, lackedVersion } from "./check-code.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
+import { retrySoon } from "./failing-timers.ts";
+import { type Firing, fireTimers } from "./fire-timers.ts";
+import { type Beginning, beginningOf, firstOf } from "./first-state.ts";
 import { GuardedState } from "./guarded-state.ts";
+import { answerInstead, remember } from "./idempotency/answers.ts";
+import { KeyHashes } from "./idempotency/keys.ts";
+import { KeyRecords } from "./idempotency/records.ts";
 import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import {
@@ -30,10 +37,9 @@ import {
 import { beginCheck, OutcomeReporter } from "./outcome-checks.ts";
 import { weakHash } from "./random.ts";
 import { type Release, undoAdvice } from "./release.ts";
-import { runCommand } from "./run-command.ts";
-import { firingDate, Timers } from "./timers.ts";
+import { type Outcome, runCommand } from "./run-command.ts";
+import { Timers } from "./timers.ts";
 import {
-  firstState,
   needsCopy,
   raised,
   reportOrphans,
@@ -41,16 +47,13 @@ import {
   type Upgraded,
   upgradeFailure,
 } from "./upgrade.ts";
-import { OLD_STATE, releaseOf, STATE, type UpgradeEntry, Version } from "./version.ts";
+import { OLD_STATE, releaseOf, START, STATE, type UpgradeEntry, Version } from "./version.ts";
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
 const OVERTAKEN = new NotDone(
   "old-members",
   "The cluster was upgraded after the old version had checked the input: call again",
 );
-
-/** Larger answers are not kept for callers whose answer got lost. */
-export const KEPT_BYTES_MAX: number = 64 << 10;
 
 const ANSWERS: ResultCodec<Uint8Array> = {
   encode: (answer) => (answer.length > KEPT_BYTES_MAX ? undefined : answer),
@@ -71,6 +74,9 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   /** This process has converted the state as it loaded it: see `old-data/placeholder.ts`. */
   isConverted = false;
   timers: Timers = new Timers();
+  records: KeyRecords = new KeyRecords();
+  /** A timer has needed a command that this code lacks, so no entry is applied any more. */
+  stoppedBy: MachineVersionError | undefined;
   /** What `at.index` is above the index in the log, since a restore (recovery-5). */
   indexOffset = 0;
   /** It is certain that no command has ever run in this cluster. A restore asks (restore-4). */
@@ -134,7 +140,18 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   get deadline(): number {
-    return this.timers.deadline;
+    return this.#deadlineAt(this.dateOffset);
+  }
+
+  /** The date at log time 0: see `Timers`. */
+  get dateOffset(): number | undefined {
+    return this.#options.dateOffset?.();
+  }
+
+  /** Undefined before format 8, when the cluster has no seed and takes no idempotency keys. */
+  get keyHashes(): KeyHashes | undefined {
+    const seed = this.agreed?.seed;
+    return seed === undefined ? seed : new KeyHashes(this.#options.keyedHash ?? weakHash, seed);
   }
 
   /**
@@ -154,7 +171,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     }
     if (!this.#isSwitch(proposal)) return;
     const { number, commands: known } = this.current.version;
-    const entry = this.#entryAt(at, proposal.date, { ...format, ...atomic });
+    const entry = this.#entryOf(proposal, at);
     if (failure !== undefined) observe(upgradeFailure(number, version, failure));
     const isReached =
       failure === undefined && (version === 0 || this.#reach(version, entry, proposal, prepared));
@@ -162,14 +179,22 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       ? { version, commands, ...format, ...atomic, ...fields }
       : { version: number, commands: new Set(known.keys()), ...agreed, failed: version, ...format };
     this.#reportSwitch();
-    if (isReached) reportOrphans(this.timers, proposal, observe);
+    if (!isReached) return;
+    retrySoon(this.timers, at.time);
+    reportOrphans(this.timers, proposal, observe);
   }
 
   /** Runs the `upgrade` of such an entry on a copy of the state: see `trial`. */
   prepare(proposal: Proposal, at: Moment): Generator<void, Upgraded | undefined> {
-    const { format, atomic } = rulesAfter(proposal, this.agreed, this.logVersion);
-    const entry = this.#entryAt(at, proposal.date, { ...format, ...atomic });
+    const entry = this.#entryOf(proposal, at);
     return trial(this, { target: this.newest.for(proposal.version), entry });
+  }
+
+  /** What such an entry must have if it is the first one. See `beginningOf`. */
+  beginningFor(proposal: Proposal, bytesMax: number): Beginning {
+    const version = this.newest.for(proposal.version);
+    if (proposal.version === 0 || version.number !== proposal.version) return { first: undefined };
+    return beginningOf(version, this.#entryOf(proposal, START.moment), bytesMax);
   }
 
   /** Whether such an entry would now run `upgrade` on a copy of the state, of any size. */
@@ -181,18 +206,25 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** `date` is as for `expire`. */
   apply(bytes: Uint8Array, at: Moment, date?: number): Uint8Array {
-    if (at.time >= this.deadline) this.expire(at, date, bytes);
-    const call = this.#decode(bytes);
+    if (at.time >= this.#deadlineAt(this.#offsetAt(at, date))) this.expire(at, date, bytes);
+    if (this.stoppedBy) return encodeNotDone(new NotDone("failed", this.stoppedBy.message));
+    this.#builtIns.see(bytes);
+    const call = decodeCall(bytes);
     // application-4
     if (call === undefined) return encodeRefusal(new Refused("The command can't be read"));
-    return this.#run(call, bytes, at, 0);
+    const { keyed } = call;
+    const ending =
+      (keyed && answerInstead(this.records, keyed, at.time)) ?? this.#run(call, bytes, at, 0);
+    if (!("kind" in ending)) return ending;
+    // A bug has changed nothing in an atomic version, so the caller may try again after its fix.
+    if (keyed && (ending.kind !== "failed" || !this.isAtomic))
+      remember(this.records, keyed, at.time, ending);
+    return ending.answer;
   }
 
   /** Runs the timers that are due. `date` is that of the entry, if the log has dates. */
   expire(at: Moment, date?: number, command?: Uint8Array): void {
-    for (const _timer of this.runTimers(at, date, command)) {
-      // Only the effects matter.
-    }
+    atOnce(this.runTimers(at, date, command));
   }
 
   /** Like `expire`, but yields after each timer. `command` is that of the entry, if it has one. */
@@ -200,15 +232,13 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     // A leader that was paused may append a command before it has corrected the date.
     const calledAt = command && decodeCall(command)?.date;
     const date = entryDate && Math.max(entryDate, calledAt ?? entryDate);
-    for (let nth = 1; at.time >= this.deadline; nth++) {
-      const timer = this.timers.takeDue(at.time);
-      const call = timer && this.#decode(timer.call);
-      if (timer === undefined || call === undefined) continue;
-      if (this.agreed?.commands.has(call.name) === false) this.#dropped(timer.key, call.name);
-      else
-        this.#run({ ...call, date: firingDate(call.date, date) }, timer.call, at, nth, timer.key);
-      yield;
-    }
+    this.records.expire(at.time);
+    const run: Firing["run"] = (call, timer, nth) => {
+      this.#builtIns.see(timer.call);
+      return this.#run(call, timer.call, at, nth, timer.key);
+    };
+    const offset = this.#offsetAt(at, entryDate);
+    yield* fireTimers(this, { at, offset, date, run }, this.#options);
   }
 
   /**
@@ -246,6 +276,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   snapshot(resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
+    if (this.stoppedBy !== undefined) throw this.stoppedBy;
     const { version, value } = this.current;
     const purpose = this.agreed === undefined ? OLD_STATE : STATE;
     const { pause, aheadBytes } = this.#options;
@@ -281,11 +312,16 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       skip: (raise, { index }) => {
         this.indexOffset = raise(index + this.indexOffset) - index;
       },
-      snapshot: () => encodeLedger(this, note?.saved),
+      snapshot: (resume) => {
+        const chunks = encodeLedger(this, note?.saved);
+        resume();
+        return chunks;
+      },
       restore: async (chunks) => {
-        const [agreed, timers, indexOffset = 0, saved, isUnused = false] = (await decodeChunks(
-          chunks,
-        )) as SavedLedger<T>;
+        const ledger = (await decodeChunks(chunks)) as SavedLedger<T>;
+        const [agreed, timers, indexOffset = 0, saved, isUnused = false, records] = ledger;
+        const pause = async (): Promise<boolean> => (await this.#options.pause?.()) === undefined;
+        this.records = (await inTurns(KeyRecords.load(records), pause)) as KeyRecords;
         note?.restored(saved);
         this.indexOffset = indexOffset;
         this.isUnused = isUnused;
@@ -304,10 +340,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** Continues with what another machine of the same declaration has. */
   take(other: ApplicationMachine): void {
-    const { current, agreed, timers, indexOffset, logVersion } = other;
+    const { current, agreed, timers, records, indexOffset, logVersion, isUnused } = other;
     this.#builtIns = other.#builtIns;
-    this.isUnused = other.isUnused;
-    Object.assign(this, { current, agreed, timers, indexOffset, logVersion, isConverted: false });
+    this.isConverted = false;
+    Object.assign(this, { current, agreed, timers, records, indexOffset, logVersion, isUnused });
   }
 
   /** Brings an older state to the version of another machine. Throws if `upgrade` fails. */
@@ -332,22 +368,31 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.#options.observe?.({ kind: "upgraded", subject: String(running), text });
   }
 
+  #entryOf(proposal: Proposal, at: Moment): UpgradeEntry | undefined {
+    const { format, atomic } = rulesAfter(proposal, this.agreed, this.logVersion);
+    return this.#entryAt(at, proposal.date, { ...format, ...atomic });
+  }
+
   #entryAt(moment: Moment, date?: number, rules?: Partial<Agreed>): UpgradeEntry | undefined {
     const { indexOffset } = this;
     const { keyedHash = weakHash } = this.#options;
     return date === undefined ? undefined : { ...rules, moment, indexOffset, date, keyedHash };
   }
 
-  #decode(bytes: Uint8Array): Call | undefined {
-    this.#builtIns.see(bytes);
-    return decodeCall(bytes);
+  #offsetAt({ time }: Moment, date: number | undefined): number | undefined {
+    return date === undefined ? this.dateOffset : date - time;
+  }
+
+  #deadlineAt(offset: number | undefined): number {
+    if (this.stoppedBy !== undefined) return Number.POSITIVE_INFINITY;
+    return Math.min(this.timers.deadline(offset), this.records.deadline);
   }
 
   /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */
   #reach(
     version: number,
     entry?: UpgradeEntry,
-    { first, upgrades = [] }: Partial<Proposal> = {},
+    { first, timers, upgrades = [] }: Partial<Proposal> = {},
     prepared?: Upgraded,
   ): boolean {
     const { newest, current } = this;
@@ -362,7 +407,9 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       if (this.logVersion > 0) checkUpgrades(newest, this.logVersion, upgrades);
     }
     if (this.logVersion === 0) {
-      this.current = firstState(newest, current, version, first, observe);
+      const own = newest.for(version);
+      const beginning = { first, timers, number: version, entry };
+      Object.assign(this, firstOf(own, own === newest ? current : undefined, beginning, observe));
       this.isConverted = this.current.version.converts(version);
     } else if (current.version.number < version) {
       const upgraded = raised(this, { target: newest.for(version), entry }, observe, prepared);
@@ -374,7 +421,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return isReached;
   }
 
-  #run(call: Call, bytes: Uint8Array, moment: Moment, nth: number, timerKey?: string): Uint8Array {
+  /** Returns only an answer if the command must not run. */
+  #run(
+    call: Call,
+    bytes: Uint8Array,
+    moment: Moment,
+    nth: number,
+    timerKey?: string,
+  ): Outcome | Uint8Array {
     const { agreed, timers, indexOffset } = this;
     const { name, date, holder } = call;
     if (agreed !== undefined && !agreed.commands.has(name)) return notAgreed(name);
@@ -412,40 +466,23 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     this.#warnings.end(name, run.journalSize);
     onRunning?.(undefined, moment.index);
     if (check !== undefined) check(outcome);
-    else this.#outcomes.report(name, outcome, this.current, moment.index);
+    else this.#outcomes.report(run, outcome);
     onOutcome?.(name, outcome, run.input, moment.index);
-    return outcome.answer;
+    return outcome;
   }
 
   /** Throws `MachineVersionError`: a member must not skip what the others run (application-2). */
   #commandFor(name: string, version: number): (...all: unknown[]) => unknown {
     const isKnown =
       version <= this.version && (version === this.logVersion || this.#reach(version));
+    const { version: own } = this.current;
     // An atomic version began after 0.10, so no later one was written to replay its commands.
-    const isAhead = this.agreed?.isAtomic === true && this.current.version.converts(version);
-    const command = isAhead ? undefined : this.current.version.commands.get(name);
+    const isAhead = this.agreed?.isAtomic === true && own.converts(version);
+    const command = isAhead ? undefined : own.commands.get(name);
     if (isKnown && command !== undefined) return command;
     if (isKnown && this.#options.isProvisional?.() === true) return removedCommand;
-    const what = `Command ${shown(name)} is in the log, called when all members had version ${version}`;
-    if (isKnown && isAhead) {
-      const message = `${what}, but this member has only a placeholder for version ${version}`;
-      throw new MachineVersionError(
-        message,
-        false,
-        "pass the machine of that version to nextVersion",
-      );
-    }
-    const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
-    const remedy = isKnown
-      ? "start this member with the code that has it. To remove a command, release a new version"
-      : this.remedyFor(version);
-    throw new MachineVersionError(`${what}, but the machine of this member ${lack}`, false, remedy);
-  }
-
-  #dropped(key: string, name: string): void {
-    const why = `the machine has no command ${shown(name)} any more`;
-    const text = `dropped the timer ${shown(key)}, as ${why}: carry timers over in upgrade`;
-    this.#options.observe?.({ kind: "command-failed", subject: name, text });
+    if (isKnown) throw lackedCommand(name, version, isAhead);
+    throw lackedVersion(name, version, own.number, this.remedyFor(version));
   }
 
   #isAllowed(holder: Holder | undefined): boolean {

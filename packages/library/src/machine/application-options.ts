@@ -1,5 +1,6 @@
 /** The options of `ApplicationMachine`: how a member observes and paces the user's machine. */
 
+import type { MachineVersionError } from "@holdfast/replica";
 import type { Holder } from "../port.ts";
 import type { Heap } from "./atomic/journal.ts";
 import type { Observe } from "./machine-events.ts";
@@ -23,6 +24,13 @@ export interface ApplicationMachineOptions {
   readonly heap?: Heap | undefined;
   /** For `at.uuid()`. Default: `weakHash`, which only tests and simulations may use. */
   readonly keyedHash?: KeyedHash | undefined;
+  /** The date at log time 0, for timers with a date. Default: only entries with a date have one. */
+  readonly dateOffset?: () => number | undefined;
+  /**
+   * A timer needs this command, which the code lacks. With true, the machine ignores all entries
+   * from then on (application-34). By default the error is thrown.
+   */
+  readonly onStop?: (error: MachineVersionError, command: string) => boolean;
   /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
   readonly pause?: () => Promise<void>;
   /** The memory that a snapshot may use for that now. Default 64 MiB. */

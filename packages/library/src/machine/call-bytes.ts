@@ -15,9 +15,22 @@ export interface Call {
   readonly version: number;
   /** The command is refused unless this lease is held. */
   readonly holder?: Holder | undefined;
+  /** Only with an idempotency key, from format 8 on. */
+  readonly keyed?: Keyed | undefined;
 }
 
-const INPUT: Purpose = {
+/** What the member that has taken a call with an idempotency key adds to it. */
+export interface Keyed {
+  /** See `KeyHashes`. */
+  readonly hashes: Uint8Array;
+  readonly rememberMs: number;
+  /** A new key is refused if the records have this many `agreedBytes`. */
+  readonly bytesMax: number;
+  /** The answer if the key has no record. Such a call only looks for one, and has no input. */
+  readonly otherwise?: Uint8Array | undefined;
+}
+
+export const INPUT: Purpose = {
   root: "input",
   refusal: "can't be sent",
   remedy: "send plain data",
@@ -26,9 +39,11 @@ const INPUT: Purpose = {
 };
 
 /** Throws `ValueError`. */
-export function encodeCall({ name, input, date, version, holder }: Call): Uint8Array {
+export function encodeCall({ name, input, date, version, holder, keyed }: Call): Uint8Array {
   const list = [input, name, date, version];
-  if (holder !== undefined) list.push(holder.key, holder.token);
+  if (holder !== undefined || keyed !== undefined) list.push(holder?.key, holder?.token);
+  if (keyed !== undefined)
+    list.push(keyed.hashes, keyed.rememberMs, keyed.bytesMax, keyed.otherwise);
   return encodeList(list, INPUT);
 }
 
@@ -75,11 +90,24 @@ export function decodeCall(bytes: Uint8Array): Call | undefined {
     }
     throw error;
   }
-  if (!Array.isArray(parts) || (parts.length !== 4 && parts.length !== 6)) return undefined;
-  const [input, name, date, version, key, token]: unknown[] = parts;
+  return Array.isArray(parts) && [4, 6, 10].includes(parts.length) ? callOf(parts) : undefined;
+}
+
+function callOf(parts: readonly unknown[]): Call | undefined {
+  const [input, name, date, version, key, token] = parts;
   if (typeof name !== "string" || typeof date !== "number") return undefined;
   if (typeof version !== "number" || !Number.isSafeInteger(version)) return undefined;
   if (parts.length === 4) return { name, input, date, version };
-  if (!(key instanceof Uint8Array) || typeof token !== "number") return undefined;
-  return { name, input, date, version, holder: { key, token } };
+  const holder =
+    key instanceof Uint8Array && typeof token === "number" ? { key, token } : undefined;
+  if (parts.length === 6) return holder && { name, input, date, version, holder };
+  const keyed = keyedIn(parts.slice(6));
+  return keyed && { name, input, date, version, holder, keyed };
+}
+
+function keyedIn([hashes, rememberMs, bytesMax, otherwise]: readonly unknown[]): Keyed | undefined {
+  if (!(hashes instanceof Uint8Array && hashes.length === 32)) return undefined;
+  if (typeof rememberMs !== "number" || typeof bytesMax !== "number") return undefined;
+  const isAnswer = otherwise === undefined || otherwise instanceof Uint8Array;
+  return isAnswer ? { hashes, rememberMs, bytesMax, otherwise } : undefined;
 }

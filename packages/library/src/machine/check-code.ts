@@ -4,8 +4,11 @@
  */
 
 import { MachineVersionError } from "@holdfast/replica";
+import { shown } from "../known-options.ts";
+import { decodeCall } from "./call-bytes.ts";
 import type { Agreed } from "./ledger.ts";
 import { addedTo, type Fields, fieldsOf } from "./state-fields.ts";
+import type { Scheduled, Timers } from "./timers.ts";
 import type { Version } from "./version.ts";
 
 /**
@@ -55,6 +58,65 @@ export function addedField(
     return new MachineVersionError(what, false, remedyFor(path, one, running));
   }
   return undefined;
+}
+
+/** The error for a command in the log that the code of its version lacks. */
+export function lackedCommand(
+  name: string,
+  version: number,
+  hasPlaceholder: boolean,
+): MachineVersionError {
+  const [lack, remedy] = hasPlaceholder
+    ? [
+        `this member has only a placeholder for version ${version}`,
+        "pass the machine of that version to nextVersion",
+      ]
+    : [
+        "the machine of this member has no such command",
+        "start this member with the code that has it. To remove a command, release a new version",
+      ];
+  return new MachineVersionError(`${inLog(name, version)}, but ${lack}`, false, remedy);
+}
+
+/** The error for a command in the log whose version is above `own`. */
+export function lackedVersion(
+  name: string,
+  version: number,
+  own: number,
+  remedy: string,
+): MachineVersionError {
+  const message = `${inLog(name, version)}, but the machine of this member has version ${own}`;
+  return new MachineVersionError(message, false, remedy);
+}
+
+/**
+ * The error for a pending timer whose command was deleted without a new version. Other members may
+ * still run that command, so this one could neither run the timer nor skip it (application-34).
+ */
+export function orphanedTimer(
+  running: Version,
+  agreed: Agreed | undefined,
+  timers: Timers,
+): MachineVersionError | undefined {
+  // The switch to a new version reports the timers that it will drop.
+  if (agreed?.version !== running.number) return undefined;
+  const isDeleted = (name = ""): boolean =>
+    agreed.commands.has(name) && !running.commands.has(name);
+  if (![...agreed.commands].some(isDeleted)) return undefined;
+  for (const timer of timers.values())
+    if (isDeleted(decodeCall(timer.call)?.name)) return lackedByTimer(timer);
+  return undefined;
+}
+
+/** The error for a timer that calls a command which this member lacks. */
+export function lackedByTimer({ key, call }: Scheduled): MachineVersionError {
+  const what = `The timer ${shown(key)} calls the command ${shown(decodeCall(call)?.name)}`;
+  const remedy = "put that command back, and remove it with nextVersion";
+  return new MachineVersionError(`${what}, which the machine of this member lacks`, false, remedy);
+}
+
+function inLog(name: string, version: number): string {
+  return `Command ${shown(name)} is in the log, called when all members had version ${version}`;
 }
 
 /** A name that a second call of `state()` doesn't have is a random key, and not a field. */

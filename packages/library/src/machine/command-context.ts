@@ -1,8 +1,8 @@
 /** The third argument of a command and of `upgrade`, `at`. */
 
 import type { Moment } from "@holdfast/replica";
-import { checkNames } from "../known-options.ts";
-import { treeOf } from "../values/value-tree.ts";
+import { checkNames, shown } from "../known-options.ts";
+import { DATE, tagOf, timeOf } from "../values/value-format.ts";
 import { decodeCall, encodeCall } from "./call-bytes.ts";
 import type { At, TimerOptions, UpgradeAt } from "./machine.ts";
 import {
@@ -15,15 +15,15 @@ import {
   wordsAt,
 } from "./random.ts";
 import type { Release } from "./release.ts";
-import { digestOf, type Scheduled, type Timers } from "./timers.ts";
+import { comparable, type Scheduled, type Timers } from "./timers.ts";
 
 /** The cluster format from which on commands have the entry's clock, and versions can be atomic. */
 export const ATOMIC_FORMAT = 7;
 /** The cluster format from which on the state owns its values, and ids come from a seed. */
 export const OWNING_FORMAT = 8;
 
-/** A timer's input that would be larger without its shared objects is compared as it is. */
-const TREE_BYTES_MAX = 4 << 20;
+/** The last date that JavaScript has. */
+const DATE_MAX = 8.64e15;
 
 /** A release as the ledger has it. */
 export interface LoggedRelease extends Release {
@@ -104,8 +104,8 @@ export function contextOf(occasion: Occasion): At {
 }
 
 /**
- * Carries out what an atomic command has asked of the timers. If the command has failed, only its
- * own timer is set again, so that one failure doesn't end a repeating timer (application-24).
+ * Carries out what an atomic command has asked of the timers. If the command isn't done, only its
+ * own timer is set again, so that one refusal doesn't end a repeating timer (application-24).
  */
 export function commitTimers({ changedTimers, timers, timerKey }: Occasion, isDone: boolean): void {
   if (changedTimers === undefined) return;
@@ -117,15 +117,17 @@ export function commitTimers({ changedTimers, timers, timerKey }: Occasion, isDo
 }
 
 export function upgradeContextOf(occasion: Occasion): UpgradeAt {
-  return { ...contextOf(occasion), timers: () => pendingIn(occasion.timers, occasion.moment.time) };
+  const { timers, moment, date } = occasion;
+  return { ...contextOf(occasion), timers: () => pendingIn(timers, moment.time, date) };
 }
 
-/** The timers as `at.schedule` would set them again at this log time. */
-export function pendingIn(timers: Timers, time: number): Map<string, TimerOptions> {
-  const pending = new Map<string, TimerOptions>();
-  for (const { key, dueAt, call } of timers.sorted()) {
+/** The timers as `at.schedule` would set them again at this log time and date. */
+function pendingIn(timers: Timers, time: number, now: number): ReturnType<UpgradeAt["timers"]> {
+  const pending = new Map<string, TimerOptions<string, number>>();
+  for (const { key, dueAt, call, date } of timers.sorted(now - time)) {
     const { name: command = "", input } = decodeCall(call) ?? {};
-    pending.set(key, { afterMs: Math.max(0, dueAt - time), command, input });
+    const when = date === undefined ? { afterMs: Math.max(0, dueAt - time) } : { date };
+    pending.set(key, { ...when, command, input });
   }
   return pending;
 }
@@ -145,22 +147,42 @@ function schedule(occasion: Occasion, key: string, options: TimerOptions): void 
   if (agreed === undefined) {
     throw new Error("Timers need this release of Holdfast on all members: update the others");
   }
-  checkNames(options, ["afterMs", "command", "input"]);
-  const { afterMs, command: name, input } = options;
-  if (typeof afterMs !== "number" || !(afterMs >= 0 && afterMs <= Number.MAX_SAFE_INTEGER / 2)) {
-    throw new TypeError(`afterMs must be a number of ms, 0 or more, got ${String(afterMs)}`);
-  }
+  checkNames(options, ["afterMs", "date", "command", "input"]);
+  const { command: name, input } = options;
+  const due = dateIn(options, occasion);
+  const delayMs = delayOf(due === undefined ? options.afterMs : 0);
   if (!agreed.commands.has(name)) {
     throw new TypeError(`command must be one that all members have, got ${String(name)}`);
   }
-  // Never at the same entry, or a timer that sets itself again would never let go.
-  const delayMs = Math.max(1, Math.ceil(afterMs));
   // A copy, as the timer may outlive the bytes that share its memory.
-  const call = encodeCall({ name, input, date: date + delayMs, version }).slice();
-  const timer = { key, dueAt: moment.time + delayMs, call };
-  const tree = (hasFormat8(occasion) && treeOf(call, TREE_BYTES_MAX)) || call;
-  const digest = tree === call ? undefined : digestOf({ ...timer, call: tree });
-  changeTimer(occasion, key, digest === undefined ? timer : { digest, ...timer });
+  const call = encodeCall({ name, input, date: due ?? date + delayMs, version }).slice();
+  const timer = { key, dueAt: moment.time + delayMs, call, date: due };
+  changeTimer(occasion, key, hasFormat8(occasion) ? comparable(timer) : timer);
+}
+
+function delayOf(afterMs: unknown): number {
+  if (typeof afterMs !== "number" || !(afterMs >= 0 && afterMs <= Number.MAX_SAFE_INTEGER / 2)) {
+    throw new TypeError(`afterMs must be a number of ms, 0 or more, got ${String(afterMs)}`);
+  }
+  // Never at the same entry, or a timer that sets itself again would never let go.
+  return Math.max(1, Math.ceil(afterMs));
+}
+
+/** The date for which a timer waits, in whole ms. Undefined if it has a delay instead. */
+function dateIn(options: TimerOptions, occasion: Occasion): number | undefined {
+  if (!("date" in options)) return undefined;
+  if (!hasFormat8(occasion)) {
+    throw new Error("A timer with a date needs Holdfast 0.12 on all members: see holdfast status");
+  }
+  const { date, afterMs } = options;
+  if (afterMs !== undefined) {
+    if (date === undefined) return undefined;
+    throw new TypeError("A timer has either afterMs or date, but got both");
+  }
+  const ms =
+    typeof date === "object" && date !== null && tagOf(date) === DATE ? timeOf(date) : date;
+  if (typeof ms === "number" && Math.abs(ms) <= DATE_MAX) return Math.ceil(ms);
+  throw new TypeError(`date must be a Date, or a number of ms since 1970, got ${shown(date)}`);
 }
 
 /** Sets or cancels a timer. Returns whether there was one with this key. */

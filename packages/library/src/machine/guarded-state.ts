@@ -63,7 +63,8 @@ export class GuardedState {
   /** Why the state can't be stored. Reads at most 64 KiB of it. */
   flaw(): ValueError | undefined {
     try {
-      if (this.version.isPlain) encodeChunksFor(this.value, STATE).next();
+      // Unlike `next`, this ends the encoder, which then frees its buffer.
+      const [_first] = this.version.isPlain ? encodeChunksFor(this.value, STATE) : [];
       return undefined;
     } catch (error) {
       if (error instanceof ValueError) return error;

@@ -1,10 +1,13 @@
 /**
  * The entries and the snapshot format of the ledger. The ledger is what members keep beside the
- * user's state: the version and the commands that they have all agreed on, and the timers.
+ * user's state: the version and the commands that they have all agreed on, the timers, and the
+ * records of idempotency keys.
  */
 
-import { encodeChunks } from "../values/value-codec.ts";
+import { concatBytes } from "@holdfast/replica";
+import { decodeState, encodeChunks } from "../values/value-codec.ts";
 import type { LoggedRelease } from "./command-context.ts";
+import type { KeyRecords, SavedRecords } from "./idempotency/records.ts";
 import type { Fields } from "./state-fields.ts";
 import type { Scheduled, Timers } from "./timers.ts";
 
@@ -12,6 +15,8 @@ import type { Scheduled, Timers } from "./timers.ts";
 export interface Proposal extends LoggedRelease {
   /** The state of a new cluster. */
   readonly first?: Uint8Array | undefined;
+  /** With `first`, from format 8 on: the timers that `upgrade` has set, from log time 0 on. */
+  readonly timers?: readonly Scheduled[] | undefined;
   /** See `Agreed`. */
   readonly fields?: Fields;
   /** The versions whose `upgrade` this entry runs. Absent before format 7. */
@@ -44,13 +49,15 @@ export type SavedLedger<T> = [
   timers: Scheduled[],
   offset?: number,
   note?: T,
-  isUnused?: true,
+  isUnused?: boolean,
+  records?: SavedRecords,
 ];
 
 /** The fields of `ApplicationMachine` that belong to the ledger. */
 interface Ledger {
   readonly agreed: Agreed | undefined;
   readonly timers: Timers;
+  readonly records: KeyRecords;
   readonly indexOffset: number;
   readonly isUnused: boolean;
 }
@@ -80,9 +87,12 @@ export function rulesAfter(
   };
 }
 
-/** Encodes the ledger and the member's note as a `SavedLedger`. */
+/** Encodes the ledger and the member's note as a `SavedLedger`. Both may change once it returns. */
 export function encodeLedger<T>(ledger: Ledger, note: T): Iterable<Uint8Array> {
   const { agreed, timers, indexOffset, isUnused } = ledger;
-  const saved: SavedLedger<T> = [agreed, timers.all(), indexOffset, note];
+  const copy = decodeState(concatBytes([...encodeChunks(note)])) as T;
+  const records = ledger.records.save();
+  const saved: SavedLedger<T> = [agreed, timers.all(), indexOffset, copy];
+  if (records !== undefined) return encodeChunks([...saved, isUnused, records]);
   return encodeChunks(isUnused ? [...saved, true] : saved);
 }

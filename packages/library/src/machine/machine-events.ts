@@ -3,6 +3,7 @@
 export interface MachineEvent {
   readonly kind:
     | "command-failed"
+    | "timer-refused"
     | "slow-command"
     | "atomic-ignored"
     | "unstorable"

@@ -21,8 +21,8 @@ export interface At<Name extends string = string, Inputs = unknown> {
    */
   readonly version: number;
   /**
-   * How long the cluster has been running, in ms. Timers go by it. It never goes back, and stands
-   * still while there is no leader.
+   * How long the cluster has been running, in ms. `afterMs` goes by it. It never goes back, and
+   * stands still while there is no leader.
    */
   readonly time: number;
   /** A number from 0 to 1, exclusive. Each command has its own sequence. Not for secrets. */
@@ -31,7 +31,7 @@ export interface At<Name extends string = string, Inputs = unknown> {
   readonly uuid: () => string;
   /**
    * Runs another command of this machine later, once, on every member. Replaces the timer that has
-   * this key.
+   * this key. If an atomic command throws, its timer fires again later.
    *
    * TypeScript checks `input` if the command has a validator, comes from the previous version, or
    * is an arrow function with a type on every parameter. For other commands, name the inputs
@@ -62,10 +62,10 @@ export interface At<Name extends string = string, Inputs = unknown> {
 /** The third argument of `upgrade`. */
 export interface UpgradeAt<Name extends string = string> extends At<Name> {
   /**
-   * A copy of the timers by their keys, in the order in which they fire; `afterMs` is what is left.
-   * They stay as they are, unless you replace or cancel them.
+   * A copy of the timers by their keys, in the order in which they fire. Each has its `date`, or
+   * what is left of `afterMs`. They stay as they are, unless you replace or cancel them.
    */
-  readonly timers: () => Map<string, TimerOptions>;
+  readonly timers: () => Map<string, TimerOptions<string, number>>;
 }
 
 /** A name that is computed, and so isn't a literal, can be checked only when it runs. */
@@ -88,15 +88,25 @@ type WithInput<In> =
   | { readonly input: In }
   | ([In] extends [never] ? unknown : undefined extends In ? { readonly input?: In } : never);
 
-/** What `at.schedule` takes. */
-export interface TimerOptions<Name extends string = string> {
-  /** The delay in ms of `at.time`. */
-  readonly afterMs: number;
+/** What `at.schedule` takes. A timer has either `afterMs` or `date`. */
+// biome-ignore lint/style/noRestrictedGlobals: This is only the type, and reads no clock.
+export type TimerOptions<Name extends string = string, When = number | Date> = {
   /** The name of the command. Nobody gets its result. */
   readonly command: Name;
   /** Its input, which is copied. No validator runs on it, so pass what the function takes. */
   readonly input?: unknown;
-}
+} & (
+  | {
+      /** The delay in ms of `at.time`, which stands still while the cluster has no leader. */
+      readonly afterMs: number;
+      readonly date?: undefined;
+    }
+  | {
+      /** The timer fires once the leader's clock has reached this date, in ms since 1970. */
+      readonly date: When;
+      readonly afterMs?: undefined;
+    }
+);
 
 /**
  * What `machine` takes. State, inputs and results may hold what JSON can, and Map, Set, Date,

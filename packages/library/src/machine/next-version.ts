@@ -7,7 +7,7 @@ import { type AnyMachine, checkMachine, FIELDS, markDerived } from "./check-mach
 import type { Schema } from "./inputs.ts";
 import type { Machine, NoCalls } from "./machine.ts";
 import { Timers } from "./timers.ts";
-import { START, Version } from "./version.ts";
+import { START, UPGRADED_BY, Version } from "./version.ts";
 import type { Changes, Merged, NewState, Unset } from "./version-types.ts";
 
 /**
@@ -53,11 +53,13 @@ export function nextVersion(previous: AnyMachine, given: object): AnyMachine {
     commands: merged("commands", previous.commands, commands),
     queries: merged("queries", previous.queries, queries),
   };
+  const state = (): object => upgradedFirstState(previous, next);
+  Reflect.set(state, UPGRADED_BY, changes.upgrade);
   const next = {
     ...kept,
     version: version + 1,
     previous,
-    ...(changes.upgrade !== undefined && { state: () => upgradedFirstState(previous, next) }),
+    ...(changes.upgrade !== undefined && { state }),
     ...Object.fromEntries(Object.entries(others).filter(([, value]) => value !== undefined)),
     ...calls,
     inputs: merged("inputs", keptInputs(previous, calls), inputs, previous.inputs),

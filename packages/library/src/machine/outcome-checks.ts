@@ -6,33 +6,42 @@
 
 import { shown } from "../known-options.ts";
 import { areEqual } from "../values/value-bytes.ts";
+import { decodeList } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
 import type { ApplicationMachineOptions } from "./application-options.ts";
+import type { Occasion } from "./command-context.ts";
 import type { GuardedState } from "./guarded-state.ts";
 import { unstorable } from "./machine-events.ts";
-import type { Outcome } from "./run-command.ts";
+import type { Outcome, Run } from "./run-command.ts";
 import type { Timers } from "./timers.ts";
+
+/** The log leaves out the repetitions of a subject, so it names this many refused timers a minute. */
+const LINES_MAX = 20;
 
 /** Reports the mistakes that a member can find cheaply. */
 export class OutcomeReporter {
   readonly #options: ApplicationMachineOptions;
   /** The commands after which this process has looked whether the state can be stored. */
   readonly #tried = new Set<string>();
+  #refusals = 0;
 
   constructor(options: ApplicationMachineOptions) {
     this.#options = options;
   }
 
-  /** Call it after the command of entry `index`. Throws if the machine has `onThrow: "stop"`. */
-  report(name: string, outcome: Outcome, state: GuardedState, index: number): void {
+  /** Call it after each command. Throws if the machine has `onThrow: "stop"`. */
+  report({ name, state, at }: Run, outcome: Outcome): void {
     const { observe } = this.#options;
     if (outcome.kind === "failed") {
       const { thrown } = outcome;
       // An input can decide whether a value fits, and no input may stop a cluster.
       const stops = state.version.declared.onThrow === "stop" && !outcome.isOfValue;
       if (stops && this.#options.isProvisional?.() !== true) throw failure(name, thrown);
-      const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
+      const text = `${ran(name, at)}, which threw: ${textOf(thrown)}`;
       observe?.({ kind: "command-failed", subject: name, text, thrown });
+    } else if (outcome.kind === "refused" && at.timerKey !== undefined) {
+      const text = `${ran(name, at)}, which refused: ${decodeList(outcome.answer)?.[0]}`;
+      observe?.({ kind: "timer-refused", subject: String(this.#refusals++ % LINES_MAX), text });
     } else if (!this.#tried.has(name)) {
       this.#tried.add(name);
       const flaw = state.flaw();
@@ -70,6 +79,11 @@ export function beginCheck(
     }
     if (outcome.kind === "failed") throw failure(name, outcome.thrown);
   };
+}
+
+function ran(name: string, { timerKey, moment }: Occasion): string {
+  const timer = timerKey === undefined ? "" : ` for the timer ${shown(timerKey)}`;
+  return `ran command ${shown(name)}${timer} (entry ${moment.index})`;
 }
 
 /** The error that stops the machine. Its message gives no advice, which the replica adds. */

@@ -6,14 +6,17 @@ import { Hash } from "../values/hash.ts";
 /** Returns the next 32 bits. */
 export type Words = () => number;
 
-/** Returns 32 bytes that follow from both texts. All members of a cluster need the same one. */
-export type KeyedHash = (key: string, text: string) => Uint8Array;
+/** Returns 32 bytes that follow from the key and the data. All members of a cluster need the same one. */
+export type KeyedHash = (key: string, data: string | Uint8Array) => Uint8Array;
 
 const HASH_WORDS = 8;
 
 /** A keyed hash for tests and simulations. Its results are repeatable, and easy to guess. */
-export function weakHash(key: string, text: string): Uint8Array {
-  const hashOf = (nth: number): number => new Hash().word(nth).text(text).text(key).value;
+export function weakHash(key: string, data: string | Uint8Array): Uint8Array {
+  const hashOf = (nth: number): number => {
+    const hash = new Hash().word(nth);
+    return (typeof data === "string" ? hash.text(data) : hash.bytes(data)).text(key).value;
+  };
   const next = wordsAt(hashOf(1), hashOf(2), hashOf(3));
   return Uint8Array.from({ length: 4 * HASH_WORDS }, next);
 }

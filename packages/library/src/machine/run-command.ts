@@ -66,7 +66,8 @@ export function runCommand(run: Run): Outcome {
   const outcome = isAtomic
     ? (withJournal(run, run.heap) ?? withoutJournal(run))
     : outcomeOf(run, () => call(run, state.value));
-  if (at.mistake === undefined) commitTimers(at, outcome.kind === "done");
+  // From format 8 on, the timer that has run a failed command stays as it was (application-32).
+  if (outcome.kind !== "failed" || !isStrict(at)) commitTimers(at, outcome.kind === "done");
   return outcome;
 }
 

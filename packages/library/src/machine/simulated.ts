@@ -11,21 +11,37 @@ import { isRefused } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import { decodeList, decodeValue, encodeValue } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
-import { textOf } from "./answer-bytes.ts";
+import { encodeRefusal, textOf } from "./answer-bytes.ts";
 import { ApplicationMachine } from "./application-machine.ts";
-import { encodeCall } from "./call-bytes.ts";
+import { decodeCall, encodeCall, type Keyed } from "./call-bytes.ts";
 import { addedField } from "./check-code.ts";
 import type { AnyMachine } from "./check-machine.ts";
-import { OWNING_FORMAT, pendingIn } from "./command-context.ts";
+import { OWNING_FORMAT } from "./command-context.ts";
+import type { Beginning } from "./first-state.ts";
 import { MEDIUM_BYTES } from "./guarded-state.ts";
+import { checkIdempotency, type Idempotency, termsOf } from "./idempotency/keys.ts";
 import { validatedNow } from "./inputs.ts";
+import type { Proposal } from "./ledger.ts";
 import type { Input, Machine } from "./machine.ts";
 import type { MachineEvent } from "./machine-events.ts";
 
-/** A command with its input, such as `{ add: 5 }`. The input is undefined if it needs none. */
+/**
+ * A command with its input, such as `{ add: 5 }`. The input is undefined if it needs none. The call
+ * may also have an idempotency key.
+ */
 export type NamedInput<C> = {
   readonly [Name in keyof C]: { readonly [Same in Name]: Input<C[Name]>[0] };
-}[keyof C];
+}[keyof C] & { readonly idempotency?: Idempotency | undefined };
+
+/** The name and the input of such a command, and its key. */
+export function callIn(
+  command: unknown,
+): [name: string, input: unknown, idempotency?: Idempotency] {
+  const { idempotency, ...rest } = Object(command);
+  const [named] = Object.entries(rest);
+  // A machine may have a command with that name.
+  return named ? [...named, idempotency] : (Object.entries(Object(command))[0] ?? ["", undefined]);
+}
 
 /** See {@link simulated}. */
 export interface SimulatedMachine<S, C> {
@@ -42,7 +58,7 @@ type Listener = (name: string, problem: string | undefined, index: number) => vo
 
 /** The key of a machine's probe. A spread copies it, and all copies of the package share it. */
 const PROBE = Symbol.for("holdfast.probe");
-const FIRST_STATES = new WeakMap<AnyMachine, Uint8Array | undefined>();
+const FIRST_STATES = new WeakMap<AnyMachine, Beginning>();
 const ANSWER: Purpose = { root: "answer", refusal: "", remedy: "" };
 const INVALID = ["The input is invalid", "refused"];
 const START = { index: 0, term: 0, time: 0 };
@@ -104,6 +120,8 @@ export class Probe {
     this.application = new ApplicationMachine(declared, {
       isChecked: true,
       checksScans: true,
+      // The log time serves as the date.
+      dateOffset: () => 0,
       observe: (event) => {
         if (event.kind === "upgrade-failed") this.#failedUpgrade = event;
       },
@@ -115,7 +133,7 @@ export class Probe {
         this.#listener(name, refusal, index);
       },
     });
-    this.#beginNewest(START);
+    this.#beginNewest(START, 0);
   }
 
   /** The listener gets each command before it runs, as one that threw, and then its outcome. */
@@ -125,8 +143,8 @@ export class Probe {
 
   /** The commands that pending timers will run. */
   pendingCommands(): ReadonlySet<string> {
-    const timers = pendingIn(this.application.timers, 0).values();
-    return new Set(Array.from(timers, ({ command }) => command));
+    const timers = this.application.timers.values();
+    return new Set(Array.from(timers, ({ call }) => decodeCall(call)?.name ?? ""));
   }
 
   /** Returns the decoded answer, so that a failure can show it. */
@@ -139,22 +157,35 @@ export class Probe {
     return [undefined];
   }
 
-  /** An input that its validator refuses becomes an empty entry, which changes nothing. */
+  /** An input that its validator refuses becomes an entry that changes nothing. */
   encode(command: object): Uint8Array {
     const { number: version, commands, inputs } = this.application.newest;
-    const [[name, given] = ["", undefined]] = Object.entries(command);
+    const [name, given, idempotency] = callIn(command);
     if (!commands.has(name)) throw this.application.missing("command", name);
     this.inputProblem = undefined;
+    let keyed: Keyed | undefined;
     try {
-      const call = { name, input: validatedNow(inputs.get(name), given), version };
+      keyed = idempotency && this.#keyed(name, given, idempotency);
+      const call = { name, input: validatedNow(inputs.get(name), given), version, keyed };
       // Any date that follows from the call, as the run must be repeatable.
       const date = crc32(encodeCall({ ...call, date: 0 })) % DAY_MS;
       return encodeCall({ ...call, date });
     } catch (error) {
       if (!isRefused(error)) throw error;
       this.inputProblem = `refused (${error.message})`;
-      return EMPTY;
+      if (keyed === undefined) return EMPTY;
+      const search = { ...keyed, otherwise: encodeRefusal(error) };
+      return encodeCall({ name, input: undefined, version, date: 0, keyed: search });
     }
+  }
+
+  #keyed(name: string, input: unknown, idempotency: Idempotency): Keyed | undefined {
+    checkIdempotency(idempotency);
+    const terms = termsOf(idempotency);
+    const hashes = terms && this.application.keyHashes?.of(name, terms, input);
+    return (
+      hashes && { hashes, rememberMs: idempotency.rememberMs, bytesMax: Number.POSITIVE_INFINITY }
+    );
   }
 
   /**
@@ -172,15 +203,15 @@ export class Probe {
   }
 
   /** All copies begin with one result of `state()`, as the members of a cluster do. */
-  #firstState(): Uint8Array | undefined {
+  #beginning(proposal: Proposal): Beginning | undefined {
     const { declared, application } = this;
-    if (!FIRST_STATES.has(declared))
-      FIRST_STATES.set(declared, application.current.bytes(MEDIUM_BYTES));
+    if (!FIRST_STATES.has(declared) && application.logVersion === 0)
+      FIRST_STATES.set(declared, application.beginningFor(proposal, MEDIUM_BYTES));
     return FIRST_STATES.get(declared);
   }
 
   /** Applies the ledger's entry for the declared version. Throws if `upgrade` fails. */
-  #beginNewest(at: Moment, date?: number): void {
+  #beginNewest(at: Moment, date: number): void {
     const { newest, agreed } = this.application;
     const { number: version, commands, wantsAtomic, fields } = newest;
     const mistake = addedField(newest, agreed, true);
@@ -190,10 +221,10 @@ export class Probe {
       seed: "simulated",
       date,
       fields,
-      first: this.#firstState(),
     };
-    const release = { version, commands: new Set(commands.keys()), ...rules };
-    this.application.agree(wantsAtomic ? { ...release, isAtomic: true } : release, at);
+    const atomic = wantsAtomic && { isAtomic: true as const };
+    const release = { version, commands: new Set(commands.keys()), ...rules, ...atomic };
+    this.application.agree({ ...release, ...this.#beginning(release) }, at);
     if (this.#failedUpgrade === undefined) return;
     const { thrown, text } = this.#failedUpgrade;
     throw thrown ?? new Error(`The cluster ${text}`);

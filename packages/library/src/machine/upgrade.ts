@@ -5,7 +5,8 @@ import { atOnce } from "../steps.ts";
 import { decodeInSteps, decodeState, encodeChunksFor } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
-import { ATOMIC_FORMAT, OWNING_FORMAT, pendingIn } from "./command-context.ts";
+import { decodeCall } from "./call-bytes.ts";
+import { ATOMIC_FORMAT, OWNING_FORMAT } from "./command-context.ts";
 import { GuardedState, MEDIUM_BYTES } from "./guarded-state.ts";
 import { type MachineEvent, type Observe, upgradeFailed } from "./machine-events.ts";
 import type { Release } from "./release.ts";
@@ -29,30 +30,6 @@ export interface Switch {
 
 /** Keys that a warning names. */
 const KEYS_MAX = 3;
-
-/**
- * The state before the first command: `logged`, if the log has it, whatever `state()` returns
- * today. `unused` is what `newest` has returned.
- */
-export function firstState(
-  newest: Version,
-  unused: GuardedState,
-  number: number,
-  logged: Uint8Array | undefined,
-  observe: Observe,
-): GuardedState {
-  const version = newest.for(number);
-  const own = version === newest ? unused : new GuardedState(version, version.firstState());
-  if (logged === undefined || !version.isPlain) return own;
-  const state = version.upgraded(decodeState(logged) as object, number);
-  const [added] = Object.keys(own.value).filter((name) => !Object.hasOwn(state, name));
-  if (added !== undefined) {
-    const remedy = "raise the version and add it in upgrade, or start with empty directories";
-    const text = `ignores ${added} of state(), as the cluster began without it: ${remedy}`;
-    observe({ kind: "first-state", subject: added, text });
-  }
-  return new GuardedState(version, state);
-}
 
 /**
  * Converts the state with each `upgrade` on the way, unless that is `prepared` already. Returns
@@ -102,7 +79,8 @@ export function upgradeFailure(running: number, target: number, message: string)
 /** The timers stay until they are due, so that a release with their command can still save them. */
 export function reportOrphans(timers: Timers, agreed: Release, observe: Observe): void {
   const orphans = new Map<string, string[]>();
-  for (const [key, { command }] of pendingIn(timers, 0)) {
+  for (const { key, call } of timers.sorted()) {
+    const command = decodeCall(call)?.name ?? "";
     if (agreed.commands.has(command)) continue;
     const keys = orphans.get(command) ?? [];
     orphans.set(command, keys);

@@ -34,6 +34,9 @@ export const START: UpgradeEntry = {
   keyedHash: weakHash,
 };
 
+/** A `state` that `nextVersion` has made has its `upgrade` here. All copies of the package share it. */
+export const UPGRADED_BY: symbol = Symbol.for("holdfast.upgradedBy");
+
 export class Version {
   readonly number: number;
   readonly declared: AnyMachine;
@@ -66,6 +69,13 @@ export class Version {
   /** Whether this version becomes atomic if it begins now. Once it runs, the ledger decides. */
   get wantsAtomic(): boolean {
     return this.isPlain && this.declared.atomic !== false;
+  }
+
+  /** Whether `state` was given for this version, and doesn't follow from the version before. */
+  get hasOwnState(): boolean {
+    const { state, upgrade, previous } = this.declared;
+    if (upgrade === undefined) return state !== previous?.state;
+    return Reflect.get(state, UPGRADED_BY) !== upgrade;
   }
 
   /** The names of the commands in this version and in those before. */

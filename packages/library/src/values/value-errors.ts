@@ -19,6 +19,8 @@ export interface Purpose {
   readonly isPlain?: boolean;
   /** Writes a shared object at each of its places, so that equal values have equal bytes. */
   readonly isTree?: boolean;
+  /** Writes the properties of each object in the order of their names. */
+  readonly isSorted?: boolean;
   readonly depthMax?: number;
 }
 

@@ -247,6 +247,7 @@ export class ValueWalker {
     const hasLength = tag === format.IRREGULAR && Array.isArray(object);
     const isEnumerated = hasLength || top.isUnchecked;
     top.names = isEnumerated ? Object.keys(object) : Object.getOwnPropertyNames(object);
+    if (this.#purpose.isSorted) top.names = top.names.toSorted();
     top.length = top.names.length;
     if (this.#purpose.isState) noteNames(object, top.names);
     this.#sink.head(tag, top.names);

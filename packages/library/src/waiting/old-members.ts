@@ -47,3 +47,9 @@ export function lacksFormat(): NotDone {
   const problem = "The cluster still has the format of Holdfast 0.10 or earlier";
   return new NotDone(OLD_MEMBERS, `${problem}: upgrade its leader, and try again`);
 }
+
+/** The error of a call with an idempotency key before cluster format 8. */
+export function lacksKeys(): NotDone {
+  const problem = "Idempotency keys need Holdfast 0.12 on all members and workers";
+  return new NotDone(OLD_MEMBERS, `${problem}: finish the upgrade, or see \`holdfast status\``);
+}

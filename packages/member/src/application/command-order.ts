@@ -21,6 +21,10 @@ const LEAVES_PER_TURN = 1000;
 /** The place of a command in the order. */
 export class Ticket {
   readonly name: Name;
+  /** The command has an idempotency key, so it also waits for cluster format 8. */
+  readonly isKeyed: boolean;
+  /** Tickets with the same one wait for the same things. */
+  readonly queue: Name;
   readonly number: number;
   readonly link: Link<Ticket> = new Link(this);
   /** Set while the command waits for nothing but its turn. */
@@ -28,21 +32,23 @@ export class Ticket {
   /** The command has found that a member lacks it. Until then its own member may just be behind. */
   isPutOff = false;
 
-  constructor(name: Name, number: number) {
+  constructor(name: Name, isKeyed: boolean, number: number) {
     this.name = name;
+    this.isKeyed = isKeyed;
+    this.queue = name === KEY_WRITE ? name : `${Number(isKeyed)}${name}`;
     this.number = number;
   }
 }
 
 export class CommandOrder {
   readonly #clock: Clock;
-  readonly #isAllowed: (name: string) => boolean;
-  /** By name, oldest first. None is empty. */
+  readonly #isAllowed: (name: string, isKeyed: boolean) => boolean;
+  /** By `Ticket.queue`, oldest first. None is empty. */
   readonly #queues = new Map<Name, Chain<Ticket>>();
   #count = 0;
   #leaves = 0;
 
-  constructor(clock: Clock, isAllowed: (name: string) => boolean) {
+  constructor(clock: Clock, isAllowed: (name: string, isKeyed: boolean) => boolean) {
     this.#clock = clock;
     this.#isAllowed = isAllowed;
   }
@@ -53,10 +59,10 @@ export class CommandOrder {
   }
 
   /** Pass the ticket to `leave` when the command is proposed, or has given up. */
-  enter(name: Name): Ticket {
-    const ticket = new Ticket(name, this.#count++);
-    const queue = this.#queues.get(name) ?? new Chain<Ticket>();
-    this.#queues.set(name, queue);
+  enter(name: Name, isKeyed = false): Ticket {
+    const ticket = new Ticket(name, isKeyed, this.#count++);
+    const queue = this.#queues.get(ticket.queue) ?? new Chain<Ticket>();
+    this.#queues.set(ticket.queue, queue);
     queue.add(ticket.link);
     return ticket;
   }
@@ -75,7 +81,7 @@ export class CommandOrder {
     this.#wakeFirst();
   }
 
-  leave({ name, link }: Ticket): void {
+  leave({ queue: name, link }: Ticket): void {
     const queue = this.#queues.get(name);
     const wasQueued = queue?.delete(link) === true;
     assert(wasQueued, "command order: a ticket leaves twice");
@@ -87,10 +93,10 @@ export class CommandOrder {
 
   #wakeFirst(): void {
     let oldest: Ticket | undefined;
-    for (const [name, { first }] of this.#queues) {
+    for (const { first } of this.#queues.values()) {
       assert(first !== undefined, "command order: a queue is empty");
       // If a rollback has taken its command away, it must find that out.
-      const isAllowed = name === KEY_WRITE || this.#isAllowed(name);
+      const isAllowed = first.name === KEY_WRITE || this.#isAllowed(first.name, first.isKeyed);
       if (!isAllowed) first.turn?.fire();
       if ((isAllowed || !first.isPutOff) && first.number < (oldest?.number ?? this.#count))
         oldest = first;

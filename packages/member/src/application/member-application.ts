@@ -12,6 +12,7 @@ import {
   inputIn,
   isResult,
   type JoinedSignal,
+  type KeyTerms,
   NotDone,
   noTimeout,
   type PortCallOptions,
@@ -32,6 +33,7 @@ import { PacedProposals } from "../calls/paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { canRun, type Versions } from "./activation.ts";
 import { CommandOrder, type Ticket } from "./command-order.ts";
+import { KeyedCalls } from "./keyed-calls.ts";
 import { hasFired, QueryWatches } from "./query-watches.ts";
 import type { Releases } from "./releases.ts";
 
@@ -57,6 +59,7 @@ export class MemberApplication implements ApplicationPort {
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
   readonly #watches: QueryWatches;
+  readonly #keyed: KeyedCalls;
   /** For each command that an older client has called, the version that ran at the warning. */
   readonly #warnedOfClients = new Map<string, number>();
 
@@ -66,6 +69,7 @@ export class MemberApplication implements ApplicationPort {
     this.#releases = releases;
     this.#stopped = stopped;
     this.#date = date;
+    this.#keyed = new KeyedCalls(calls, machine, releases);
     this.order = this.newOrder();
     this.#watches = new QueryWatches(calls, machine);
     // Commands may be slow, and all members may begin at once, before the leader knows their cost.
@@ -74,33 +78,41 @@ export class MemberApplication implements ApplicationPort {
 
   /** For the commands of one caller. */
   newOrder(): CommandOrder {
-    return new CommandOrder(this.#calls.clock, (name) => !this.#releases.whyNot(name));
+    return new CommandOrder(this.#calls.clock, (name, isKeyed) => !this.#whyNot(name, isKeyed));
   }
 
   /** Whether a command needs to wait neither for the members nor for an earlier command. */
-  isReady(name: string, order: CommandOrder): boolean {
-    return order.isEmpty && !this.#releases.isUnsettled("command") && !this.#releases.whyNot(name);
+  isReady(name: string, order: CommandOrder, isKeyed: boolean): boolean {
+    return order.isEmpty && !this.#releases.isUnsettled("command") && !this.#whyNot(name, isKeyed);
   }
 
-  /** Resolves if every member knows the command (application-3). Rejects with `NotDone`. */
+  /**
+   * Resolves if every member knows the command (application-3), or if its idempotency key has a
+   * record. Rejects with `NotDone`.
+   */
   async checkKnown(
     name: string,
     order: CommandOrder,
     ticket: Ticket,
     options: CallOptions,
+    terms: KeyTerms | undefined,
   ): Promise<void> {
     await this.#releases.settle("command", options);
-    const refusal = this.#releases.whyNot(name);
+    const refusal = this.#whyNot(name, terms !== undefined);
     if (refusal === undefined) return;
+    if (terms !== undefined && (await this.#keyed.isRepeat(name, terms, options))) return;
     order.putOff(ticket);
     throw refusal;
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const { holder } = options;
-    const isReady = this.isReady(name, this.order);
+    const { holder, idempotency } = options;
+    const isReady = this.isReady(name, this.order, idempotency !== undefined);
     if (isReady && !this.#hasSchema(name)) {
-      const bytes = this.#bytes(name, input, this.#releases.version, holder);
+      // Without a validator, the entry of a keyed call is there at once too.
+      const bytes = idempotency
+        ? (this.#checkedBytes(name, input, options, options) as Uint8Array)
+        : this.#bytes(name, input, this.#releases.version, holder);
       options.share?.take(bytes.length);
       try {
         return this.answered(name, await this.proposals.propose(bytes, options));
@@ -113,9 +125,9 @@ export class MemberApplication implements ApplicationPort {
     const deadline = this.#calls.deadlineOf(options);
     const proposed = (async () => {
       if (!isReady) {
-        const ticket = this.order.enter(name);
+        const ticket = this.order.enter(name, idempotency !== undefined);
         try {
-          const check = () => this.checkKnown(name, this.order, ticket, deadline);
+          const check = () => this.checkKnown(name, this.order, ticket, deadline, idempotency);
           const patience = { stopped: this.#stopped, reserveMs: 0 };
           await whileMembersAreOld(this.#calls.clock, deadline, check, patience);
           await this.order.turn(ticket, deadline);
@@ -207,6 +219,7 @@ export class MemberApplication implements ApplicationPort {
     const { holder } = options;
     // Also if it isn't needed: only valid calls may enter the log.
     const value = inputIn(input);
+    if (options.idempotency) return this.#checkedBytes(name, value, options, options);
     const refusal = this.#releases.whyNot(name);
     if (refusal !== undefined) throw refusal;
     if (this.#hasSchema(name)) return this.#checkedBytes(name, value, options, options);
@@ -274,6 +287,10 @@ export class MemberApplication implements ApplicationPort {
     yield* this.#watches.follow(name, checked.input, signal, () => caller.wasBusy ?? true);
   }
 
+  #whyNot(name: string, isKeyed: boolean): NotDone | undefined {
+    return (isKeyed ? this.#keyed : this.#releases).whyNot(name);
+  }
+
   #hasSchema(name: string): boolean {
     return this.#machine.application.current.version.inputs.has(name);
   }
@@ -290,7 +307,11 @@ export class MemberApplication implements ApplicationPort {
   ): Uint8Array | Promise<Uint8Array> {
     // The version whose validator runs, even if the next one comes meanwhile.
     const { version } = this.#releases;
-    const { holder } = caller;
+    const { holder, idempotency } = caller;
+    if (idempotency !== undefined) {
+      const validate = () => this.#validated(name, input, caller, options);
+      return this.#keyed.entryOf({ name, input, version, holder }, idempotency, validate);
+    }
     const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
     const checked = this.#validated(name, input, caller, options);
     return checked instanceof Promise ? checked.then(encode) : encode(checked);

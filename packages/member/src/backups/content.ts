@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_FRAME, encodeFrame, framesOf } from "@holdfast/kv";
-import { decodeChunks, Hash, type Scheduled, Timers } from "@holdfast/library";
+import { decodeChunks, Hash, type SavedRecords, type Scheduled, Timers } from "@holdfast/library";
 import { crc32, readPart, statesIn } from "@holdfast/replica";
 
 export interface Content {
@@ -23,7 +23,8 @@ type SavedLedger = [
   timers: Scheduled[],
   offset?: number,
   note?: unknown,
-  isUnused?: true,
+  isUnused?: boolean,
+  records?: SavedRecords,
 ];
 
 export function isSameContent(one: Content, other: Content): boolean {
@@ -68,10 +69,11 @@ async function checksumOf(chunks: Chunks): Promise<string> {
   return `${bytes} ${crc}`;
 }
 
-/** Empty for a ledger that has only begun, as for none. */
-function ledgerMark([agreed, timers]: SavedLedger): string {
+/** Empty for a ledger that has only begun, as for none. A record that expires changes nothing. */
+function ledgerMark([agreed, timers, , , , records]: SavedLedger): string {
   const version = agreed?.version ?? 0;
-  return version === 0 && timers.length === 0 ? "" : `${version} ${new Timers(timers).digest}`;
+  if (version === 0 && timers.length === 0) return "";
+  return `${version} ${new Timers(timers).digest}${records ? ` ${records.total}` : ""}`;
 }
 
 /** A lease counts through its keys. */

@@ -80,7 +80,7 @@ export async function encodeState(
 }
 
 /**
- * Hashes the whole state and the timers in turns with other work. Undefined as soon as `isOutdated`
+ * Hashes the whole state and the ledger in turns with other work. Undefined as soon as `isOutdated`
  * says so, and if an equal state might have another hash.
  */
 export async function hashState(
@@ -98,12 +98,12 @@ export async function hashState(
  * which the hash doesn't cover, so it is undefined then.
  */
 export async function hashValues(
-  { current, timers }: ApplicationMachine,
+  { current, timers, records }: ApplicationMachine,
   shadows: Shadows,
   isOutdated: () => boolean = () => false,
 ): Promise<number | undefined> {
   const reader = new SliceReader();
-  const hash = new Hash().word(timers.digest);
+  const hash = new Hash().word(timers.digest ^ records.digest);
   let from: Cursor | undefined = [];
   function* steps(): Generator<void, void> {
     for (let count = 1; from !== undefined && count < SLICES_WITH_REPEATS; count++) {

@@ -55,11 +55,12 @@ export class StateSample {
 
   /** Undefined if that would take more than one slice. */
   marks(): Marks | undefined {
-    const { current, timers, logVersion } = this.#application;
+    const { current, timers, records, logVersion } = this.#application;
     // A machine that the log hasn't reached yet was perhaps not there when the record was written.
     const state = current.version.isPlain && logVersion > 0 ? current.value : {};
     try {
       const marks = new Map<string, number>().set("the timers", timers.digest);
+      if (records.count > 0) marks.set("the idempotency keys", records.digest);
       return digestSmall(this.#pick?.(state) ?? state, marks);
     } catch {
       // A getter or a proxy has thrown. The checks report that the state can't be stored.

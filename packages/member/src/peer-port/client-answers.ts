@@ -9,12 +9,15 @@ import {
   WATCH_REQUEST,
 } from "@holdfast/kv";
 import {
+  areTerms,
   CLIENT_MIN,
   EXPIRED,
   encodeUnvalidated,
   type Holder,
   inputIn,
   isBusy,
+  KEYED_RUN,
+  type KeyTerms,
   LOST,
   malformed,
   NotDone,
@@ -78,6 +81,7 @@ export class ClientAnswers {
       case "open":
         return this.#open(args, signal);
       case "run":
+      case KEYED_RUN:
         store.quarantine.state.check();
         return this.#runInOrder(placeIn(args), call);
       case "write":
@@ -192,15 +196,18 @@ export class ClientAnswers {
     const name = text(call.args[4]);
     this.#order ??= application.newOrder();
     const order = this.#order;
-    if (this.#canPropose(place) && application.isReady(name, order) && !this.#isBehind(call))
-      return this.#run(place, call.args, call);
+    const terms = termsIn(call);
+    const send = (): Promise<unknown> => this.#run(place, call.args, call, terms);
+    const isReady =
+      this.#canPropose(place) && application.isReady(name, order, terms !== undefined);
+    if (isReady && !this.#isBehind(call)) return send();
     // A call that can never run must not wait.
     inputIn(bytes(call.args[5]));
     const prepare = async (ticket: Ticket): Promise<void> => {
       if (this.#isBehind(call)) await calls.read(() => {}, noTimeout(call));
-      await application.checkKnown(name, order, ticket, noTimeout(call));
+      await application.checkKnown(name, order, ticket, noTimeout(call), terms);
     };
-    return this.#inTurn(order, name, place, call, prepare, () => this.#run(place, call.args, call));
+    return this.#inTurn(order, name, place, call, prepare, send);
   }
 
   #canPropose({ session }: Place): boolean {
@@ -221,7 +228,7 @@ export class ClientAnswers {
     send: () => Promise<unknown>,
   ): Promise<unknown> {
     const { clients } = this.#cluster.calls.replica;
-    const ticket = this.#deferred.get(call.id) ?? order.enter(name);
+    const ticket = this.#deferred.get(call.id) ?? order.enter(name, call.word === KEYED_RUN);
     this.#deferred.delete(call.id);
     try {
       await prepare(ticket);
@@ -248,8 +255,14 @@ export class ClientAnswers {
   }
 
   /** Without a validator that waits, the command is proposed before the next packet is read. */
-  #run(place: Place, args: readonly unknown[], signal: Signal): Promise<unknown> {
-    const options = optionsOf(signal, holderIn(args[6], args[7]));
+  #run(
+    place: Place,
+    args: readonly unknown[],
+    signal: Signal,
+    idempotency: KeyTerms | undefined,
+  ): Promise<unknown> {
+    const plain = optionsOf(signal, holderIn(args[6], args[7]));
+    const options = idempotency ? { idempotency, ...plain } : plain;
     let command: Uint8Array | Promise<Uint8Array>;
     try {
       command = this.#cluster.application.entryOf(text(args[4]), bytes(args[5]), options);
@@ -351,6 +364,12 @@ interface Place {
 
 function placeIn([client, session, seq, floor]: readonly unknown[]): Place {
   return { client: secret(client), session: count(session), seq: count(seq), floor: count(floor) };
+}
+
+function termsIn({ word, args }: OpenCall): KeyTerms | undefined {
+  if (word !== KEYED_RUN) return undefined;
+  const terms = { key: args[9], scope: args[10], rememberMs: args[11] };
+  return areTerms(terms) ? terms : malformed();
 }
 
 function extrasIn([ttls, granted, ttl, revoked]: readonly unknown[]) {

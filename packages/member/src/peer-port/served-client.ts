@@ -10,6 +10,7 @@ import {
   FAILED_CALL,
   isRefused,
   isRetryable,
+  KEYED_RUN,
   type Leader,
   type Line,
   LOST,
@@ -52,7 +53,7 @@ const READS_MAX = 64;
 const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
-const COMMANDS: readonly string[] = ["run", "write", "execute", "settle"];
+const COMMANDS: readonly string[] = ["run", KEYED_RUN, "write", "execute", "settle"];
 const REMOVED = "This member was removed from the cluster: use another one";
 
 /** `internal` is a watch on which a lock or a schedule depends. */

@@ -3,7 +3,14 @@
  * and appends the disputes that it finds. It has no timer while there is nothing to do.
  */
 
-import { addedField, type JoinedSignal, NotDone, noTimeout, settles } from "@holdfast/library";
+import {
+  addedField,
+  type JoinedSignal,
+  NotDone,
+  noTimeout,
+  orphanedTimer,
+  settles,
+} from "@holdfast/library";
 import type { Index, NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft";
 import { Alarm } from "@holdfast/replica";
@@ -16,7 +23,6 @@ import type { View } from "../consistency/verdicts.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { CheckSchedule, SLICE_MS } from "./check-schedule.ts";
 import { CheckWriter, WRITE_MS } from "./check-writer.ts";
-import { warnOfDeletedCommand } from "./deleted-commands.ts";
 import { DisputeWriter } from "./dispute-writer.ts";
 import { QuarantineTransfer } from "./quarantine-transfer.ts";
 import { Repairs } from "./repairs.ts";
@@ -136,7 +142,6 @@ export class Upkeep {
       throw error;
     }
     this.#hasStarted = true;
-    warnOfDeletedCommand(this.#machine);
     // This process may have other code than the one before, and than the other members.
     if (hasData)
       void this.#writer.write(this.#writer.checkEntry([], true), Number.POSITIVE_INFINITY);
@@ -150,7 +155,9 @@ export class Upkeep {
   #judgeReplay(readIndex: Index): boolean {
     const { store, agreement, application } = this.#machine;
     // Only now is it certain which version the cluster runs (application-8).
-    const mistake = addedField(application.newest, application.agreed, true);
+    const { newest, current, agreed, timers } = application;
+    const mistake =
+      addedField(newest, agreed, true) ?? orphanedTimer(current.version, agreed, timers);
     if (mistake !== undefined) {
       this.#calls.replica.fail(mistake);
       throw new NotDone("failed", mistake.message);

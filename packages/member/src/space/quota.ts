@@ -27,7 +27,8 @@ import { bytesByKind, type Growth, growthBy, type Kind } from "../state/growth.t
 export const RESERVE_BYTES = 4e6;
 /** Values that the puts in flight may copy. They reach the history before it can be compacted. */
 const COPIED_BYTES_MAX = 32e6;
-const WARNING_SHARE = 0.8;
+/** A member warns from this share of a quota on. */
+export const WARNING_SHARE = 0.8;
 /** Writes are refused before the data is exactly at the quota. */
 const FULL_SHARE = 0.999;
 /** Between two reads of the quotas of the other members, and between two reports to them. */
@@ -394,7 +395,7 @@ function marksRemedy(store: Store, usedBytes: number): string | undefined {
   return `pass rememberMs to once and forget some of its ${found.count} marks with holdfast marks forget PREFIX`;
 }
 
-function sizeText(bytes: number): string {
+export function sizeText(bytes: number): string {
   if (bytes < 1000) return `${bytes} bytes`;
   return bytes < 1e6 ? `${(bytes / 1e3).toFixed(1)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
 }

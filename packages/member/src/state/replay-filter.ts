@@ -9,6 +9,7 @@ import type { Index } from "@holdfast/raft";
  */
 const REPEATED: ReadonlySet<MachineEvent["kind"]> = new Set([
   "command-failed",
+  "timer-refused",
   "upgraded",
   "upgrade-failed",
   "orphaned-timers",

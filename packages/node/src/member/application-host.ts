@@ -17,6 +17,7 @@ export class ApplicationHost {
   failedCommands = 0;
   /** The same by the name of the command. A machine has few. */
   readonly failures: Map<string, FailurePage> = new Map();
+  refusedTimers = 0;
   adoptions = 0;
   /** As of the last check. */
   heapWarning: string | undefined;
@@ -28,6 +29,7 @@ export class ApplicationHost {
   /** Never throws: it is called while an entry is applied. */
   observe(event: MachineEvent): void {
     if (event.kind === "command-failed") this.#noteFailure(event);
+    if (event.kind === "timer-refused") this.refusedTimers++;
     if (event.kind === "adopted") this.adoptions++;
     try {
       if (this.#log !== undefined) this.#log.machine(event);
@@ -67,6 +69,18 @@ export class ApplicationHost {
     };
   }
 
+  /** The timers whose command has failed, and that wait for their next try. */
+  failingTimers(): number {
+    return this.#machine?.application.timers.failing.size ?? 0;
+  }
+
+  /** The memory of the records of idempotency keys, and its bound. That is 0 if there is none. */
+  idempotency(): { readonly bytes: number; readonly quotaBytes: number } {
+    const quotaBytes = this.#machine?.recordQuota.bytes ?? 0;
+    const bytes = this.#machine?.application.records.bytes ?? 0;
+    return { bytes, quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0 };
+  }
+
   /** The size of the values that have left memory, and how many were read or fetched since. */
   valuesOnDisk(): Readonly<Record<"bytes" | "read" | "fetched", number>> {
     const store = this.#machine?.store;
@@ -89,7 +103,10 @@ export class ApplicationHost {
     this.failedCommands++;
     const count = (this.failures.get(command)?.count ?? 0) + 1;
     // The page has a column for the name.
-    const rest = text.replace(/^ran command .* \((entry \d+)\), which threw/, "$1");
+    const rest = text.replace(
+      /^ran command "(?:[^"\\]|\\.)*" (?:for the (timer .*) )?\((entry \d+)\), which threw/,
+      (_all, timer, entry) => (timer ? `${entry}, ${timer}` : entry),
+    );
     this.failures.set(command, { command, count, text: rest.slice(0, FAILURE_LENGTH_MAX) });
   }
 }

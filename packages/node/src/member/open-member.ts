@@ -72,7 +72,7 @@ const OF_SERVER = { mustStayAlone: false };
 /** Outsiders can't guess these numbers, nor a hash without its key. */
 const SECRETS: Pick<MemberHost, "random" | "keyedHash"> = {
   random: () => randomInt(2 ** 32),
-  keyedHash: (key, text) => createHmac("sha256", key).update(text).digest(),
+  keyedHash: (key, data) => createHmac("sha256", key).update(data).digest(),
 };
 
 type BackupSettings = Pick<MemberOptions<never, never, never>, "backup" | "dir">;

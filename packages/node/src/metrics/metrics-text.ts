@@ -102,6 +102,22 @@ const METRICS: Readonly<Record<string, Metric>> = {
     "Commands of the application that have thrown",
     ({ application }) => application?.failedCommands ?? 0,
   ),
+  holdfast_timers_failing: gauge(
+    "Timers whose command has thrown, and that wait for their next try",
+    ({ application }) => application?.failingTimers() ?? 0,
+  ),
+  holdfast_timers_refused_total: counter(
+    "Timers whose command has refused",
+    ({ application }) => application?.refusedTimers ?? 0,
+  ),
+  holdfast_idempotency_bytes: gauge(
+    "Memory of the records of idempotency keys",
+    ({ application }) => application?.idempotency().bytes ?? 0,
+  ),
+  holdfast_idempotency_quota_bytes: gauge(
+    "Bound of that memory; 0 if there is none",
+    ({ application }) => application?.idempotency().quotaBytes ?? 0,
+  ),
   holdfast_differs: gauge(
     "1 while the member differs from others, or from its own past",
     ({ status }) => Number(status.conditions?.some(isDifference) ?? false),

@@ -19,7 +19,7 @@ export interface ClusterEvent {
    * - The log and the disk: `truncated`, `snapshot-taken`, `snapshot-installed`, `recovered`,
    *   `progress`, `open-directory`, `build-output`, `data-lost`
    * - The network: `rejected`, `bad-frame`, `refused-message`, `dropped`
-   * - Your machine: `command-failed`, `unstorable`, `first-state`, `old-client`,
+   * - Your machine: `command-failed`, `timer-refused`, `unstorable`, `first-state`, `old-client`,
    *   `upgraded`, `upgrade-failed`, `orphaned-timers`
    * - Comparing states: `differs`, `adopted`, `adopt-failed`, `set-aside`, `saved-state`
    * - Backups: `backup`, `backup-failed`, `restored`

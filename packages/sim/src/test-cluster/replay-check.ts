@@ -151,7 +151,10 @@ export class ReplayCheck implements Witness {
 
 /** As in production, the state of a machine with its own `snapshot` isn't compared. */
 async function hashOf({ application }: Shadows["own"], shadows: Shadows): Promise<number> {
-  return (await hashState(application, shadows)) ?? application.timers.digest;
+  return (
+    (await hashState(application, shadows)) ??
+    application.timers.digest ^ application.records.digest
+  );
 }
 
 function textFor(hashes: ReadonlyMap<string, Hash>): string {

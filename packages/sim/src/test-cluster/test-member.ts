@@ -18,7 +18,13 @@ import {
 } from "@holdfast/library";
 import { createMember, type Member, type MemberHost, type Shadows } from "@holdfast/member";
 import { makeConfig, membersOf } from "@holdfast/raft";
-import { type Clock, openReplica, type ReplicaOptions, type Signal } from "@holdfast/replica";
+import {
+  type Clock,
+  openReplica,
+  type ReplicaHooks,
+  type ReplicaOptions,
+  type Signal,
+} from "@holdfast/replica";
 import { type Random, SimDisk } from "@holdfast/virtual";
 import { contexts } from "./host-controller.ts";
 import type { ManualClock } from "./manual-clock.ts";
@@ -281,7 +287,10 @@ async function closeMember(member: Member): Promise<void> {
 }
 
 /** A cluster of one, whose disk takes no time. */
-function inMemory(clock: Clock, random: Random): Omit<ReplicaOptions<unknown>, "machine"> {
+function inMemory(
+  clock: Clock,
+  random: Random,
+): Omit<ReplicaOptions<unknown>, "machine"> & ReplicaHooks {
   return {
     config: makeConfig({
       id: 1,
@@ -296,6 +305,8 @@ function inMemory(clock: Clock, random: Random): Omit<ReplicaOptions<unknown>, "
     preallocate: false,
     // This disk doesn't rot, and a check each minute would slow down `advance`.
     scrubEveryMs: 0,
+    // This member never crashes, and a tick every few seconds would slow down `advance` too.
+    lostMsMax: Number.POSITIVE_INFINITY,
     // A call that is refused would wait for time to pass.
     proposalsMax: Number.MAX_SAFE_INTEGER,
   };

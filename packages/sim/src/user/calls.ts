@@ -1,6 +1,6 @@
 /** The outcomes of a run's calls: the results that a workload sees, and what never succeeded. */
 
-import type { AnyMachine, Input, Output } from "@holdfast/library";
+import { type AnyMachine, callIn, type Input, type Output } from "@holdfast/library";
 
 /** A call that has succeeded. `F` is its command. */
 export interface EarlierCall<F> {
@@ -59,9 +59,4 @@ export class Successes {
     const names = Object.keys(version?.commands ?? {}).filter((name) => !this.#succeeded.has(name));
     return new Map(names.map((name) => [name, this.#problems.get(name) ?? "never called"]));
   }
-}
-
-/** The name and the input in a workload's command, such as `{ add: 5 }`. */
-export function callIn(command: unknown): [name: string, input: unknown] {
-  return Object.entries(Object(command))[0] ?? ["", undefined];
 }

@@ -21,7 +21,7 @@ const CALL_MS = 50;
 const STEPS_MAX = 1000;
 const ROUNDS_MIN = 3;
 /** A delay that doubles each time would soon exceed every date, so later timers don't fire. */
-const TIME_MS_MAX = 10 * 366 * 24 * 3_600_000;
+const TIME_MS_MAX = 100 * 366 * 24 * 3_600_000;
 
 /** The log of a single machine. */
 export class LoneLog {

@@ -1,9 +1,10 @@
 /** What all machines of a run returned for each command, and the answers to clients. */
 
+import { callIn } from "@holdfast/library";
 import type { Index, Term } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
 import { FirstSeen, type Seen } from "../clients/first-seen.ts";
-import { callIn, Results, Successes } from "./calls.ts";
+import { Results, Successes } from "./calls.ts";
 
 /** A value seen on one machine, as text. `by` names the machine, for example `node 2`. */
 export interface Observed extends Seen {

@@ -6,11 +6,11 @@
  * and must agree. After the last upgrade, the newest version runs calls and timers on that state.
  */
 
-import { type AnyMachine, SWITCH_VERSION, simulated } from "@holdfast/library";
+import { type AnyMachine, callIn, SWITCH_VERSION, simulated } from "@holdfast/library";
 import type { Moment } from "@holdfast/replica";
 import { Random } from "@holdfast/virtual";
 import type { Failure } from "../outcome.ts";
-import { callIn, Results, Successes } from "./calls.ts";
+import { Results, Successes } from "./calls.ts";
 import { examine } from "./examine.ts";
 import { blaming, LoneLog, LoneRun } from "./lone-run.ts";
 import { RunRecord } from "./record.ts";

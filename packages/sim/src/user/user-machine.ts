@@ -2,6 +2,7 @@
 
 import {
   type AnyMachine,
+  dueTimeOf,
   type NamedInput,
   type Probe,
   probeOf,
@@ -78,7 +79,8 @@ export class HeldMachine {
 
   /** The log times of the pending timers, in order. A machine over bytes shows only the first. */
   dueTimes(): readonly number[] {
-    return this.probe?.application.timers.sorted().map(({ dueAt }) => dueAt) ?? [this.deadline];
+    const timers = this.probe?.application.timers.sorted(0);
+    return timers?.map((timer) => dueTimeOf(timer, 0)) ?? [this.deadline];
   }
 
   /** Encodes a command of the workload. Throws if the machine can't take it. */

@@ -167,7 +167,9 @@ export class Server {
       this.secondCluster.run(this.#options(life)).catch(failed);
       return;
     }
-    openReplica(this.#options(life)).then((replica) => {
+    // A month passes in moments here, so a tick every few seconds would fill the log.
+    const hooks = { lostMsMax: Number.POSITIVE_INFINITY };
+    openReplica({ ...this.#options(life), ...hooks }).then((replica) => {
       if (this.life !== life) return;
       life.replica = replica;
       this.state = "up";
