@@ -53,6 +53,7 @@ const MISFITS: readonly [path: string, store: (state: Any) => unknown][] = [
   ['state.users.get("ann").greet: a function', ({ users }) => (users.get("ann").greet = () => {})],
   ["state.list[1][0]: a symbol", ({ list }) => list.push([Symbol()])],
   ["[...state.tags][0]: a Float64Array", ({ tags }) => tags.add(new Float64Array(1))],
+  ["[...state.users.keys()][1]: a function", ({ users }) => users.set(() => 1, 1)],
   ["state.users: a Map with named properties", ({ users }) => (users.bob = 1)],
   ["state.list[0]: a property named by a symbol", ({ list }) => (list[0][Symbol()] = 1)],
   ["state.hidden: a getter", (state) => Object.defineProperty(state, "hidden", { value: 1 })],
@@ -185,7 +186,7 @@ test("application-5 a result that can't be sent fails its command, but not that 
 });
 
 test("application-26 a map that a command freezes is open again for the next one", () => {
-  const { member, run } = scripted(() => {
+  const { member, run, undo } = scripted(() => {
     const stock = new Map([["tea", { count: 1 }]]);
     return { stock, again: [stock] };
   });
@@ -195,6 +196,33 @@ test("application-26 a map that a command freezes is open again for the next one
     [2, 2],
   );
   assert.equal(member.machine.current.flaw(), undefined);
+  // It still counts as frozen, so immer doesn't read all its items in each command.
+  assert.equal(
+    run(({ stock }) => Object.isFrozen(stock)),
+    true,
+  );
+  undo(({ stock }) => stock.set("milk", 1).get("tea").count++);
+  assert.deepEqual(
+    run(({ stock }) => stock),
+    new Map<string, object>([
+      ["tea", { count: 1 }],
+      ["milk", {}],
+    ]),
+  );
+});
+
+test("application-26 a command that fails because it has frozen a map fails each time", () => {
+  const { run } = scripted(() => new Map());
+  for (let call = 0; call < 2; call++)
+    assert.throws(() => run((stock) => freezeDeeply(stock).set(1, 1)), /frozen/);
+});
+
+test("formats-6 a value that upgrade has stored before format 8 is known too", () => {
+  const v1 = machine({ state: () => ({}), commands: { touch: () => {} } });
+  const upgrade = () => ({ ballast: "-".repeat(2e6), file: [Buffer.of(1)] });
+  const member = new Member<Any, Any, Any>(nextVersion(v1, { state: () => ({}), upgrade } as Any));
+  member.do("touch");
+  assert.equal(member.founded(ATOMIC_FORMAT).machine.current.knownFlaw?.path, "state.file[0]");
 });
 
 test("application-26 the state gets a copy of what upgrade returns, at any size", () => {

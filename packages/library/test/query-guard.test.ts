@@ -114,6 +114,39 @@ test("a query that freezes the state, as immer does, leaves no trace", () => {
   }
 });
 
+test("nor does a scan that freezes one of its records while it isn't checked", () => {
+  const { ask, run, scan } = timed(() => ({ all: records(1100) }));
+  while (ask(scan));
+
+  ask((own) => void freezeDeeply(own.all[7]));
+
+  assert.equal(
+    run(({ all }) => ++all[7].nth),
+    8,
+  );
+});
+
+test("a query that freezes a map leaves no trace in a machine that isn't atomic", () => {
+  const member = new Member(
+    machine({
+      atomic: false,
+      state: () => ({ stock: new Map<number, number>() }),
+      commands: { add: ({ stock }) => stock.set(1, 1).size },
+      queries: { preview: (state) => void freezeDeeply({ ...state }) },
+    }),
+  ).founded();
+  member.ask("preview");
+  assert.equal(member.do("add"), 1);
+});
+
+test("a scan that is known to start again gets its input as it was", () => {
+  const take = ({ all }: Any, names: string[]) => [names.shift(), all.filter(Boolean).length];
+  const declared = { state: () => ({ all: records(60_000) }), commands: {}, queries: { take } };
+  const member = new Member(machine(declared)).founded();
+  member.ask("take", []);
+  assert.deepEqual(member.ask("take", ["ann"]), ["ann", 60_000]);
+});
+
 test("a scan that is too large to check starts again, and sees each object as one", () => {
   const owner = { name: "Ann" };
   const { ask } = scripted(() => ({

@@ -56,6 +56,26 @@ test("the command of a timer is found too, also after a restart and before a new
   await assert.rejects(cluster.close(), SHUFFLE);
 });
 
+test("a random value is found although a later command removes it", async () => {
+  const commands = { ...table.commands, clear: ({ cards }: Table) => void cards.splice(0) };
+  const cluster = await testCluster({ machine: machine({ ...table, commands }) });
+  await cluster.do.shuffle();
+  await cluster.do.clear();
+
+  await assert.rejects(cluster.close(), SHUFFLE);
+});
+
+test("a first state that commands have changed is blamed on state(), and not on them", async () => {
+  const first = table.state();
+  const encoding = { snapshot: (state: Table) => encodeChunks(state), restore: decodeChunks };
+  const cluster = await testCluster({
+    machine: machine({ ...table, ...encoding, state: () => first } as typeof table),
+  });
+  await cluster.do.fair();
+
+  await assert.rejects(cluster.close(), /^Error: state\(\) has returned another state/);
+});
+
 test("an upgrade that isn't deterministic is named", async () => {
   const first = machine(table);
   const cluster = await testCluster({ machine: first });

@@ -252,7 +252,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const query = current.version.queries.get(name);
     if (query === undefined) throw this.missing("query", name);
     try {
-      const result = current.query(name, (state) => query(state, input), this.#options);
+      const result = current.query(name, query, input, this.#options);
       if (isPromise(result)) throw new TypeError(`Query ${shown(name)} returned a promise`);
       return encodeAnswer(result);
     } catch (error) {

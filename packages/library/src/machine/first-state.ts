@@ -1,5 +1,6 @@
 /** The state and the timers with which a new cluster begins (application-8). */
 
+import { atOnce } from "../steps.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { OWNING_FORMAT } from "./command-context.ts";
 import { GuardedState } from "./guarded-state.ts";
@@ -46,6 +47,8 @@ export function firstOf(
   const { time = 0 } = entry?.moment ?? {};
   for (const timer of (isLogged ? logged : own.timers.all()) ?? [])
     timers.set(comparable({ ...timer, dueAt: time + timer.dueAt }));
+  // Such a state may be too large for the log, or have a value that can't be stored (formats-6).
+  if (!isLogged && version.wantsAtomic) atOnce(own.current.reviewFlaw());
   if (!isLogged) return { current: own.current, timers };
   const state = version.upgraded(decodeState(first) as object, number);
   const [added] = Object.keys(own.current.value).filter((name) => !Object.hasOwn(state, name));

@@ -1,11 +1,11 @@
 /** The state of a machine, with what guards it against failed commands and careless queries. */
 
+import { atOnce } from "../steps.ts";
 import { decodeInSteps, encodeChunksFor, encodeUpTo } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
-import { thawState } from "./atomic/copies.ts";
 import { searchFlaw } from "./atomic/flaws.ts";
 import { KeyOrders } from "./atomic/key-orders.ts";
-import { QueryGuard, type QueryOptions } from "./atomic/query-guard.ts";
+import { type Query, QueryGuard, type QueryOptions } from "./atomic/query-guard.ts";
 import { STATE, type Version } from "./version.ts";
 
 /** Encoding a state of this size takes about 20 ms. */
@@ -85,14 +85,16 @@ export class GuardedState {
     if (found !== undefined || flaws === this.#flaws) this.knownFlaw = found;
   }
 
-  /** Takes back what calls have frozen. Call it before each command. */
+  /** Takes back what calls have frozen. JavaScript can't do that, so it decodes the state again. */
   thaw(): void {
-    if (this.needsThaw) this.#replace(thawState(this.value));
+    this.needsThaw = false;
+    const chunks = atOnce(this.chunks(Number.POSITIVE_INFINITY));
+    if (Array.isArray(chunks)) atOnce(this.load(chunks));
   }
 
   /** Replaces the state with the decoded chunks. It drops the old one first, to free its heap. */
   *load(chunks: readonly Uint8Array[]): Generator<void, void> {
-    this.#replace({});
+    Object.assign(this, { value: {}, orders: new KeyOrders(), needsThaw: false });
     this.value = (yield* decodeInSteps(chunks)) as object;
     this.knownFlaw = undefined;
   }
@@ -101,14 +103,8 @@ export class GuardedState {
    * Runs a query. If it tries to change the state, throws `Error` and changes nothing. The records
    * that a scan reads are guarded only in some of its calls, unless `checksScans` is set.
    */
-  query(name: string, run: (state: object) => unknown, options: QueryOptions): unknown {
-    if (!this.version.isPlain) return run(this.value);
-    return this.#queries.run(name, this, run, options);
-  }
-
-  #replace(value: object): void {
-    this.value = value;
-    this.orders = new KeyOrders();
-    this.needsThaw = false;
+  query(name: string, run: Query, input: unknown, options: QueryOptions): unknown {
+    if (!this.version.isPlain) return run(this.value, input);
+    return this.#queries.run({ name, run, input }, this, options);
   }
 }

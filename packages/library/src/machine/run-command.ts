@@ -61,8 +61,9 @@ const POLLUTED =
 /** In an atomic version, a command that throws or refuses is undone (application-24). */
 export function runCommand(run: Run): Outcome {
   const { state, at } = run;
-  state.thaw();
   const isAtomic = at.agreed?.isAtomic === true && state.version.isPlain;
+  // The journal of format 8 copes with what a query has frozen.
+  if (state.needsThaw && !(isAtomic && isStrict(at))) state.thaw();
   const outcome = isAtomic
     ? (withJournal(run, run.heap) ?? withoutJournal(run))
     : outcomeOf(run, () => call(run, state.value));
@@ -73,12 +74,31 @@ export function runCommand(run: Run): Outcome {
 
 /** Undefined if the journal would have exhausted the heap. The command is undone then. */
 function withJournal(run: Run, heap: Heap | undefined): Outcome | undefined {
+  const first = attempt(run, heap, true);
+  if (first !== "frozen") return first;
+  startAgain(run);
+  run.state.thaw();
+  return attempt(run, heap, false) as Outcome | undefined;
+}
+
+function startAgain(run: Run): void {
+  run.input = decodeCall(run.bytes)?.input;
+  Object.assign(run.at, { isRunning: true, changedTimers: undefined, mistake: undefined });
+}
+
+function attempt(
+  run: Run,
+  heap: Heap | undefined,
+  mayStop: boolean,
+): Outcome | "frozen" | undefined {
   const { state, at } = run;
   const journal = new UndoJournal(state, isStrict(at), heap);
+  journal.mayStop = mayStop;
   const outcome = outcomeOf(run, () => journal.run(state.value, (face) => call(run, face)));
   journal.end(outcome.kind === "done" && !journal.isAbandoned);
-  state.needsThaw ||= journal.needsThaw;
   run.journalSize = journal.size;
+  if (journal.hasMetFrozen) return "frozen";
+  if (journal.needsThaw && !journal.isAbandoned) state.thaw();
   return journal.isAbandoned ? undefined : outcome;
 }
 
@@ -89,12 +109,12 @@ function withJournal(run: Run, heap: Heap | undefined): Outcome | undefined {
  */
 function withoutJournal(run: Run): Outcome {
   const { state, at } = run;
-  run.input = decodeCall(run.bytes)?.input;
-  Object.assign(at, { isRunning: true, changedTimers: undefined, mistake: undefined });
-  state.thaw();
+  startAgain(run);
   const before = chunksOf(state);
   // Only a value from before format 8 can be in the way. The journal is then the only way back.
   if (before instanceof ValueError) return withJournal(run, undefined) as Outcome;
+  // Without the journal, the command couldn't change what an earlier call has frozen.
+  atOnce(state.load(before));
   let after = before as Uint8Array[] | ValueError;
   const outcome = outcomeOf(run, () => {
     const result = call(run, state.value);

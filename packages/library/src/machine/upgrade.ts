@@ -138,7 +138,10 @@ function* attempted(
   const upgraded = converted({ current: given, timers }, target, entry);
   // This frees what the new state doesn't use, before that is copied.
   if (isCopy) given.value = {};
-  if ("thrown" in upgraded || !isCopied) return upgraded;
+  if ("thrown" in upgraded) return upgraded;
+  // No journal has seen the values that come from `upgrade`, or from a version that isn't atomic.
+  if (isAtomic && format < OWNING_FORMAT && target.isPlain) yield* upgraded.current.reviewFlaw();
+  if (!isCopied) return upgraded;
   const chunks = yield* upgraded.current.chunks(isOwned ? Number.POSITIVE_INFINITY : MEDIUM_BYTES);
   if (chunks instanceof ValueError) return isOwned ? { thrown: chunks } : upgraded;
   if (chunks !== undefined) yield* upgraded.current.load(chunks);
@@ -156,11 +159,9 @@ function converted(old: Upgradable, target: Version, entry: UpgradeEntry | undef
       version = next;
     }
     const current = new GuardedState(target, value);
-    const { needsThaw, knownFlaw } = old.current;
+    current.needsThaw = old.current.needsThaw;
     const thrown = current.flaw();
-    return thrown
-      ? { thrown }
-      : { current: Object.assign(current, { needsThaw, knownFlaw }), timers };
+    return thrown ? { thrown } : { current, timers };
   } catch (thrown) {
     return { thrown };
   }

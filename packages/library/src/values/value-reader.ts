@@ -124,7 +124,7 @@ export class ValueReader {
       if (--open.left > 0) return;
       this.#open = open.outer;
       this.#depth--;
-      value = this.#keep(open.first === undefined ? open.object : completed(open));
+      value = this.#keep(completed(open));
     }
     this.#value = value;
     this.#isWhole = true;
@@ -210,8 +210,10 @@ function addFirst(open: Open, first: unknown[], value: unknown): void {
   if (first.push(value) === 1 && typeof value === "number") open.object = new Array(value);
 }
 
-/** The prototype comes last, as its properties must not affect the assignments. */
-function completed({ object, first }: Open): object {
+function completed({ object, tag, first }: Open): object {
+  // An array that has grown has space for 17 more items, which would double the heap of a state.
+  if (tag === format.ARRAY) return (object as unknown[]).slice();
+  // The prototype comes last, as its properties must not affect the assignments.
   const prototype = first?.[1];
   return prototype === undefined ? object : Object.setPrototypeOf(object, prototype);
 }

@@ -20,7 +20,7 @@ export interface Shadow extends Machines {
 export interface Witness
   extends Required<Pick<ApplicationMachineOptions, "onOutcome" | "revalidate">> {
   /** Called after an entry, with a step that does the same to a shadow. */
-  applied(index: number, step: (shadow: Shadow) => unknown): void;
+  applied(index: number, step: (shadow: Shadow) => unknown, state: object): void;
 }
 
 const TURN_MS = 5;

@@ -8,6 +8,7 @@
 
 import { type Hash, type Outcome, shown, textOf, ValueError } from "@holdfast/library";
 import {
+  digestSlice,
   hashOutcome,
   hashState,
   machineOf,
@@ -22,9 +23,16 @@ interface Entry {
   readonly names: readonly string[];
   /** The hashes of their outcomes. */
   readonly outcomes: string;
+  /** The hashes of the beginning of the state after it. Only some entries have them. */
+  readonly sample: Sample | undefined;
   /** What a validator has said if an upgrade has overtaken the call. */
   readonly isValid: boolean;
   readonly step: (shadow: Shadow) => unknown;
+}
+
+interface Sample {
+  readonly hashes: string;
+  readonly isWhole: boolean;
 }
 
 /** A second state, and a function that applies an entry to it and returns its outcomes. */
@@ -33,12 +41,17 @@ interface Replay {
   apply(entry: Entry): string;
 }
 
-/** The search for the command that is to blame hashes the state at most this often. */
-const COMPARISONS_MAX = 200;
+/** The state is sampled after this many runs of each command, and then ever more rarely. */
+const SAMPLED_RUNS = 8;
 const START = { index: 0, term: 0, time: 0 };
 const REMEDY =
   "A command may use only its state, its input and its third argument. lodash, uuid and nanoid " +
   "have their own random numbers: use at.random() or at.uuid(), or pass the value as input";
+
+const LOSSY = "Check that snapshot and restore keep all of the state";
+const OTHER_FIRST_STATE =
+  "state() has returned another state when it was called again, so a replay would differ: let it " +
+  "make new objects at each call, as commands change them";
 
 /** Covers the entries from one start of the member until it is closed. */
 export class ReplayCheck implements Witness {
@@ -51,6 +64,8 @@ export class ReplayCheck implements Witness {
   #entries: Entry[] = [];
   #hashes = new Map<string, Hash>();
   #isValid = true;
+  /** How often each command has run. */
+  readonly #runs = new Map<string, number>();
 
   constructor(before?: { readonly check: ReplayCheck; readonly shadows: Shadows }) {
     this.#index = before ? before.check.#index : 0;
@@ -67,12 +82,16 @@ export class ReplayCheck implements Witness {
     return this.#isValid;
   }
 
-  applied(index: number, step: Entry["step"]): void {
+  applied(index: number, step: Entry["step"], state: object): void {
     const [names, outcomes] = [[...this.#hashes.keys()], textFor(this.#hashes)];
-    if (index >= this.#firstIndex)
-      this.#entries.push({ names, outcomes, isValid: this.#isValid, step });
     this.#index = Math.max(this.#index, index);
     this.#hashes = new Map();
+    if (index < this.#firstIndex) return;
+    const runs = (this.#runs.get(names.join()) ?? 0) + 1;
+    this.#runs.set(names.join(), runs);
+    const isSampled = runs <= SAMPLED_RUNS || Number.isInteger(Math.log2(runs));
+    const sample = isSampled ? sampleOf(state) : undefined;
+    this.#entries.push({ names, outcomes, sample, isValid: this.#isValid, step });
   }
 
   /** Call it once, with the closed member. Resolves with an error if a replay differs from it. */
@@ -90,15 +109,33 @@ export class ReplayCheck implements Witness {
     const expected = await hashOf(shadows.own, shadows);
     const replay = await this.#begin(shadows);
     if (replay === undefined) return undefined;
-    const differing = entries.find((entry) => replay.apply(entry) !== entry.outcomes);
-    if (differing === undefined && expected === (await hashOf(replay.shadow, shadows)))
-      return undefined;
-    const suspects = (await this.#blamed(entries, shadows)) ?? (differing ? [differing] : entries);
+    const { application } = replay.shadow;
+    // The entries since the states were last known to be equal.
+    let suspects: Entry[] = [];
+    let isFirstAlike = true;
+    for (const [nth, entry] of entries.entries()) {
+      const { outcomes, sample } = entry;
+      const isAlike = replay.apply(entry) === outcomes;
+      const isSame = sample === undefined || sample.hashes === sampleOf(application.state).hashes;
+      if (nth === 0 && this.#before === undefined) isFirstAlike = isSame;
+      // As in production, the state of a machine with its own `snapshot` isn't compared.
+      const { isPlain } = application.current.version;
+      suspects.push(entry);
+      if (!isAlike || (!isSame && isPlain)) return this.#blame(suspects, isFirstAlike, isPlain);
+      if (isSame && sample?.isWhole) suspects = [];
+    }
+    if (expected === (await hashOf(replay.shadow, shadows))) return undefined;
+    return this.#blame(suspects.length > 0 ? suspects : entries, isFirstAlike, true);
+  }
+
+  #blame(suspects: readonly Entry[], isFirstAlike: boolean, isPlain: boolean): Error {
+    if (!isFirstAlike) return new Error(OTHER_FIRST_STATE);
     const names = [...new Set(suspects.flatMap(({ names }) => names))].map(shown);
     const who = names.length > 1 ? "One of the commands" : "The command";
     const what = names.length === 0 ? "The function upgrade" : `${who} ${names.join(", ")}`;
+    const remedy = isPlain || this.#before === undefined ? REMEDY : `${LOSSY}. ${REMEDY}`;
     return new Error(
-      `${what} had another effect when it ran again, so members would differ. ${REMEDY}`,
+      `${what} had another effect when it ran again, so members would differ. ${remedy}`,
     );
   }
 
@@ -129,27 +166,13 @@ export class ReplayCheck implements Witness {
     };
     return { shadow, apply };
   }
-
-  /**
-   * Runs two replays side by side, and returns the first entry after which they differ. Later
-   * commands may only be using what that one has stored.
-   */
-  async #blamed(entries: readonly Entry[], shadows: Shadows): Promise<Entry[] | undefined> {
-    const [one, other] = [await this.#begin(shadows), await this.#begin(shadows)];
-    if (one === undefined || other === undefined) return undefined;
-    let comparisons = 0;
-    for (const [nth, entry] of entries.entries()) {
-      if (one.apply(entry) !== other.apply(entry)) return [entry];
-      if (entries[nth + 1]?.names.join() === entry.names.join()) continue;
-      if ((await hashOf(one.shadow, shadows)) !== (await hashOf(other.shadow, shadows)))
-        return [entry];
-      if (++comparisons === COMPARISONS_MAX) break;
-    }
-    return undefined;
-  }
 }
 
-/** As in production, the state of a machine with its own `snapshot` isn't compared. */
+function sampleOf(state: object): Sample {
+  const { marks, next, flaw } = digestSlice(state, []);
+  return { hashes: [...marks.values()].join(), isWhole: next === undefined && flaw === undefined };
+}
+
 async function hashOf({ application }: Shadows["own"], shadows: Shadows): Promise<number> {
   return (
     (await hashState(application, shadows)) ??

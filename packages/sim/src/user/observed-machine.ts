@@ -33,6 +33,9 @@ interface GivenCommand {
 /** Commands to compare after each `apply`, and at the end of the run. */
 const RECENT_MAX = 8;
 const GIVEN_MAX = 2000;
+/** A lone machine's state is compared after this many timers, and then at every so many entries. */
+const EXPIRIES_COMPARED = 20;
+const THINNED_EVERY = 256;
 
 export class ObservedMachine implements Machine<unknown> {
   /** As the machine offers it. */
@@ -43,6 +46,7 @@ export class ObservedMachine implements Machine<unknown> {
   readonly #given: GivenCommand[] = [];
   #last: Index = 0;
   #from: Index = 0;
+  #expiries = 0;
 
   constructor(options: ObservedMachineOptions) {
     this.#options = options;
@@ -93,7 +97,9 @@ export class ObservedMachine implements Machine<unknown> {
     } catch (error) {
       throw this.#threw("expire", index, error);
     }
-    await this.#looked(index);
+    // A state that grows with each timer would make a thousand of them take seconds.
+    const isThinned = this.#options.node === 0 && ++this.#expiries > EXPIRIES_COMPARED;
+    await this.#looked(index, isThinned ? THINNED_EVERY : this.#options.every);
   }
 
   *#checked(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
@@ -183,8 +189,8 @@ export class ObservedMachine implements Machine<unknown> {
   }
 
   /** Checks the state. Returns a promise only if the state is available as one. */
-  #looked(index: Index): Promise<void> | undefined {
-    const { held, record, every, invariant } = this.#options;
+  #looked(index: Index, every = this.#options.every): Promise<void> | undefined {
+    const { held, record, invariant } = this.#options;
     this.#last = index;
     try {
       invariant?.(held);

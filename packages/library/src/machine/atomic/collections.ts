@@ -40,14 +40,32 @@ export function watchCollection(collection: object, isMap: boolean): object {
     const isFlat = !isMap && !hasObjects(collection as Set<unknown>);
     return Object.defineProperties(collection, isFlat ? OF_FLAT_SETS : methods);
   }
-  // A frozen collection takes no methods, but its items can still be changed.
-  return new Proxy(collection, {
-    get(real, key) {
+  return standInFor(collection, isMap, (key) => Object.hasOwn(collection, key));
+}
+
+/**
+ * The face of a frozen map or set, which can take no methods. It has ours, except for those that
+ * `isKept`. It is frozen too, so immer doesn't walk through its items again.
+ */
+export function standInFor(
+  real: object,
+  isMap: boolean,
+  isKept?: (key: PropertyKey) => boolean,
+): object {
+  const methods = isMap ? OF_MAPS : OF_SETS;
+  const shell = Object.freeze(Object.create(Object.getPrototypeOf(real)));
+  const face: object = new Proxy(shell, {
+    get(_shell, key) {
       if (key === ORIGINAL) return { real };
-      const isOurs = Object.hasOwn(methods, key) && !Object.hasOwn(real, key);
-      return isOurs ? methods[key]?.value.bind(real) : Reflect.get(real, key);
+      if (!Object.hasOwn(methods, key) || isKept?.(key)) return Reflect.get(real, key);
+      const method = methods[key]?.value;
+      return (...all: unknown[]) => {
+        const result = method.apply(real, all);
+        return result === real && (key === "set" || key === "add") ? face : result;
+      };
     },
   });
+  return face;
 }
 
 /**
@@ -148,14 +166,19 @@ function writesOf(native: Collection, isMap: boolean): Methods {
 function upserts(): Methods {
   return {
     getOrInsert(key: unknown, value: unknown) {
-      if (!this.has(key)) this.set(key, value);
+      if (!this.has(key)) setIn(this, key, value);
       return this.get(key);
     },
     getOrInsertComputed(key: unknown, compute: (key: unknown) => unknown) {
-      if (!this.has(key)) this.set(key, compute(key));
+      if (!this.has(key)) setIn(this, key, compute(key));
       return this.get(key);
     },
   };
+}
+
+/** The map may have been given a `set` that throws. */
+function setIn(map: Collection, key: unknown, value: unknown): void {
+  OF_MAPS["set"]?.value.call(map, key, value);
 }
 
 function algebra(): Methods {

@@ -2,7 +2,6 @@
 
 import * as format from "../../values/value-format.ts";
 import { isEntered, isPrimitive } from "../../values/value-walker.ts";
-import { isAltered } from "./collections.ts";
 import { realOf } from "./running.ts";
 
 type Fields = Record<PropertyKey, unknown>;
@@ -75,27 +74,6 @@ export function copyOf(value: unknown): unknown {
   const root = copy(value);
   // The loop also visits the copies that it adds.
   for (const made of copies.values()) replaceIn(made, copy);
-  return root;
-}
-
-/**
- * Replaces each frozen or altered object of a state with a copy, and returns the state. JavaScript
- * can't thaw an object, and any part of the state may refer to it, so this visits all of them.
- */
-export function thawState(state: object): object {
-  const owns = new Map<object, object>();
-  const thaw: Change = (one) => {
-    if (!isEntered(one)) return one;
-    if (owns.has(one)) return owns.get(one);
-    const isLocked = isCollection(one)
-      ? isAltered(one)
-      : isRecord(one) && !Object.isExtensible(one);
-    const own = isLocked ? shallowCopy(one) : one;
-    owns.set(one, own);
-    return own;
-  };
-  const root = thaw(state) as object;
-  for (const own of owns.values()) replaceIn(own, thaw);
   return root;
 }
 

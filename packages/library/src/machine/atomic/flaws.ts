@@ -16,9 +16,23 @@ export interface Search {
   readonly isSuspect?: (object: object) => boolean;
 }
 
+/** An object on the way from the state to the present one. */
+interface Open {
+  readonly object: object;
+  /** The objects in it that are still to be visited, the next one last. */
+  readonly rest: object[];
+  /** The number of objects that were visited before it. */
+  readonly count: number;
+}
+
 const CYCLE = `an object that refers to itself ${STATE.refusal}; store an id instead`;
 /** A search yields after this many objects, which take a few ms. */
 const STEP_OBJECTS = 2000;
+/**
+ * A search remembers only the objects with this many others below them, as it must not need much
+ * heap. It visits a smaller one at each of its places.
+ */
+const REMEMBERED_MIN = 32;
 
 /**
  * Whether the codec takes the class and the properties of this object. The caller must still look
@@ -64,23 +78,37 @@ export function* searchFlaw(
   state: object,
   { enters = () => true, isSuspect = () => true }: Search = {},
 ): Generator<void, ValueError | undefined> {
-  /** The objects from the state down to the present one, and for each the ones still to visit. */
-  const way: object[] = [];
-  const rests = [[state]];
-  const isOpen = new Map<object, boolean>();
-  for (let rest = rests.at(-1); rest !== undefined; rest = rests.at(-1)) {
-    const object = rest.pop();
-    if (object === undefined) {
-      rests.pop();
-      isOpen.set(way.pop() ?? state, false);
-      continue;
+  const way: Open[] = [];
+  const isOpen = new Set<object>();
+  const isDone = new Set<object>();
+  const pathTo = (last: object): string => pathOf(STATE.root, [...isOpen, last]);
+  let count = 0;
+  for (let object: object | undefined = state; object; object = next(way, isOpen, isDone, count)) {
+    if (isDone.has(object) || !enters(object)) continue;
+    if (isOpen.has(object)) return new ValueError(pathTo(object), CYCLE);
+    if (isSuspect(object) && flawOf(object)) return flawOf(object, pathTo(object));
+    const rest = objectsIn(object).reverse();
+    if (rest.length > 0) {
+      way.push({ object, rest, count });
+      isOpen.add(object);
     }
-    if (isOpen.get(object) === false || !enters(object)) continue;
-    way.push(object);
-    if (isOpen.has(object)) return new ValueError(pathOf(STATE.root, way), CYCLE);
-    if (isSuspect(object) && flawOf(object)) return flawOf(object, pathOf(STATE.root, way));
-    rests.push(objectsIn(object).reverse());
-    if (isOpen.set(object, true).size % STEP_OBJECTS === 0) yield;
+    if (++count % STEP_OBJECTS === 0) yield;
+  }
+  return undefined;
+}
+
+/** The next object to visit. It closes those on the way that have no more. */
+function next(
+  way: Open[],
+  isOpen: Set<object>,
+  isDone: Set<object>,
+  count: number,
+): object | undefined {
+  for (let open = way.at(-1); open !== undefined; open = way.at(-1)) {
+    if (open.rest.length > 0) return open.rest.pop();
+    way.pop();
+    isOpen.delete(open.object);
+    if (count - open.count > REMEMBERED_MIN) isDone.add(open.object);
   }
   return undefined;
 }

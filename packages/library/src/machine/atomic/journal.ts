@@ -42,7 +42,7 @@ export abstract class Journal implements Watcher, Origins {
   readonly faces: Map<object, object> = new Map();
   /** The journal has become too large, and has stopped the call, which may have caught that. */
   isAbandoned = false;
-  /** The call has frozen or altered an object in a way that only `thawState` takes back. */
+  /** The call has frozen or altered an object in a way that only a new copy of the state takes back. */
   needsThaw = false;
   protected entries = 0;
   readonly #heap: Heap | undefined;
@@ -105,6 +105,9 @@ export abstract class Journal implements Watcher, Origins {
   /** Called when the call has returned. Returns the new objects that it has prepared, if any. */
   protected settle?(state: object): NewObjects | undefined;
 
+  /** Another face for a map or a set that an earlier call has altered. */
+  protected alteredFace?(real: object, isMap: boolean): object | undefined;
+
   /** Makes the face of an object at its first use. Only the state itself has no `holder`. */
   protected firstFace(real: object, _holder: object | undefined): object {
     this.count();
@@ -113,6 +116,7 @@ export abstract class Journal implements Watcher, Origins {
     if (tag === format.MAP || tag === format.SET) {
       face = watchCollection(real, tag === format.MAP);
       if (!isAltered(real)) this.#collections.push(real);
+      else face = this.alteredFace?.(real, tag === format.MAP) ?? face;
     } else if (tag === format.DATE || tag === format.BYTES) this.keep(real as Opaque);
     else if (tag !== undefined || format.inheritsData(real)) face = viewOf(real);
     this.faces.set(real, face);

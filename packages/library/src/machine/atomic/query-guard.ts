@@ -8,6 +8,7 @@
  * see some objects both as proxies and as they are.
  */
 
+import { copyForQuery } from "../call-bytes.ts";
 import { CollectionJournal } from "./collection-journal.ts";
 import type { Heap } from "./journal.ts";
 import { QueryJournal, SCAN_ITEMS } from "./query-journal.ts";
@@ -26,7 +27,14 @@ export interface QueryOptions {
   readonly heap?: Heap | undefined;
 }
 
-type Query = (state: object) => unknown;
+export type Query = (state: object, input: unknown) => unknown;
+
+interface Asked {
+  readonly name: string;
+  readonly run: Query;
+  readonly input: unknown;
+}
+
 type Ending = { readonly result: unknown } | { readonly thrown: unknown };
 
 /** What is known about a query that has scanned. */
@@ -50,17 +58,19 @@ export class QueryGuard {
   /** The queries that have tried to change or freeze the state. They are checked to their end. */
   readonly #caught = new Set<string>();
 
-  /** Returns the result of `query`, or throws what it throws. */
-  run(name: string, state: Queried, query: Query, options: QueryOptions): unknown {
+  /** Returns the result of the query, or throws what it throws. */
+  run(query: Asked, state: Queried, options: QueryOptions): unknown {
+    const { name } = query;
     const ending =
-      this.#checked(name, state, query, options) ??
+      this.#checked(query, state, options) ??
       this.#attempt(new CollectionJournal(name, this.#scans.get(name)?.items), state, query);
     if ("thrown" in ending) throw ending.thrown;
     return ending.result;
   }
 
   /** Undefined if there is no time for a whole check, or if the call is too large for one. */
-  #checked(name: string, state: Queried, query: Query, options: QueryOptions): Ending | undefined {
+  #checked(query: Asked, state: Queried, options: QueryOptions): Ending | undefined {
+    const { name } = query;
     const { checksScans = false, now, heap } = options;
     const isAlways = checksScans || this.#caught.has(name);
     const beganAt = now?.() ?? 0;
@@ -68,7 +78,9 @@ export class QueryGuard {
     const paidAt = Math.max(beganAt, scan?.paidAt ?? beganAt);
     if (!isAlways && (paidAt - beganAt) * SHARE > BURST_MS) return undefined;
     const journal = new QueryJournal(name, isAlways ? Number.POSITIVE_INFINITY : ITEMS_MAX, heap);
-    const ending = this.#attempt(journal, state, query);
+    // A scan may have to start again, and may change its input.
+    const input = scan === undefined ? query.input : copyForQuery(query.input);
+    const ending = this.#attempt(journal, state, { name, run: query.run, input });
     const items = journal.isAbandoned ? Number.POSITIVE_INFINITY : journal.items;
     if (items > SCAN_ITEMS) {
       // Each query has an equal part of the share, so a frequent one can't take it from the others.
@@ -81,10 +93,10 @@ export class QueryGuard {
   }
 
   /** Throws if the query has tried to change the state. */
-  #attempt(journal: QueryJournal, state: Queried, query: Query): Ending {
+  #attempt(journal: QueryJournal, state: Queried, { run, input }: Asked): Ending {
     let ending: Ending;
     try {
-      ending = { result: journal.run(state.value, query) };
+      ending = { result: journal.run(state.value, (face) => run(face, input)) };
     } catch (thrown) {
       ending = { thrown };
     }

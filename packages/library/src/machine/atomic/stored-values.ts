@@ -17,6 +17,9 @@ export interface Reads {
   readonly parents: readonly (object | undefined)[];
 }
 
+/** Without the objects that lead to a cycle, the search for its path takes longer. */
+const VISITED_MAX = 10_000;
+
 export class StoredValues {
   readonly places: Places = new Places();
   /** The objects that the codec may refuse. */
@@ -65,7 +68,7 @@ export class StoredValues {
   }
 
   /**
-   * Returns the objects that it has visited if there is a cycle among them. Each cycle has a shared
+   * Returns the first objects that it has visited if there is a cycle. Each cycle has a shared
    * object. The state had none before, so an object that lay below all holders of links can't lead
    * back to one. That spares the search after `shop.till = { ...shop.till, total }`, however large
    * the other values of the till are.
@@ -81,8 +84,10 @@ export class StoredValues {
       holdersAbove.set(real, count);
     }
     const visited: object[] = [];
-    const enters = (object: object): boolean =>
-      holdersAbove.get(object) !== holders.size && visited.push(object) > 0;
+    const enters = (object: object): boolean => {
+      if (visited.length < VISITED_MAX) visited.push(object);
+      return holdersAbove.get(object) !== holders.size;
+    };
     return findFlaw([...shared], { enters, isSuspect: () => false }) && visited;
   }
 }

@@ -3,6 +3,8 @@
 import type { ValueError } from "../../values/value-errors.ts";
 import { BUILT_INS } from "../../values/value-format.ts";
 import { isEntered } from "../../values/value-walker.ts";
+import { standInFor } from "./collections.ts";
+import { isRecord } from "./copies.ts";
 import { type Heap, Journal, type Opaque } from "./journal.ts";
 import type { Keyed, KeyOrders } from "./key-orders.ts";
 import { NewObjects } from "./new-objects.ts";
@@ -22,6 +24,10 @@ const ITEMS_PER_ENTRY = 25;
 export class UndoJournal extends Journal {
   /** See `Reads`. */
   readonly parents: (object | undefined)[] = [];
+  /** The command has met a frozen record, and was stopped. It must run again after a thaw. */
+  hasMetFrozen = false;
+  /** False if a thaw hasn't helped. */
+  mayStop = true;
   readonly #state: Journaled;
   readonly #isStrict: boolean;
   readonly #steps: (() => void)[] = [];
@@ -46,6 +52,9 @@ export class UndoJournal extends Journal {
     if (!isDone) for (let step = this.#steps.pop(); step; step = this.#steps.pop()) step();
     this.#items += this.#state.orders.end(isDone);
     if (this.#isStrict || this.isAbandoned) this.resetCollections();
+    // Later commands can change a frozen map through its stand-in. But a command that has failed
+    // because it has frozen one must fail again, as it would on a member that has restarted.
+    this.needsThaw &&= !isDone;
   }
 
   /** The program has got a record of the state only as a proxy, so a real one is its constant. */
@@ -96,9 +105,18 @@ export class UndoJournal extends Journal {
   /** The changes of a new object need no journal, because it is removed as a whole. */
   protected override firstFace(real: object, holder: object | undefined): object {
     if (this.#stored?.places.values.has(real)) return real;
+    // A scan that isn't checked in full gets the records themselves, and may freeze them.
+    if (this.#isStrict && this.mayStop && !Object.isExtensible(real) && isRecord(real)) {
+      this.hasMetFrozen = true;
+      this.abandon();
+    }
     const face = super.firstFace(real, holder);
     this.parents.push(holder);
     return face;
+  }
+
+  protected override alteredFace(real: object, isMap: boolean): object | undefined {
+    return this.#isStrict ? standInFor(real, isMap) : undefined;
   }
 
   protected override settle(state: object): NewObjects | undefined {
