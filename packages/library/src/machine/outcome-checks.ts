@@ -52,8 +52,9 @@ export class OutcomeReporter {
 
 /**
  * Call it before a command of a checked machine, as it encodes the whole state for a comparison.
- * An atomic command needs none, because it may change the state before it refuses. The returned
- * function takes the command's outcome, and throws at any mistake.
+ * An atomic command needs none: it may change the state before it refuses, and it fails by itself
+ * if it leaves a value that can't be stored. The returned function takes the command's outcome, and
+ * throws at any mistake.
  */
 export function beginCheck(
   name: string,
@@ -68,7 +69,7 @@ export function beginCheck(
     digest === timers.digest &&
     (before === undefined || areEqual(before, state.bytes(before.length)));
   return (outcome) => {
-    const flaw = state.flaw();
+    const flaw = isAtomic ? undefined : state.flaw();
     if (flaw !== undefined) throw failure(name, flaw);
     if (outcome.kind === "done") return;
     if (!isAtomic && !isUnchanged()) {
