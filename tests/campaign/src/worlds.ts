@@ -27,6 +27,7 @@ export const WORLDS: readonly World[] = [
   world("store", STORE_ENGINE),
   world("library", LIBRARY_ENGINE, [
     "api",
+    "billing",
     "careless",
     "disputes",
     "deploys",

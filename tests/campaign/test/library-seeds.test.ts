@@ -39,6 +39,7 @@ for (const [recipe, check] of [
   ["waits", "watch: a busy worker wakes"],
   ["careless", "kv.write: commands, keys and maps keep their order"],
   ["disputes", "disputes: no accepted order is lost"],
+  ["billing", "keys: a repeat gets the first answer"],
   ["malformed", "malformed: a message is refused"],
 ] as const) {
   test(`a seed of the recipe ${recipe} passes, and reaches its check`, async () => {

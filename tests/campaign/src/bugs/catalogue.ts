@@ -17,6 +17,7 @@ import { IDENTITY_BUGS } from "./identity.ts";
 import { LEASE_BUGS } from "./leases.ts";
 import { LIBRARY_ATOMIC_BUGS } from "./library-atomic.ts";
 import { LIBRARY_BACKUP_BUGS } from "./library-backups.ts";
+import { LIBRARY_BILLING_BUGS } from "./library-billing.ts";
 import { LIBRARY_BLOCK_BUGS } from "./library-blocks.ts";
 import { LIBRARY_CLIENT_BUGS } from "./library-clients.ts";
 import { LIBRARY_DEPLOY_BUGS } from "./library-deploys.ts";
@@ -74,6 +75,7 @@ const BUGS: readonly PlantedBug[] = [
   ...LIBRARY_LEASE_BUGS,
   ...LIBRARY_SCHEDULE_BUGS,
   ...LIBRARY_WORKER_BUGS,
+  ...LIBRARY_BILLING_BUGS,
   ...LIBRARY_BLOCK_BUGS,
   ...LIBRARY_STATE_BUGS,
   ...LIBRARY_ATOMIC_BUGS,

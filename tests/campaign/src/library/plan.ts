@@ -229,6 +229,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   api: { ...SCRIPTED, script: "api", members: 3, clients: 1, snapshotEvery: 0 },
   versions: { ...SCRIPTED, script: "versions", members: 3, clients: 1, snapshotEvery: 0 },
   rollouts: { ...SCRIPTED, script: "rollouts", members: 3, clients: 1, snapshotEvery: 0 },
+  billing: { ...SCRIPTED, script: "billing", members: 3, clients: 2 },
   disputes: { ...SCRIPTED, script: "disputes", members: 3, clients: 1 },
   operators: { ...SCRIPTED, script: "operators", members: 3, clients: 1, snapshotEvery: 0 },
   minority: {

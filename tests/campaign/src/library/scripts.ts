@@ -4,6 +4,7 @@ import { PlanError, type RunFigures } from "@holdfast/sim";
 import { playMinority } from "../minority/in-library.ts";
 import { playApi } from "./api/run.ts";
 import { VersionsRun } from "./api/versions.ts";
+import { BillingRun } from "./billing/run.ts";
 import { playBlocks } from "./blocks/run.ts";
 import { playCareless } from "./careless/run.ts";
 import type { Setting } from "./checks/checker.ts";
@@ -32,6 +33,7 @@ export const SCRIPTS: Readonly<Record<string, (setting: Setting) => Promise<void
   versions: (setting) => new VersionsRun(setting).play(),
   rollouts: (setting) => new RolloutsRun(setting).play(),
   disputes: (setting) => new DisputesRun(setting).play(),
+  billing: (setting) => new BillingRun(setting).play(),
   operators: playOperators,
   requests: (setting) => new RequestsRun(setting).play(),
   waits: playWaits,

@@ -47,21 +47,34 @@ export class Backups {
 
   async #save({ judge, truth }: Scene, program: Program, replica: Replica<unknown>): Promise<void> {
     const before = truth.index;
-    const disk = new SimDisk({ random: () => 0 });
-    const file = await disk.create(NAME);
+    let disk: SimDisk;
     try {
-      for await (const chunk of replica.backup()) file.write(file.size, chunk);
+      disk = await saveBackup(replica);
     } catch (error) {
       const isRefused = error instanceof NotCommittedError || error instanceof SnapshotRefusedError;
       judge.expect(CHECK, isRefused || program.isClosing, program, () => `${error}`);
       return;
     }
-    const stored = await examineSnapshot(disk, NAME, ANY_CLUSTER);
-    if ("error" in stored) throw stored.error;
+    const stored = await backupOn(disk);
     const { index } = stored.meta;
     const detail = (): string => `ends with entry ${index}, but ${before} was applied before`;
     judge.expect(CHECK, index >= before, program, detail);
     judge.say(program, `has saved a backup up to entry ${index}`);
     this.newest = { disk, stored, truth, restores: 0 };
   }
+}
+
+/** Resolves with a new disk that has the backup. */
+export async function saveBackup(replica: Replica<unknown>): Promise<SimDisk> {
+  const disk = new SimDisk({ random: () => 0 });
+  const file = await disk.create(NAME);
+  for await (const chunk of replica.backup()) file.write(file.size, chunk);
+  return disk;
+}
+
+/** Rejects if the backup is damaged. */
+export async function backupOn(disk: SimDisk): Promise<Stored> {
+  const stored = await examineSnapshot(disk, NAME, ANY_CLUSTER);
+  if ("error" in stored) throw stored.error;
+  return stored;
 }

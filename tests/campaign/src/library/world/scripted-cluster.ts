@@ -9,7 +9,7 @@ import type { Application } from "../application.ts";
 import { Checker, PATIENT, type Setting } from "../checks/checker.ts";
 import type { Member } from "./member.ts";
 import type { Program } from "./program.ts";
-import { type Host, World, type WorldEvents } from "./world.ts";
+import { type Host, type Origin, World, type WorldEvents } from "./world.ts";
 
 /**
  * - `crash`: the process is killed, or its machine loses power.
@@ -41,27 +41,37 @@ export class ScriptedCluster extends Checker {
   readonly log: string[] = [];
   /** While this is defined, members may stop, and it collects their errors. */
   stops: string[] | undefined;
-  readonly #faults: Record<string, number> = {};
+  readonly #faults: Record<string, number>;
 
-  constructor(setting: Setting, events: Omit<WorldEvents, "observed" | "stopped"> = {}) {
+  constructor(
+    setting: Setting,
+    events: Omit<WorldEvents, "observed" | "stopped"> = {},
+    origin?: Origin,
+  ) {
     super(setting);
     const { plan, scheduler, judge, figures } = setting;
-    this.world = new World(plan, scheduler, {
-      machineOf: () => this.machine as Application,
-      ...events,
-      observed: (program, { text }) => {
-        judge.say(program, text);
-        this.log.push(text);
+    this.world = new World(
+      plan,
+      scheduler,
+      {
+        machineOf: () => this.machine as Application,
+        ...events,
+        observed: (program, { text }) => {
+          judge.say(program, text);
+          this.log.push(text);
+        },
+        stopped: (program, error) => {
+          judge.expect("members: none stops", this.stops !== undefined, program, () => `${error}`);
+          this.stops?.push(`${error}`);
+          program.handle?.fail(error as Error);
+          // A real member that has stopped closes its port, so its clients look for another one.
+          if (program.member !== undefined) program.member.isClosed = true;
+          for (const connection of this.world.connectionsOf(program)) connection.reset();
+        },
       },
-      stopped: (program, error) => {
-        judge.expect("members: none stops", this.stops !== undefined, program, () => `${error}`);
-        this.stops?.push(`${error}`);
-        program.handle?.fail(error as Error);
-        // A real member that has stopped closes its port, so its clients look for another one.
-        if (program.member !== undefined) program.member.isClosed = true;
-        for (const connection of this.world.connectionsOf(program)) connection.reset();
-      },
-    });
+      origin,
+    );
+    this.#faults = { ...figures.faults };
     this.dice = this.world.dice.fork(`${plan.script}`);
     this.members = this.world.hosts.slice(0, plan.members);
     this.clients = this.world.hosts.slice(plan.members);
