@@ -12,6 +12,7 @@ import {
   watchForStop,
 } from "@holdfast/cli";
 import { runAlerts } from "./alerts.ts";
+import { runBilling } from "./billing.ts";
 import { runEtcdctl } from "./etcdctl.ts";
 import { runNestjs, runNextjs, runSveltekit } from "./frameworks.ts";
 import { runImport } from "./import.ts";
@@ -44,6 +45,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   nextjs: { needs: [], run: runNextjs },
   nestjs: { needs: [], run: runNestjs },
   sveltekit: { needs: [], run: runSveltekit },
+  billing: { needs: ["postgresql"], run: runBilling },
   runners: { needs: [], run: runRunners },
   runtimes: { needs: [], run: runRuntimes },
   windows: { needs: ["wine", "wine64"], run: runWindows },

@@ -87,7 +87,8 @@ export async function runSveltekit(scene: Scene): Promise<void> {
   await checkFailover(scene, await startThree(scene, start));
 }
 
-function installExample(scene: Scene, example: string): Promise<void> {
+/** Copies an example that is a project of its own into the scene, and installs its packages. */
+export function installExample(scene: Scene, example: string): Promise<void> {
   return scene.check("the example installs", async () => {
     cpSync(join(WORKING_TREE, "examples", example), scene.dir, { recursive: true });
     await install(scene, await packedProduct(scene));
