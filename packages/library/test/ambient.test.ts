@@ -94,7 +94,8 @@ test("getRandomValues does its work in an atomic command, which then fails and k
     pool.fill(0);
     member.founded(format).do("fill");
     member.pass(1);
-    return [member.machine.state.runs, member.machine.timers.size, pool.some(Boolean)];
+    const { state, timers } = member.machine;
+    return [state.runs, timers.size - timers.failing.size, pool.some(Boolean)];
   };
   assert.deepEqual(after(true), [1, 0, true]);
   // Elsewhere it throws, so a command that catches the error replays as it ran.

@@ -97,7 +97,7 @@ test("a failed command neither sets nor cancels a timer, but sees its own change
   assert.deepEqual(member.machine.timers.all(), before);
 });
 
-test("a timer that has set its own key again goes on after its command fails", () => {
+test("in format 7, a timer that has set its own key goes on after its command fails", () => {
   const member = new Member(
     machine({
       state: () => ({ ticks: 0 }),
@@ -111,7 +111,7 @@ test("a timer that has set its own key again goes on after its command fails", (
         },
       },
     }),
-  ).founded();
+  ).founded(ATOMIC_FORMAT);
   member.do("tick");
 
   for (let nth = 0; nth < 3; nth++) member.pass(10);

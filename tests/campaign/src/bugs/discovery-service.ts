@@ -23,8 +23,8 @@ const OWN: readonly PlantedBug[] = [
     ["service", "do:"],
     [
       APPLICATION,
-      "const bytes = this.#bytes(name, input, this.#releases.version, holder);",
-      "const bytes = this.#bytes(name, input, this.#releases.version, holder); this.proposals.propose(bytes, options).catch(() => {});",
+      ": this.#bytes(name, input, this.#releases.version, holder);",
+      ": this.#bytes(name, input, this.#releases.version, holder); this.proposals.propose(bytes, options).catch(() => {});",
     ],
   ),
   bug(

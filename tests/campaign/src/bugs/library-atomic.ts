@@ -57,13 +57,13 @@ export const LIBRARY_ATOMIC_BUGS: readonly PlantedBug[] = [
     changes: [
       { file: JOURNAL, find: "objects, this.#isStrict, this", put: "objects, false, this" },
     ],
-    ...inLibrary("api", ["the state owns its values"]),
+    ...inLibrary("api", ["api: the state owns its values"]),
   },
   {
     name: "unstorable-value-stays",
     title: "A command that stores a function succeeds",
     cites: ["application-26"],
     changes: [{ file: JOURNAL, find: "throw flaw;", put: ";" }],
-    ...inLibrary("api", ["bad input fails its call"]),
+    ...inLibrary("api", ["api: bad input fails its call"]),
   },
 ];

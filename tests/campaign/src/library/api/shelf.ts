@@ -31,8 +31,8 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   huge: [() => new Uint8Array(1 << 21), /^COMMAND_FAILED .*1 MiB/],
 };
 
-/** The list is sealed, so that a run in which records share it can't spoil the next runs. */
-const DEFAULTS = { roles: Object.seal(["member"]) };
+/** If records share this list, commands change it. So each run resets it. */
+export const DEFAULTS: { roles: string[] } = { roles: ["member"] };
 
 type Call<I> = (state: Shelf, input: I, at: At) => unknown;
 

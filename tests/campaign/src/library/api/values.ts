@@ -5,6 +5,7 @@ import { errorOf, PATIENT } from "../checks/checker.ts";
 import { addressesOf, type Member } from "../world/member.ts";
 import type { Caller } from "./caller.ts";
 import { drawStored, drawValue, listOf, render, touch } from "./samples.ts";
+import { DEFAULTS } from "./shelf.ts";
 
 const STATE_BYTES_MAX = 2e6;
 
@@ -29,6 +30,7 @@ export async function values(caller: Caller): Promise<void> {
     }
     await calls.do.build(table);
     items.set(table, drawStored(table));
+    DEFAULTS.roles = ["member"];
     for (const key of ["ann", "bob"]) {
       await calls.do.enroll(key);
       const count = await calls.do.promote(key).catch(String);
