@@ -239,11 +239,12 @@ groups:
       - alert: HoldfastMemberCondition
         expr: |
           (
-            holdfast_condition{code!~"backup-failed|certificate|differs|disk-slow|process-slow|peer-unreachable|quota"} == 1
+            holdfast_condition{code!~"backup-failed|certificate|differs|disk-slow|process-slow|peer-unreachable|quota|timers-failing"} == 1
             or holdfast_condition{code="peer-unreachable"} == 1
               unless on (cluster, namespace, job) max by (cluster, namespace, job, peer) (holdfast_peer_connected) == 0
             or holdfast_condition{code="quota"} == 1
               unless ignoring (code) holdfast_store_bytes / (holdfast_store_quota_bytes > 0) > 0.8
+              unless ignoring (code) holdfast_idempotency_bytes / (holdfast_idempotency_quota_bytes > 0) > 0.8
           ) and ignoring (code) holdfast_healthy == 1
         for: 5m
         labels: { severity: warning }

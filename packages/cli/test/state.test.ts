@@ -85,6 +85,17 @@ test("do runs a command through its validator", async () => {
   assert.equal(await holdfast("state", "total"), "5\n");
 });
 
+test("do runs a command once for an idempotency key", async () => {
+  const key = ["--idempotency-key", "ticket-42", "--remember-ms", "60000"];
+  const first = await holdfast("do", "add", "1", ...key);
+  assert.equal(await holdfast("do", "add", "1", ...key), first);
+  assert.equal(await holdfast("state", "total"), first);
+  await assert.rejects(holdfast("do", "add", "2", ...key), /has been used with another input/);
+  assert.notEqual(await holdfast("do", "add", "2", ...key, "--scope", "bob"), first);
+  await assert.rejects(holdfast("do", "add", "1", ...key.slice(0, 2)), /--remember-ms/);
+  await assert.rejects(holdfast("do", "add", "1", ...key.slice(2)), /needs --idempotency-key/);
+});
+
 test("do refuses a whole number that JSON would round", async () => {
   const id = "12345678901234567891";
   await assert.rejects(holdfast("do", "add", `{"id":${id}}`), /would become 12345678901234567000/);

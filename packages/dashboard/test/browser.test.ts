@@ -309,6 +309,7 @@ test("a part of the state stays unfolded and keeps the focus while it changes", 
   const { page, server } = one;
   await page.click("#tab-machine");
   await page.waitForSelector('#timers tr:has-text("fee"):has-text("charge(\\"ann\\")")');
+  await page.waitForSelector('#timers tr:has-text("Attempt 7: <b>rate</b> is not defined")');
   await page.focus("#state button");
   await page.keyboard.press("Enter");
   await page.waitForSelector('#state li:nth-child(3):has-text("bob")');

@@ -76,8 +76,9 @@ export function fillLeases(store: FakeStore): void {
     { name: '"bob"', text: "12" },
   ];
   const state = { text: "Object", parts: [{ name: "accounts", text: "Map(2)", parts: accounts }] };
-  const timers = [{ key: "fee", leftMs: 90_000, command: "charge", input: { text: '"ann"' } }];
-  store.machine = { id: 2, applied: 4406, state, timers, timerCount: 1 };
+  const fee = { key: "fee", leftMs: 90_000, command: "charge", input: { text: '"ann"' } };
+  const timers = [{ ...fee, failure: { count: 7, message: "<b>rate</b> is not defined" } }];
+  store.machine = { id: 2, applied: 4406, state, timers, timerCount: 1, failingCount: 1 };
   const watcher = { client: "10.0.4.17:51644", events: 212, behind: 0, rangeEnd: "" };
   store.watchers = [
     { ...watcher, key: base64("flags/"), rangeEnd: base64("flags0") },

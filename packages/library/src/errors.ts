@@ -198,7 +198,7 @@ export class NotDone extends Error {
 
 /**
  * It is not known whether the call was carried out, or with which result. If you call again, it may
- * happen twice. Wait for `error.outcome()` instead.
+ * happen twice, unless it has an idempotency key. Without one, wait for `error.outcome()`.
  *
  * @example
  * ```ts

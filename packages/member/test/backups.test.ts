@@ -182,13 +182,14 @@ test("recovery-7 restarts, elections, renewals and compactions push no backup ou
     assert.equal(warningsOf(one), "");
   }));
 
-test("a key, a timer and a role each count as a change", () =>
+test("a key, a timer, a role and an idempotency key each count as a change, but ticks don't", () =>
   withMembers(async (stage) => {
     const { one, two, wait } = await backedUp(stage);
     const changes = [
       () => two.cluster.kv.put("a", "1"),
       () => two.cluster.do.later(1e9),
       () => two.port.store.execute({ kind: "role-add", name: "r" }),
+      () => two.cluster.with({ idempotency: { key: "a", rememberMs: 2 * EVERY_MS } }).do.add(0),
     ];
     for (const change of changes) {
       const before = lastOf(one);
@@ -196,6 +197,9 @@ test("a key, a timer and a role each count as a change", () =>
       await wait();
       assert.notEqual(lastOf(one), before, String(change));
     }
+    const last = lastOf(one);
+    await wait(3);
+    assert.equal(lastOf(one), last);
   }));
 
 test("an idle member writes its last backup again if that is damaged or gone", () =>

@@ -78,7 +78,7 @@ test("calls can be callbacks of collections, and close a listener", () =>
     assert.equal(await two.cluster.holder("a"), undefined);
   }));
 
-test("a watch fails if its first answer is late, and has no limit after that", () =>
+test("a watch waits through an outage, unless `timeoutMs` limits its first answer", () =>
   withClients(3, async (stage) => {
     const [{ cluster: member }] = await stage.startAll(counter);
     await stage.clock.sleep(60_000);
@@ -93,11 +93,13 @@ test("a watch fails if its first answer is late, and has no limit after that", (
       const begun = stage.clock.now();
       const hasty = one.with({ timeoutMs: 1000, signal });
       await assert.rejects(first(hasty.watch.total()), { name: "NotDone" });
-      await assert.rejects(first(one.watch.total()), { name: "NotDone" });
-      assert.equal(Math.round(stage.clock.now() - begun), 6000);
+      assert.equal(Math.round(stage.clock.now() - begun), 1000);
     }
+    const patient = Promise.all(handles.map((one) => first(one.watch.total())));
+    await stage.clock.sleep(90_000);
     assert.deepEqual(getEventListeners(signal, "abort"), []);
     await stage.start(2, counter);
+    assert.equal((await patient).length, 2);
     await member.do.add(1);
     for (const { value } of await later) assert.equal(value, 1);
   }));

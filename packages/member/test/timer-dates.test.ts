@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine } from "@holdfast/library";
+import { machine, nextVersion } from "@holdfast/library";
 import { Calendar } from "../src/state/calendar.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
@@ -95,3 +95,84 @@ test("application-18 a log without dates replays as it ran, and then gets them",
     assert.deepEqual(again.state.slice(0, before.length), before);
   });
 });
+
+const agenda = machine({
+  state: () => [] as { key: string; date: number; index: number }[],
+  commands: {
+    plan(_done, dates: Record<string, number | Date>, at) {
+      for (const [key, date] of Object.entries(dates))
+        at.schedule(key, { date, command: "note", input: key });
+      return at.index;
+    },
+    note: (done, key: string, { date, index }) => void done.push({ key, date, index }),
+  },
+});
+
+test("application-13 past dates fire in their order, but not at the entry that has set them", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(agenda);
+
+    const index = await one.cluster.do.plan({ second: -5, third: new Date(-1), first: -9 });
+    await stage.clock.sleep(EVERY_MS);
+
+    assert.deepEqual(
+      one.state.map((note) => [note.key, note.index > index]),
+      ["first", "second", "third"].map((key) => [key, true]),
+    );
+    for (const date of [Number.NaN, "2030-01-01", new Date(Number.NaN), undefined])
+      await assert.rejects(one.cluster.do.plan({ bad: date as number }), {
+        code: "COMMAND_FAILED",
+      });
+  }));
+
+test("application-18 a timer with a date isn't late by an outage, and isn't early", () =>
+  withMembers(async (stage) => {
+    const [{ cluster, replica }] = await stage.startAll(agenda);
+    const dates = { missed: HOUR_MS / 2, later: HOUR_MS + 20_000 };
+    await cluster.do.plan(dates);
+    await stage.clock.sleep(5000);
+    await replica.snapshot();
+    for (const id of [1, 2, 3]) await stage.kill(id);
+    await stage.clock.sleep(HOUR_MS);
+
+    const [one] = await stage.startAll(agenda);
+    await stage.clock.sleep(dates.later - 300 - stage.clock.now());
+    assert.equal(one.state.map(({ key }) => key).join(), "missed");
+    await stage.clock.sleep(600);
+
+    assert.equal(one.state.map(({ key }) => key).join(), "missed,later");
+    assert.ok((one.state[1]?.date ?? 0) >= dates.later);
+  }));
+
+test("application-18 an idle leader whose clock jumps past a date fires the timer", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(agenda);
+    await one.cluster.do.plan({ wake: HOUR_MS });
+    await stage.clock.sleep(5000);
+
+    for (const id of [1, 2, 3]) stage.skews.set(id, HOUR_MS);
+    await stage.clock.sleep(EVERY_MS);
+
+    assert.equal(one.state.length, 1);
+  }));
+
+test("application-13 upgrade sees the date of a timer, and can move the timer with it", () =>
+  withMembers(async (stage) => {
+    await (await stage.startAll(agenda))[0].cluster.do.plan({ old: 30_000 });
+    for (const id of [1, 2, 3]) await stage.close(id);
+    const next = nextVersion(agenda, {
+      version: 2,
+      upgrade(done, _from, at) {
+        for (const [key, timer] of at.timers()) at.schedule(key, { ...timer, input: timer.date });
+        return done;
+      },
+    });
+
+    const [one] = await stage.startAll(next);
+    await stage.clock.sleep(31_000 - stage.clock.now());
+
+    assert.deepEqual(
+      one.state.map(({ key }) => key),
+      [30_000],
+    );
+  }));

@@ -20,6 +20,7 @@ const OWN_RULES: Record<string, Row> = {
   "process-slow": [{}, "MemberSlow"],
   differs: [{ differs: "1x40" }, "MembersDiffer"],
   "backup-failed": [{ backup_failures_total: "0+1x40" }, "BackupFailing"],
+  "timers-failing": [{ timers_failing: "2x40" }, "TimersFailing"],
 };
 
 const ROWS: Row[] = [
@@ -36,6 +37,14 @@ const ROWS: Row[] = [
   [
     { 'condition code="quota"': "1x40", store_bytes: "9x40", store_quota_bytes: "10x40" },
     "QuotaNear",
+  ],
+  [
+    {
+      'condition code="quota"': "1x40",
+      idempotency_bytes: "9x40",
+      idempotency_quota_bytes: "10x40",
+    },
+    "IdempotencyKeysNear",
   ],
   [{ 'condition code="heap"': "0x38 1 1" }],
   [{ lock_longest_wait_seconds: "0+60x40" }, "LockBlocked"],

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { callAt } from "@holdfast/node";
 import { eventually, freeAddresses } from "@holdfast/testkit";
-import { decodeChunks, machine, open } from "holdfast";
+import { type Cluster, decodeChunks, machine, open, Refused } from "holdfast";
 
 const shopIn = (zone: string, step = 1) =>
   machine({
@@ -61,6 +61,38 @@ test("a command that throws is logged once with its stack, and counted each time
   );
   assert.match(member.metrics(), /^holdfast_commands_failed_total 3$/m);
   for await (const { kind } of events) if (kind === "command-failed") break;
+});
+
+test("failing and refused timers and idempotency keys show in the status and the metrics", async (context) => {
+  const { lines, start } = await scene(context);
+  const plans = machine({
+    state: () => ({}),
+    commands: {
+      subscribe(_state, key: string, at) {
+        at.schedule(key, { date: at.date, command: "renew", input: key });
+      },
+      renew(_state, key: string) {
+        throw key === "ann" ? new Refused("No credits") : new Error("A bug");
+      },
+    },
+  });
+  const member = await start(plans as never);
+  const cluster = member as unknown as Cluster<typeof plans>;
+  for (const key of ["ann", "bob"])
+    await cluster.with({ idempotency: { key, rememberMs: 60_000 } }).do.subscribe(key);
+
+  await eventually("a timer fails", () => /^holdfast_timers_failing 1$/m.test(member.metrics()));
+
+  const { conditions, trouble } = member.status();
+  assert.match(
+    `${conditions?.find(({ code }) => code === "timers-failing")?.text}`,
+    /"bob" .*A bug/,
+  );
+  assert.equal(trouble, undefined);
+  assert.match(member.metrics(), /^holdfast_timers_refused_total 1$/m);
+  assert.match(member.metrics(), /^holdfast_idempotency_bytes 2\d\d$/m);
+  assert.match(member.metrics(), /^holdfast_idempotency_quota_bytes [1-9]\d+$/m);
+  assert.match(lines.join("\n"), /timer "ann" .* refused: No credits/);
 });
 
 test("a restart neither logs nor counts a command that threw before it", async (context) => {

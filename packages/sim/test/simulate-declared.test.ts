@@ -447,3 +447,26 @@ test("a placeholder for code that is gone isn't upgraded", async () => {
   const invariant = ({ total }: { total: number }) => total >= 0;
   assert.ok((await simulate({ ...COUNTING, machine: next, invariant })).commands > 0);
 });
+
+test("a workload may repeat its calls with idempotency keys", async () => {
+  const orders = machine({
+    state: (): number[] => [],
+    commands: { order: (ids, id: number) => ids.push(id) },
+  });
+  const run = (hasKey: boolean) =>
+    simulate({
+      ...QUICK,
+      machine: orders,
+      workload(random) {
+        const id = random.below(5);
+        return {
+          order: id,
+          idempotency: { key: hasKey ? `${id}` : undefined, rememberMs: DAY_MS },
+        };
+      },
+      invariant: (ids) => new Set(ids).size === ids.length,
+    });
+
+  await run(true);
+  await assert.rejects(run(false), /invariant broken/);
+});

@@ -172,3 +172,38 @@ test("each of many schedules that fail has its own warning", async () => {
   assert.equal(cluster.warnings.length, 30);
   await cluster.close();
 });
+
+test("a keyed call takes effect once after `Unknown`, until its record expires", async () => {
+  await using cluster = await testCluster({ machine: counter });
+  const options = { idempotency: { key: "order 1", rememberMs: DAY_MS } };
+  cluster.failNext("do.add", "unknown-done");
+  await assert.rejects(cluster.with(options).do.add(5), { name: "Unknown" });
+
+  await cluster.advance(DAY_MS - 1000);
+  await cluster.restart();
+  assert.equal(await cluster.connect().with(options).do.add(5), 5);
+
+  await cluster.advance(2000);
+  assert.equal(await cluster.with(options).do.add(5), 10);
+});
+
+test("a month passes in few entries, and a timer with a date fires on it", async () => {
+  const agenda = machine({
+    state: (): number[] => [],
+    commands: {
+      plan(_fired, _input: undefined, at: At) {
+        at.schedule("delay", { afterMs: 30 * DAY_MS, command: "fire" });
+        at.schedule("date", { date: new Date(at.date + 20 * DAY_MS), command: "fire" });
+      },
+      fire: (fired, _input: undefined, at: At) => fired.push(at.date) && at.index,
+    },
+    queries: { fired: (fired) => fired },
+  });
+  await using cluster = await testCluster({ machine: agenda, date: 0 });
+  await cluster.do.plan();
+
+  await cluster.advance(31 * DAY_MS);
+
+  assert.deepEqual(cluster.peek.fired(), [20 * DAY_MS, 30 * DAY_MS]);
+  assert.ok((await cluster.do.fire()) < 2000);
+});

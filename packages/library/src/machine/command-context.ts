@@ -171,7 +171,8 @@ function delayOf(afterMs: unknown): number {
 /** The date for which a timer waits, in whole ms. Undefined if it has a delay instead. */
 function dateIn(options: TimerOptions, occasion: Occasion): number | undefined {
   if (!("date" in options)) return undefined;
-  if (!hasFormat8(occasion)) {
+  // At index 0, `upgrade` runs outside of the log, where no format applies.
+  if (!hasFormat8(occasion) && occasion.moment.index > 0) {
     throw new Error("A timer with a date needs Holdfast 0.12 on all members: see holdfast status");
   }
   const { date, afterMs } = options;

@@ -7,10 +7,10 @@ import { inLibrary } from "./checks.ts";
 function bug(
   [name, title, rule]: readonly [string, string, string],
   [file, find, put]: readonly [string, string, string],
-  check: string,
+  ...checks: string[]
 ): PlantedBug {
   const changes = [{ file: `library/machine/${file}.js`, find, put }];
-  return { name, title, cites: [rule], changes, ...inLibrary("billing", [check]) };
+  return { name, title, cites: [rule], changes, ...inLibrary("billing", checks) };
 }
 
 export const LIBRARY_BILLING_BUGS: readonly PlantedBug[] = [
@@ -18,6 +18,7 @@ export const LIBRARY_BILLING_BUGS: readonly PlantedBug[] = [
     ["snapshot-lacks-records", "A snapshot leaves out the idempotency keys", "application-33"],
     ["ledger", "ledger.records.save()", "undefined"],
     "keys:",
+    "members: recover",
   ),
   bug(
     ["bug-is-remembered", "A key keeps the failure of an atomic command", "application-33"],

@@ -9,10 +9,16 @@ import type { Outcome } from "../run-command.ts";
 import { HASH_BYTES } from "./keys.ts";
 import { isSame, type KeyRecords } from "./records.ts";
 
-const REUSED = new Refused("This idempotency key has been used with another input", {
-  code: "IDEMPOTENCY_KEY_REUSED",
-  statusCode: 422,
-});
+/**
+ * An earlier call has used this idempotency key with another input, so this call hasn't run. This
+ * is a `Refused` with the status 422. Use a new key, or repeat the first input exactly.
+ */
+class KeyReused extends Refused {
+  override readonly code = "IDEMPOTENCY_KEY_REUSED";
+  override readonly statusCode = 422;
+}
+
+const REUSED = new KeyReused("This idempotency key has been used with another input");
 const FULL = new NotDone(
   "no-space",
   "The cluster has no space for more idempotency keys: lower rememberMs, or add memory",

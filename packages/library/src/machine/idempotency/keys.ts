@@ -34,6 +34,15 @@ const TREE_BYTES_MAX = 4 << 20;
 const SORTED = { ...INPUT, isSorted: true };
 const SORTED_TREE = { ...SORTED, isTree: true };
 
+/**
+ * An idempotency key or its scope isn't a short text, so the call hasn't run. This is a `Refused`
+ * with the status 400. Correct the request.
+ */
+class InvalidKey extends Refused {
+  override readonly code = "INVALID_IDEMPOTENCY_KEY";
+  override readonly statusCode = 400;
+}
+
 /** Throws `ConfigError` for what the program has got wrong, whatever its request says. */
 export function checkIdempotency(given: Idempotency): void {
   checkNames(given, ["key", "scope", "rememberMs"]);
@@ -51,7 +60,7 @@ export function termsOf({ key, scope = "", rememberMs }: Idempotency): KeyTerms 
   const message = isKey(key)
     ? `The scope of an idempotency key must be a number, or text of at most ${SCOPE_LENGTH_MAX} characters`
     : `An idempotency key must be text of 1 to ${KEY_LENGTH_MAX} characters`;
-  throw new Refused(message, { code: "INVALID_IDEMPOTENCY_KEY", statusCode: 400 });
+  throw new InvalidKey(message);
 }
 
 /** Whether these values may be used, for example those in a client's packet. */

@@ -5,7 +5,7 @@
 
 import { callMember } from "@holdfast/library";
 import { assert } from "@holdfast/raft";
-import { foundCluster, streamImage } from "@holdfast/replica";
+import { foundCluster, type Replica, streamImage } from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
 import type { Application } from "../application.ts";
 import { PATIENT, type Setting } from "../checks/checker.ts";
@@ -166,17 +166,20 @@ export class BillingRun {
   async #grow(): Promise<void> {
     const cluster = this.#cluster;
     const { world, members } = cluster;
-    const hasVoters = (count: number): boolean =>
-      leadersOf(world).some(({ members }) => members.voters.length === count);
-    world.start(members[0] as Host);
-    await cluster.until("a restored cluster leads", () => hasVoters(1));
-    for (const host of members.slice(1)) {
-      await cluster.clock.sleep(1000);
-      for (const leader of leadersOf(world))
-        changeMembers(world, leader, [...wantedVoters(leader.members), host.node], []);
+    const [first, ...others] = members as [Host, ...Host[]];
+    world.start(first);
+    for (const host of others) {
+      // A leader drops the request if it isn't ready for a change yet.
+      const isAdded = (leader: Replica<unknown>): boolean => {
+        const voters = wantedVoters(leader.members);
+        if (voters.includes(host.node)) return true;
+        changeMembers(world, leader, [...voters, host.node], []);
+        return false;
+      };
+      await cluster.until("a new member gets a place", () => leadersOf(world).some(isAdded));
       world.start(host);
-      const detail = () => leadersOf(world).map((leader) => leader.members);
-      await cluster.until("a new member joins", () => hasVoters(host.node), detail);
+      const hasJoined = ({ members }: Replica<unknown>) => members.voters.length === host.node;
+      await cluster.until("a new member joins", () => leadersOf(world).some(hasJoined));
     }
     await cluster.settle();
   }
