@@ -21,6 +21,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "clients",
     "warm",
     "differences",
+    "idempotency",
     "start",
     "memory",
     "disk",
@@ -41,6 +42,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
 };
 const LONG = [
   "clients",
+  "idempotency",
   "turns",
   "overload",
   "memory",
@@ -75,7 +77,7 @@ Runs the given benchmarks, or all except those that
 --from VERSION also adds that release to clients, workers, grpc, growth and puts.
 --redis FILE adds redis-server to clients and workers.
 --postgres DIR adds the Postgres with initdb in DIR to clients.
---scale SHARE makes workers, growth, puts, kills, capped and reads smaller, to try them out.
+--scale SHARE makes idempotency, workers, growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release or minority that have these words, such as client,ask,64.
   For growth it names sizes (such as history, 50mb, 500mb-130k, 500mb-mixed) or servers.

@@ -58,14 +58,15 @@ export class KeyedCalls {
     validate: () => Valid | Promise<Valid>,
   ): Uint8Array | Promise<Uint8Array> {
     const machine = this.#machine;
-    const hashes = machine.application.keyHashes?.of(call.name, terms, call.input);
+    const { name, version, holder } = call;
+    const hashes = machine.application.keyHashes?.of(name, terms, call.input);
     if (hashes === undefined) throw lacksKeys();
     const entry = (input: unknown, otherwise?: Uint8Array): Uint8Array => {
       const bytesMax = machine.recordQuota.forEntry();
       const keyed = { hashes, rememberMs: terms.rememberMs, bytesMax, otherwise };
-      return machine.call({ ...call, input, keyed, date: machine.date() });
+      return machine.call({ name, input, date: machine.date(), version, holder, keyed });
     };
-    const refusal = this.#has(hashes, MARGIN_MS) ? EXPIRED : this.#releases.whyNot(call.name);
+    const refusal = this.#has(hashes, MARGIN_MS) ? EXPIRED : this.#releases.whyNot(name);
     if (refusal !== undefined) return entry(undefined, encodeNotDone(refusal));
     const refused = (error: unknown): Uint8Array => entry(undefined, encodeUnvalidated(error));
     let checked: Valid | Promise<Valid>;
