@@ -123,6 +123,7 @@ interface CallOptions {
     readonly signal?: Signal | undefined;
     readonly timeoutMs?: number | undefined;
     readonly lease?: Lease | undefined;
+    readonly idempotency?: Idempotency | undefined;
 }
 
 interface ClientTls extends TlsRules {
@@ -137,7 +138,7 @@ interface CloseOptions {
 
 interface Cluster<C = NoCalls, Q = QueriesOf<C>> extends MachineCalls<C, Q>, AsyncDisposable {
     with(options: CallOptions): MachineCalls<C, Q>;
-    activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
+    activate(version: number, options?: Omit<CallOptions, "lease" | "idempotency">): Promise<void>;
     lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
     lock(name: string, options?: LockOptions): Promise<Lease>;
     tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
@@ -227,6 +228,12 @@ interface HeldName {
     readonly permits: number;
     readonly holders: readonly NameClaim[];
     readonly waiters: readonly NameClaim[];
+}
+
+interface Idempotency {
+    readonly key: string | readonly string[] | undefined;
+    readonly scope?: string | number | undefined;
+    readonly rememberMs: number;
 }
 
 interface Issue {
@@ -741,12 +748,6 @@ interface TermRun {
     readonly leader: number;
 }
 
-interface TimerOptions<Name extends string = string> {
-    readonly afterMs: number;
-    readonly command: Name;
-    readonly input?: unknown;
-}
-
 interface TlsOptions extends TlsRules {
     readonly certificateFile: string;
     readonly keyFile: string;
@@ -777,7 +778,7 @@ interface UnreachablePeer {
 }
 
 interface UpgradeAt<Name extends string = string> extends At<Name> {
-    readonly timers: () => Map<string, TimerOptions>;
+    readonly timers: () => Map<string, TimerOptions<string, number>>;
 }
 
 interface Verdict {
@@ -1093,6 +1094,17 @@ type Term = number;
 type Text = string | Uint8Array;
 
 type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
+
+type TimerOptions<Name extends string = string, When = number | Date> = {
+    readonly command: Name;
+    readonly input?: unknown;
+} & ({
+    readonly afterMs: number;
+    readonly date?: undefined;
+} | {
+    readonly date: When;
+    readonly afterMs?: undefined;
+});
 
 type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
     readonly replaceAfterMs?: number | undefined;

@@ -187,6 +187,7 @@ interface CallOptions {
     readonly signal?: Signal | undefined;
     readonly timeoutMs?: number | undefined;
     readonly lease?: Lease | undefined;
+    readonly idempotency?: Idempotency | undefined;
 }
 
 interface CloseOptions {
@@ -195,7 +196,7 @@ interface CloseOptions {
 
 interface Cluster<C = NoCalls, Q = QueriesOf<C>> extends MachineCalls<C, Q>, AsyncDisposable {
     with(options: CallOptions): MachineCalls<C, Q>;
-    activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
+    activate(version: number, options?: Omit<CallOptions, "lease" | "idempotency">): Promise<void>;
     lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
     lock(name: string, options?: LockOptions): Promise<Lease>;
     tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
@@ -236,6 +237,12 @@ interface Definition<S, C, Q> {
 
 interface DismissOptions extends KvCallOptions {
     readonly dueAt?: number | CalendarDate | undefined;
+}
+
+interface Idempotency {
+    readonly key: string | readonly string[] | undefined;
+    readonly scope?: string | number | undefined;
+    readonly rememberMs: number;
 }
 
 interface Issue {
@@ -539,14 +546,8 @@ interface SimulatedMachine<S, C> {
     state(): S;
 }
 
-interface TimerOptions<Name extends string = string> {
-    readonly afterMs: number;
-    readonly command: Name;
-    readonly input?: unknown;
-}
-
 interface UpgradeAt<Name extends string = string> extends At<Name> {
-    readonly timers: () => Map<string, TimerOptions>;
+    readonly timers: () => Map<string, TimerOptions<string, number>>;
 }
 
 interface Verdict {
@@ -625,7 +626,9 @@ type NamedInput<C> = {
     readonly [Name in keyof C]: {
         readonly [Same in Name]: Input<C[Name]>[0];
     };
-}[keyof C];
+}[keyof C] & {
+    readonly idempotency?: Idempotency | undefined;
+};
 
 type NoCalls = Readonly<Record<never, never>>;
 
@@ -668,6 +671,17 @@ type Term = number;
 type Text = string | Uint8Array;
 
 type TimerInput<Inputs, Given> = [keyof Inputs] extends [never] ? unknown : IsAny<Given> extends true ? unknown : [Given] extends [keyof Inputs] ? WithInput<Inputs[Given]> : unknown;
+
+type TimerOptions<Name extends string = string, When = number | Date> = {
+    readonly command: Name;
+    readonly input?: unknown;
+} & ({
+    readonly afterMs: number;
+    readonly date?: undefined;
+} | {
+    readonly date: When;
+    readonly afterMs?: undefined;
+});
 
 type Validated<I> = string extends keyof I ? never : keyof I;
 

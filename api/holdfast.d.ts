@@ -55,6 +55,7 @@ export interface CallOptions {
     readonly signal?: Signal | undefined;
     readonly timeoutMs?: number | undefined;
     readonly lease?: Lease | undefined;
+    readonly idempotency?: Idempotency | undefined;
 }
 
 export type Calls<F> = {
@@ -80,7 +81,7 @@ export interface CloseOptions {
 
 export interface Cluster<C = NoCalls, Q = QueriesOf<C>> extends MachineCalls<C, Q>, AsyncDisposable {
     with(options: CallOptions): MachineCalls<C, Q>;
-    activate(version: number, options?: Omit<CallOptions, "lease">): Promise<void>;
+    activate(version: number, options?: Omit<CallOptions, "lease" | "idempotency">): Promise<void>;
     lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
     lock(name: string, options?: LockOptions): Promise<Lease>;
     tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
@@ -180,6 +181,12 @@ export interface EnvOptions {
     readonly backup?: BackupOptions;
     readonly priority?: number;
     readonly tls?: TlsOptions;
+}
+
+export interface Idempotency {
+    readonly key: string | readonly string[] | undefined;
+    readonly scope?: string | number | undefined;
+    readonly rememberMs: number;
 }
 
 export type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;
@@ -374,7 +381,9 @@ export type NamedInput<C> = {
     readonly [Name in keyof C]: {
         readonly [Same in Name]: Input<C[Name]>[0];
     };
-}[keyof C];
+}[keyof C] & {
+    readonly idempotency?: Idempotency | undefined;
+};
 
 export type NoCalls = Readonly<Record<never, never>>;
 
@@ -456,7 +465,12 @@ export type Peeks<F> = {
 export class Refused extends Error {
     readonly code: string;
     readonly statusCode: number;
-    constructor(message: string);
+    constructor(message: string, options?: RefusedOptions);
+}
+
+export interface RefusedOptions {
+    readonly code?: string | undefined;
+    readonly statusCode?: number | undefined;
 }
 
 export interface RetryOptions extends KvCallOptions {
@@ -558,11 +572,16 @@ export type Streams<F> = {
 
 export type Text = string | Uint8Array;
 
-export interface TimerOptions<Name extends string = string> {
-    readonly afterMs: number;
+export type TimerOptions<Name extends string = string, When = number | Date> = {
     readonly command: Name;
     readonly input?: unknown;
-}
+} & ({
+    readonly afterMs: number;
+    readonly date?: undefined;
+} | {
+    readonly date: When;
+    readonly afterMs?: undefined;
+});
 
 export type TimingOptions = Optional<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
     readonly replaceAfterMs?: number | undefined;
@@ -611,7 +630,7 @@ export interface UnreachablePeer {
 }
 
 export interface UpgradeAt<Name extends string = string> extends At<Name> {
-    readonly timers: () => Map<string, TimerOptions>;
+    readonly timers: () => Map<string, TimerOptions<string, number>>;
 }
 
 export class ValueBytesError extends Error {
