@@ -1,4 +1,6 @@
-/** The state owns its values, and has none that can't be stored (application-26, application-27). */
+/**
+ * The state owns its values, and has none that can't be stored (application-26, application-27).
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -183,7 +183,9 @@ export function randomState(): object {
   return { small, large, object: Object.fromEntries(copy()) };
 }
 
-/** Takes `count` steps that follow from `seed`, and may store `outside`. Returns what each has seen. */
+/**
+ * Takes `count` steps that follow from `seed`, and may store `outside`. Returns what each has seen.
+ */
 export function takeSteps(
   state: object,
   seed: number,

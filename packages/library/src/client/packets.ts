@@ -13,7 +13,9 @@ import type { LineLender } from "./line.ts";
 export const CLIENT_PROTOCOL = 1;
 /** The version from which on a member knows the call `write`. A client with a handle needs it. */
 export const WRITE_PROTOCOL = 2;
-/** The call for a command with an idempotency key. A member of 0.11 would ignore further arguments. */
+/**
+ * The call for a command with an idempotency key. A member of 0.11 would ignore further arguments.
+ */
 export const KEYED_RUN = "run-keyed";
 /** The releases that this one doesn't work beside, and the remedy. It ends a sentence. */
 export const TOO_OLD = "Holdfast 0.10 or earlier: upgrade it to 0.11 or later";

@@ -42,7 +42,8 @@ export interface CallOptions {
   readonly signal?: Signal | undefined;
   /**
    * How long to wait for the answer, in ms. Default 5000; up to a minute on a member that has not
-   * reached a majority since its start. By default a watch waits for its first answer without limit.
+   * reached a majority since its start. By default a watch waits for its first answer without
+   * limit.
    */
   readonly timeoutMs?: number | undefined;
   /** The command is refused unless this lease is still held when it is carried out. */

@@ -155,8 +155,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /**
-   * Applies an entry of the ledger: all members have this version and these commands. The caller may
-   * pass what `prepare` has returned for that entry and the present state.
+   * Applies an entry of the ledger: all members have this version and these commands. The caller
+   * may pass what `prepare` has returned for that entry and the present state.
    */
   agree(proposal: Proposal, at: Moment, prepared?: Upgraded): void {
     const { version, commands, failure } = proposal;

@@ -15,7 +15,9 @@ import { unstorable } from "./machine-events.ts";
 import type { Outcome, Run } from "./run-command.ts";
 import type { Timers } from "./timers.ts";
 
-/** The log leaves out the repetitions of a subject, so it names this many refused timers a minute. */
+/**
+ * The log leaves out the repetitions of a subject, so it names this many refused timers a minute.
+ */
 const LINES_MAX = 20;
 
 /** Reports the mistakes that a member can find cheaply. */

@@ -6,7 +6,10 @@ import { Hash } from "../values/hash.ts";
 /** Returns the next 32 bits. */
 export type Words = () => number;
 
-/** Returns 32 bytes that follow from the key and the data. All members of a cluster need the same one. */
+/**
+ * Returns 32 bytes that follow from the key and the data. All members of a cluster need the same
+ * one.
+ */
 export type KeyedHash = (key: string, data: string | Uint8Array) => Uint8Array;
 
 const HASH_WORDS = 8;

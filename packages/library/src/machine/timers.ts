@@ -48,7 +48,9 @@ export function dueTimeOf(timer: Scheduled, offset: number | undefined): number 
   return offset === undefined ? NEVER : Math.max(timer.dueAt, (timer.date as number) - offset);
 }
 
-/** The timer as members compare it from format 8 on, whichever objects of its input are identical. */
+/**
+ * The timer as members compare it from format 8 on, whichever objects of its input are identical.
+ */
 export function comparable({ key, dueAt, call, date, failure }: Scheduled): Scheduled {
   const tree = treeOf(call, TREE_BYTES_MAX) ?? call;
   const digest = tree === call ? undefined : digestOf({ key, dueAt, call: tree, date, failure });

@@ -34,7 +34,9 @@ export const START: UpgradeEntry = {
   keyedHash: weakHash,
 };
 
-/** A `state` that `nextVersion` has made has its `upgrade` here. All copies of the package share it. */
+/**
+ * A `state` that `nextVersion` has made has its `upgrade` here. All copies of the package share it.
+ */
 export const UPGRADED_BY: symbol = Symbol.for("holdfast.upgradedBy");
 
 export class Version {

@@ -234,7 +234,8 @@ export class Upkeep {
   #settle(now: number): number {
     const { isAtRest, lacksRules } = this.#releases;
     if (isAtRest && !lacksRules) return Number.POSITIVE_INFINITY;
-    // Queries don't wait for that record. But timers need the format, and the next start the fields.
+    // Queries don't wait for that record. But timers need the format, and the next start the
+    // fields.
     const kind = lacksRules ? "command" : "query";
     this.#releases.lookAtMemory();
     if (!this.#isSettling && this.#releases.isUnsettled(kind)) {

@@ -59,7 +59,9 @@ export class FormatHold {
     return knownFlaw !== undefined || (stored === ATOMIC_FORMAT && this.isUndecided);
   }
 
-  /** Takes a step of the search for a value that commands may have removed. Returns when to go on. */
+  /**
+   * Takes a step of the search for a value that commands may have removed. Returns when to go on.
+   */
   look(now: number): number {
     const { changes } = this.#agreement.digests;
     if (this.#search === undefined) {

@@ -139,7 +139,9 @@ export class ReplayCheck implements Witness {
     );
   }
 
-  /** Undefined if the state that the entries began with can't be stored, which has its own warning. */
+  /**
+   * Undefined if the state that the entries began with can't be stored, which has its own warning.
+   */
   async #begin(shadows: Shadows): Promise<Replay | undefined> {
     let hashes = new Map<string, Hash>();
     let isValid = true;

@@ -42,7 +42,9 @@ export abstract class Journal implements Watcher, Origins {
   readonly faces: Map<object, object> = new Map();
   /** The journal has become too large, and has stopped the call, which may have caught that. */
   isAbandoned = false;
-  /** The call has frozen or altered an object in a way that only a new copy of the state takes back. */
+  /**
+   * The call has frozen or altered an object in a way that only a new copy of the state takes back.
+   */
   needsThaw = false;
   protected entries = 0;
   readonly #heap: Heap | undefined;

@@ -6,7 +6,9 @@ import type { Version } from "../version.ts";
 
 /** A member that is blocked for longer delays its heartbeats noticeably. */
 const SLOW_MS = 100;
-/** A smaller journal takes a few ms, so the command or a pause of the process has taken the rest. */
+/**
+ * A smaller journal takes a few ms, so the command or a pause of the process has taken the rest.
+ */
 const LARGE_JOURNAL = 10_000;
 
 export class AtomicWarnings {

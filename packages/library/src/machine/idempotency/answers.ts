@@ -51,7 +51,9 @@ export function remember(records: KeyRecords, keyed: Keyed, time: number, outcom
   records.add({ hashes, expiresAt, answer }, time, { bytes, digest });
 }
 
-/** The message of a failure is short, so only a result or the fields of a refusal can be too large. */
+/**
+ * The message of a failure is short, so only a result or the fields of a refusal can be too large.
+ */
 function tooLarge({ kind }: Outcome): Uint8Array {
   if (kind === "done") return encodeUnusable(new ValueError("result", NOT_KEPT));
   return encodeRefusal(new Refused(`The first call with this key was refused, but ${NOT_KEPT}`));

@@ -6,7 +6,9 @@
  * from it: a slot whose page is gone is used again, or left out when its part is rebuilt.
  */
 
-/** A slot has a word of the id, the number of the page, and the offset. Page 0 marks it as empty. */
+/**
+ * A slot has a word of the id, the number of the page, and the offset. Page 0 marks it as empty.
+ */
 const SLOT_WORDS = 3;
 const SLOTS_MIN = 8;
 const LOAD_MAX = 0.75;

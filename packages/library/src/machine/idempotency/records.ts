@@ -94,7 +94,9 @@ export class KeyRecords implements Sums {
     return records;
   }
 
-  /** The result doesn't change when records are added or dropped. Undefined if there never was one. */
+  /**
+   * The result doesn't change when records are added or dropped. Undefined if there never was one.
+   */
   save(): SavedRecords | undefined {
     const buckets = new Map<number, Bucket<Uint8Array>>();
     for (const [end, bucket] of this.#buckets) {

@@ -1,6 +1,6 @@
 /**
- * The application of the recipe `billing`. Its state records each effect of a command, so the checks
- * can count them. Even versions are bad releases, in which all that is *fragile* throws.
+ * The application of the recipe `billing`. Its state records each effect of a command, so the
+ * checks can count them. Even versions are bad releases, in which all that is *fragile* throws.
  */
 
 import {

@@ -1,4 +1,6 @@
-/** Sets and cancels timers, and checks that each succeeds, is refused, is canceled or is reported. */
+/**
+ * Sets and cancels timers, and checks that each succeeds, is refused, is canceled or is reported.
+ */
 
 import { NotDone, Unknown } from "@holdfast/library";
 import { PATIENT } from "../checks/checker.ts";
