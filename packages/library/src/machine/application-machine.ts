@@ -15,7 +15,14 @@ import type { ApplicationMachineOptions } from "./application-options.ts";
 import { AtomicWarnings } from "./atomic/warnings.ts";
 import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
-import { checkNotSkipped, checkUpgrades, lackedCommand, lackedVersion } from "./check-code.ts";
+import {
+  checkNotSkipped,
+  checkUpgrades,
+  lackedCommand,
+  lackedVersion,
+  notAgreed,
+  removedCommand,
+} from "./check-code.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
 import { retrySoon } from "./failing-timers.ts";
 import { type Firing, fireTimers } from "./fire-timers.ts";
@@ -488,16 +495,4 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   #isAllowed(holder: Holder | undefined): boolean {
     return holder === undefined || this.#options.isHeld?.(holder) === true;
   }
-}
-
-/**
- * An upgrade has removed the command since it was called. Members of different releases compare
- * these bytes, so the text can't change.
- */
-function notAgreed(name: string): Uint8Array {
-  return encodeNotDone(new NotDone("unknown-name", `The cluster's machine has no command ${name}`));
-}
-
-function removedCommand(): never {
-  throw new Error("The machine has no such command any more");
 }

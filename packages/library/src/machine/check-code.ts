@@ -4,7 +4,9 @@
  */
 
 import { MachineVersionError } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";
+import { encodeNotDone } from "./answer-bytes.ts";
 import { decodeCall } from "./call-bytes.ts";
 import type { Agreed } from "./ledger.ts";
 import { addedTo, type Fields, fieldsOf } from "./state-fields.ts";
@@ -132,4 +134,16 @@ function remedyFor(path: string, { number }: Version, running: number): string {
   const [name] = path.split(".");
   const example = `nextVersion(machine, { upgrade: (old) => ({ ...old, ${name}: … }) })`;
   return `take the field out again, and add it in a new version, as in ${example}. If this is only test data, delete it instead`;
+}
+
+/**
+ * An upgrade has removed the command since it was called. Members of different releases compare
+ * these bytes, so the text can't change.
+ */
+export function notAgreed(name: string): Uint8Array {
+  return encodeNotDone(new NotDone("unknown-name", `The cluster's machine has no command ${name}`));
+}
+
+export function removedCommand(): never {
+  throw new Error("The machine has no such command any more");
 }
