@@ -168,8 +168,8 @@ export class NotDone extends Error {
    * - `compacted`: The store no longer has the revision that the call needs. Read the current
    *   state, and go on from there.
    * - `lease-ended`: The lease for which the call was made has ended. Stop the work that needed it.
-   * - `differs`: The members have different states. The message says whether another member
-   *   serves, or what an operator has to do.
+   * - `differs`: The members have different states, or have stopped their machine. The message
+   *   says whether another member serves, or what an operator has to do.
    * - `lost`: The members disagree about the result, or no longer have it. Read the state to find
    *   out.
    * - `forbidden`: Authentication is on, and the caller may not do this. Use a certificate that

@@ -123,7 +123,7 @@ test("application-34 a member whose code lacks the command of a timer stops befo
 
     const lacking = await stage.start(3, machine({ ...plans, commands } as never) as typeof plans);
 
-    await assert.rejects(lacking.cluster.with(PATIENT).ask.renewals(), { reason: "failed" });
+    await assert.rejects(lacking.cluster.with(PATIENT).do.cancel("plan 0"), { reason: "failed" });
     assert.match(`${lacking.failures}`, /The timer "plan 0" calls the command "renew"/);
   }));
 
@@ -141,6 +141,7 @@ test("application-34 if such a timer fires anyway, only the machine stops", () =
 
     for (const member of members) {
       assert.deepEqual(member.failures, []);
+      assert.match(`${member.events[0]?.text}`, /^has stopped its state machine: The timer/);
       assert.deepEqual(
         conditionsOf(member).map(({ code }) => code),
         ["machine-stopped"],
@@ -172,4 +173,22 @@ test("application-8 a new cluster gets the timers of upgrade, with the date of i
       assert.equal(state.renewals.length, 1);
       assert.ok((state.renewals[0] ?? 0) >= 1e12);
     }
+  }));
+
+test("application-8 a new cluster doesn't start if upgrade fails at its real date", () =>
+  withMembers(async (stage) => {
+    Object.assign(stage, { voters: [1], founding: undefined });
+    stage.skews.set(1, 1e12);
+    const upgrade = (old: Plans, _from: number, at: At): Plans => {
+      at.schedule("end", { afterMs: 5000 - at.date, command: "renew" });
+      return old;
+    };
+    const failing = await stage.start(1, nextVersion(plansWith(), { upgrade }));
+    await assert.rejects(failing.cluster.ask.renewals(), { reason: "failed" });
+    assert.match(`${failing.failures}`, /version 2 fails for the state of a new cluster .afterMs/);
+    await stage.kill(1);
+
+    const state = (): Plans => ({ renewals: [7] });
+    const own = nextVersion(nextVersion(plansWith(), { upgrade }), { state, upgrade: state });
+    assert.deepEqual(await (await stage.start(1, own)).cluster.ask.renewals(), [7]);
   }));

@@ -87,11 +87,15 @@ test("a bad key fails its call with the status 400, and a missing rememberMs is 
 
     for (const key of ["", "x".repeat(256), 7, null, ["a", "b"], {}])
       await assert.rejects(cluster.with(keyed(key)).do.pay(), invalid);
-    await assert.rejects(cluster.with(keyed("a", { scope: {} })).do.pay(), invalid);
+    for (const scope of [{}, Number.NaN])
+      await assert.rejects(cluster.with(keyed("a", { scope })).do.pay(), invalid);
     for (const rememberMs of [undefined, 0, -1, Number.NaN, "1d", Number.POSITIVE_INFINITY])
       assert.throws(() => cluster.with(keyed("a", { rememberMs })), /idempotency\.rememberMs/);
     assert.throws(() => cluster.with(keyed("a", { ttlMs: 1 })), /ttlMs/);
-    assert.equal(await cluster.with(keyed("x".repeat(255))).do.pay(), 1);
+    assert.throws(() => cluster.with({ idempotency: null as never }), /idempotency: must be/);
+    const { idempotency } = keyed("x".repeat(255));
+    for (const given of [Object.create(idempotency), idempotency])
+      assert.equal(await cluster.with({ idempotency: given }).do.pay(), 1);
   }));
 
 test("a bug is remembered only if the version isn't atomic", async () => {

@@ -106,6 +106,7 @@ const agenda = machine({
     },
     note: (done, key: string, { date, index }) => void done.push({ key, date, index }),
   },
+  queries: { keys: (done) => done.map(({ key }) => key).join() },
 });
 
 test("application-13 past dates fire in their order, but not at the entry that has set them", () =>
@@ -136,6 +137,7 @@ test("application-18 a timer with a date isn't late by an outage, and isn't earl
     await stage.clock.sleep(HOUR_MS);
 
     const [one] = await stage.startAll(agenda);
+    assert.equal(await one.cluster.ask.keys(), "missed");
     await stage.clock.sleep(dates.later - 300 - stage.clock.now());
     assert.equal(one.state.map(({ key }) => key).join(), "missed");
     await stage.clock.sleep(600);

@@ -43,10 +43,10 @@ export interface ReplicaHooks {
   /** While this returns true, the cluster doesn't begin the newest format (formats-4). */
   readonly holdsFormat?: () => boolean;
   /**
-   * The most log time that a crash may cost a deadline (log-time-5). Default 4500 ms. A virtual
-   * clock that skips a month needs Infinity.
+   * The bounds of the log time that a crash may cost a deadline (log-time-5). Default 500 to
+   * 4500 ms. A virtual clock that skips a month needs Infinity.
    */
-  readonly lostMsMax?: number;
+  readonly lostMs?: readonly [least: number, most: number];
 }
 
 export interface ReplicaOptions<R> {

@@ -205,5 +205,5 @@ test("a month passes in few entries, and a timer with a date fires on it", async
   await cluster.advance(31 * DAY_MS);
 
   assert.deepEqual(cluster.peek.fired(), [20 * DAY_MS, 30 * DAY_MS]);
-  assert.ok((await cluster.do.fire()) < 2000);
+  assert.ok((await cluster.do.fire()) < 50);
 });

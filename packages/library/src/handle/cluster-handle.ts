@@ -9,7 +9,7 @@ import type { LeadOptions, LockOptions, OnceOptions } from "../locks/lease-optio
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
-import { checkIdempotency, termsOf } from "../machine/idempotency/keys.ts";
+import { checkedIdempotency, termsOf } from "../machine/idempotency/keys.ts";
 import type { Machine } from "../machine/machine.ts";
 import { Version } from "../machine/version.ts";
 import type { SharedMap } from "../maps/shared-map.ts";
@@ -95,8 +95,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const { commands = {}, queries = {} } = this.#options.machine ?? {};
     const { application } = this.#options.port;
     const { lease, idempotency: given, ...limits } = options;
-    // The program may change its object before the call.
-    const idempotency = given && { ...given };
+    const idempotency = given === undefined ? given : checkedIdempotency(given);
     const { callMemory } = this.#options.platform;
     const send = (
       caller: Caller | undefined,
@@ -313,7 +312,6 @@ function checkCall(options: CallOptions): void {
   checkSignal(options.signal);
   checkDuration("timeoutMs", options.timeoutMs);
   if (options.lease !== undefined) heldLease(options.lease);
-  if (options.idempotency !== undefined) checkIdempotency(options.idempotency);
 }
 
 /**

@@ -1,7 +1,9 @@
 /** The state and the timers with which a new cluster begins (application-8). */
 
+import { ConfigError } from "@holdfast/raft";
 import { atOnce } from "../steps.ts";
 import { decodeState } from "../values/value-codec.ts";
+import { textOf } from "./answer-bytes.ts";
 import { OWNING_FORMAT } from "./command-context.ts";
 import { GuardedState } from "./guarded-state.ts";
 import type { Proposal } from "./ledger.ts";
@@ -13,7 +15,10 @@ import { START, type UpgradeEntry, type Version } from "./version.ts";
 /** What the first entry says about the beginning, so that a replay doesn't depend on the code. */
 export type Beginning = Pick<Proposal, "first" | "timers">;
 
-/** The beginning for the first entry of `version`. It is empty if it would exceed `bytesMax`. */
+/**
+ * The beginning for the first entry of `version`. It is empty if it would exceed `bytesMax`. Throws
+ * `ConfigError`.
+ */
 export function beginningOf(
   version: Version,
   entry: UpgradeEntry | undefined,
@@ -81,19 +86,33 @@ function hasUpgrades({ previous, declared }: Version): boolean {
   return previous !== undefined && (declared.upgrade !== undefined || hasUpgrades(previous));
 }
 
-/** Undefined if the version has its own `state`, which then stands for all that `upgrade` does. */
+/**
+ * Undefined if the version has its own `state`, which then stands for all that `upgrade` does.
+ * Throws `ConfigError` if the state depends on an `upgrade` that fails.
+ */
 function upgradedFirst(version: Version, entry: UpgradeEntry, timers: Timers): object | undefined {
-  const { previous } = version;
+  const { previous, hasOwnState } = version;
   if (previous === undefined) return undefined;
-  const old = upgradedFirst(previous, entry, timers) ?? previous.firstState();
-  const before = timers.all();
+  let before = timers.all();
   try {
+    const old = upgradedFirst(previous, entry, timers) ?? previous.firstState();
+    before = timers.all();
     const state = version.upgradedAt(entry, old, previous.number, timers);
-    return version.hasOwnState ? undefined : state;
-  } catch {
+    return hasOwnState ? undefined : state;
+  } catch (error) {
+    if (!hasOwnState) throw failedFirstUpgrade(version.number, error);
     // An `upgrade` needn't work on an empty state if its version has `state`. It then sets nothing.
     for (const { key } of timers.all()) timers.cancel(key);
     for (const timer of before) timers.set(timer);
     return undefined;
   }
+}
+
+/** The error for an `upgrade` that has thrown on the initial state of the version before. */
+export function failedFirstUpgrade(version: number, cause: unknown): ConfigError {
+  if (cause instanceof ConfigError && cause.field === "machine.state") return cause;
+  const what = `upgrade to version ${version} fails for the state of a new cluster`;
+  const remedy = "correct upgrade, or pass state to nextVersion";
+  const refusal = new ConfigError("machine.state", `${what} (${textOf(cause)}): ${remedy}`);
+  return Object.assign(refusal, { cause });
 }

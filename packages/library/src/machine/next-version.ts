@@ -2,8 +2,8 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { checkNames, shown } from "../known-options.ts";
-import { textOf } from "./answer-bytes.ts";
 import { type AnyMachine, checkMachine, FIELDS, markDerived } from "./check-machine.ts";
+import { failedFirstUpgrade } from "./first-state.ts";
 import type { Schema } from "./inputs.ts";
 import type { Machine, NoCalls } from "./machine.ts";
 import { Timers } from "./timers.ts";
@@ -119,9 +119,6 @@ function upgradedFirstState(previous: AnyMachine, next: AnyMachine): object {
   try {
     return new Version(next).upgradedAt(START, state, previous.version ?? 1, new Timers());
   } catch (error) {
-    const what = `upgrade to version ${next.version} fails for the state of a new cluster`;
-    const remedy = "correct upgrade, or pass state to nextVersion";
-    const refusal = new ConfigError("machine.state", `${what} (${textOf(error)}): ${remedy}`);
-    throw Object.assign(refusal, { cause: error });
+    throw failedFirstUpgrade(next.version ?? 1, error);
   }
 }

@@ -19,7 +19,7 @@ import type { AnyMachine } from "./check-machine.ts";
 import { OWNING_FORMAT } from "./command-context.ts";
 import type { Beginning } from "./first-state.ts";
 import { MEDIUM_BYTES } from "./guarded-state.ts";
-import { checkIdempotency, type Idempotency, termsOf } from "./idempotency/keys.ts";
+import { checkedIdempotency, type Idempotency, termsOf } from "./idempotency/keys.ts";
 import { validatedNow } from "./inputs.ts";
 import type { Proposal } from "./ledger.ts";
 import type { Input, Machine } from "./machine.ts";
@@ -180,8 +180,7 @@ export class Probe {
   }
 
   #keyed(name: string, input: unknown, idempotency: Idempotency): Keyed | undefined {
-    checkIdempotency(idempotency);
-    const terms = termsOf(idempotency);
+    const terms = termsOf(checkedIdempotency(idempotency));
     const hashes = terms && this.application.keyHashes?.of(name, terms, input);
     return (
       hashes && { hashes, rememberMs: idempotency.rememberMs, bytesMax: Number.POSITIVE_INFINITY }

@@ -82,6 +82,11 @@ export class Timers {
     return this.#byDate.size > 0;
   }
 
+  /** The earliest date for which a timer waits. */
+  get firstDate(): number {
+    return this.#byDate.top?.date ?? NEVER;
+  }
+
   /** When the first timer is due that doesn't wait for a date, in log time. */
   get countdown(): number {
     return this.#byTime.top?.dueAt ?? NEVER;

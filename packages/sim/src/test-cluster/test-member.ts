@@ -305,8 +305,8 @@ function inMemory(
     preallocate: false,
     // This disk doesn't rot, and a check each minute would slow down `advance`.
     scrubEveryMs: 0,
-    // This member never crashes, and a tick every few seconds would slow down `advance` too.
-    lostMsMax: Number.POSITIVE_INFINITY,
+    // This member never crashes, and ticks that record the time would slow down `advance` too.
+    lostMs: [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY],
     // A call that is refused would wait for time to pass.
     proposalsMax: Number.MAX_SAFE_INTEGER,
   };

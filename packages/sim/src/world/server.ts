@@ -168,7 +168,7 @@ export class Server {
       return;
     }
     // A month passes in moments here, so a tick every few seconds would fill the log.
-    const hooks = { lostMsMax: Number.POSITIVE_INFINITY };
+    const hooks = { lostMs: [500, Number.POSITIVE_INFINITY] as const };
     openReplica({ ...this.#options(life), ...hooks }).then((replica) => {
       if (this.life !== life) return;
       life.replica = replica;

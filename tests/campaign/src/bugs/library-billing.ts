@@ -54,7 +54,7 @@ export const LIBRARY_BILLING_BUGS: readonly PlantedBug[] = [
     name: "idle-time-is-not-logged",
     title: "A leader logs the time only after 1 % of a long timer",
     cites: ["log-time-5"],
-    changes: [{ file: "replica/machine/tick.js", find: "= 4500;", put: "= Infinity;" }],
+    changes: [{ file: "replica/machine/tick.js", find: "4500]", put: "Infinity]" }],
     ...inLibrary("billing", ["timers: a crash"]),
   },
 ];

@@ -43,11 +43,17 @@ class InvalidKey extends Refused {
   override readonly statusCode = 400;
 }
 
-/** Throws `ConfigError` for what the program has got wrong, whatever its request says. */
-export function checkIdempotency(given: Idempotency): void {
+/**
+ * Returns a copy, as the program may change its object before the call. Throws `ConfigError` for
+ * what the program has got wrong, whatever its request says.
+ */
+export function checkedIdempotency(given: Idempotency): Idempotency {
+  if (typeof given !== "object" || given === null)
+    throw new ConfigError("idempotency", `must be { key, rememberMs }, got ${shown(given)}`);
   checkNames(given, ["key", "scope", "rememberMs"]);
-  const { key, rememberMs } = given;
-  if (isRememberMs(rememberMs) || (key === undefined && rememberMs === undefined)) return;
+  const { key, scope, rememberMs } = given;
+  const isOrdinary = key === undefined && rememberMs === undefined;
+  if (isOrdinary || isRememberMs(rememberMs)) return { key, scope, rememberMs };
   const rule = "must say how long a call may be repeated, from 1 ms to 100 years";
   throw new ConfigError("idempotency.rememberMs", `${rule}, got ${shown(rememberMs)}`);
 }
@@ -55,7 +61,7 @@ export function checkIdempotency(given: Idempotency): void {
 /** Undefined for an ordinary call. Throws `Refused`, because these two come from a request. */
 export function termsOf({ key, scope = "", rememberMs }: Idempotency): KeyTerms | undefined {
   if (key === undefined) return undefined;
-  const terms = { key, scope: typeof scope === "number" ? String(scope) : scope, rememberMs };
+  const terms = { key, scope: Number.isFinite(scope) ? String(scope) : scope, rememberMs };
   if (areTerms(terms)) return terms;
   const message = isKey(key)
     ? `The scope of an idempotency key must be a number, or text of at most ${SCOPE_LENGTH_MAX} characters`
