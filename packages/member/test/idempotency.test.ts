@@ -268,3 +268,26 @@ test("an adoption takes the records together with the state", () =>
 
     for (const { cluster } of members) assert.equal(await cluster.with(keyed("a")).do.pay(), 1);
   }));
+
+test("members whose refusals have other texts agree on the records and on their bound", () =>
+  withMembers(async (stage) => {
+    const start = (id: number) => {
+      const decline = (): void => {
+        throw new Refused("No".repeat(200 * id));
+      };
+      stage.quotas.set(id, 20_000);
+      return stage.start(id, machine({ ...parts, commands: { decline } }));
+    };
+    const members = [await start(1), await start(2), await start(3)];
+    const codes = new Set<string>();
+
+    for (let nth = 0; nth < 30; nth++) {
+      const { decline } = (members[nth % 3] ?? assert.fail()).cluster.with(keyed(`${nth}`)).do;
+      codes.add(await decline().then(String, ({ code }) => code));
+    }
+    await stage.clock.sleep(10_000);
+
+    assert.deepEqual([...codes], ["REFUSED", "NOT_DONE"]);
+    assert.equal(new Set(members.map((one) => one.parts.application.records.count)).size, 1);
+    for (const member of members) assert.deepEqual(member.parts.problems, []);
+  }));
