@@ -23,6 +23,8 @@ async function machineFacts(member: Member<BillingCommands, BillingQueries>): Pr
 async function read(name: string): Promise<Facts> {
   await using member = await open({ dir: `atomic/${name}`, machine: upgradedBilling() });
   await until(async () => (await member.ask.all()).notes.includes("soon"));
+  // From format 8 on, this timer stays after its command has thrown, and counts as a problem.
+  await member.do.cancel("fails soon");
   const history = await member.schedules.history("invoices");
   return {
     ...(await machineFacts(member)),

@@ -73,6 +73,8 @@ async function read(name) {
     try {
         const member = __addDisposableResource(env_1, await open({ dir: `atomic/${name}`, machine: upgradedBilling() }), true);
         await until(async () => (await member.ask.all()).notes.includes("soon"));
+        // From format 8 on, this timer stays after its command has thrown, and counts as a problem.
+        await member.do.cancel("fails soon");
         const history = await member.schedules.history("invoices");
         return {
             ...(await machineFacts(member)),
