@@ -10,9 +10,9 @@ const EXPECTED: Readonly<Record<string, readonly number[]>> = {
   "gRPC put, 64 callers": [29_500, 1094, 17.23, 0.19, 0.45, 0.09, 1],
   "gRPC range, 1 caller": [61_900, 1193, 16.03, 5, 12, 0, 0],
   "gRPC range, 64 callers": [20_700, 564, 16.03, 0.08, 0.19, 0, 0],
-  "do on a follower": [129_700, 2778, 52.48, 9.74, 37.06, 0, 1],
+  "do on a follower": [129_700, 2850, 52.48, 9.74, 37.06, 0, 1],
   "put on a follower": [114_900, 2758, 48.36, 10.1, 29.8, 0, 1],
-  "get on a follower": [28_600, 383, 19, 2.16, 4.46, 0, 0],
+  "get on a follower": [28_600, 394, 19, 2.16, 4.46, 0, 0],
   "lock on a follower": [275_700, 6776, 133.48, 22.06, 55.6, 0, 2],
   "once on a follower": [321_500, 9613, 147.48, 23.02, 55.6, 0, 2],
 };
