@@ -197,7 +197,7 @@ test("timers are in snapshots, and fire in an idle cluster", () =>
     assert.ok(tookMs > 19_900 && tookMs < 24_000, `${tookMs} ms`);
   }));
 
-test("application-2 a member warns at its start if a pending timer calls a command that it lacks", () =>
+test("application-2 a member stops at its start only if it lacks the command of a pending timer", () =>
   withMembers(async (stage) => {
     const alarm = machine({
       state: () => ({}),
@@ -210,15 +210,14 @@ test("application-2 a member warns at its start if a pending timer calls a comma
     const { set, ring } = alarm.commands;
     const [one] = await stage.startAll(alarm);
     await one.cluster.do.set("early");
-    const warningsWith = async (commands: object) => {
-      const { events } = await restart(stage, 1, { ...alarm, commands });
+    const failuresWith = async (commands: object) => {
+      const { failures } = await restart(stage, 1, { ...alarm, commands });
       await stage.clock.sleep(5000);
-      return events.map(({ kind, text }) => `${kind}: ${text}`).join();
+      return failures.join();
     };
 
-    assert.equal(await warningsWith({ set, ring }), "");
-    const warning = /^orphaned-timers: will stop when the timer "early" fires.*"ring"/;
-    assert.match(await warningsWith({ set }), warning);
+    assert.equal(await failuresWith({ set, ring }), "");
+    assert.match(await failuresWith({ set }), /The timer "early" calls the command "ring"/);
   }));
 
 test("application-9 timers that upgrade carries over fire once on all members, also after a replay", () =>

@@ -111,7 +111,7 @@ test("log-time-5 a leader that closes or hands over loses no time, however far t
   }
 });
 
-test("log-time-5 a quiet cluster writes nothing for idle sessions, and little for a far deadline", async () => {
+test("log-time-5 a quiet cluster writes nothing for idle sessions, and the time every 4.5 s for a deadline", async () => {
   const config = { electionTimeoutMs: 60_000, electionTimeoutMaxMs: 120_000, heartbeatMs: 20_000 };
   await inCluster({ ...TIMED, config: { ...config, retransmitMs: 40_000 } }, async (cluster) => {
     await cluster.startAll();
@@ -122,7 +122,7 @@ test("log-time-5 a quiet cluster writes nothing for idle sessions, and little fo
     assert.equal(follower.status().lastIndex, first.index);
 
     const { index } = await follower.propose(bytes(`in ${30 * DAY_MS}`));
-    await cluster.clock.sleep(DAY_MS / 2);
-    assert.ok(follower.status().lastIndex <= index + 3);
+    await cluster.clock.sleep(47_000);
+    assert.equal(follower.status().lastIndex, index + 10);
   });
 });

@@ -147,7 +147,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   get deadline(): number {
-    return this.#deadlineAt(this.dateOffset);
+    return this.#deadlineAt();
   }
 
   /** The date at log time 0: see `Timers`. */
@@ -213,7 +213,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** `date` is as for `expire`. */
   apply(bytes: Uint8Array, at: Moment, date?: number): Uint8Array {
-    if (at.time >= this.#deadlineAt(this.#offsetAt(at, date))) this.expire(at, date, bytes);
+    if (at.time >= this.#deadlineAt(at, date)) this.expire(at, date, bytes);
     if (this.stoppedBy) return encodeNotDone(new NotDone("failed", this.stoppedBy.message));
     this.#builtIns.see(bytes);
     const call = decodeCall(bytes);
@@ -386,13 +386,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return date === undefined ? undefined : { ...rules, moment, indexOffset, date, keyedHash };
   }
 
-  #offsetAt({ time }: Moment, date: number | undefined): number | undefined {
-    return date === undefined ? this.dateOffset : date - time;
+  #offsetAt(at: Moment | undefined, date: number | undefined): number | undefined {
+    return at === undefined || date === undefined ? this.dateOffset : date - at.time;
   }
 
-  #deadlineAt(offset: number | undefined): number {
+  #deadlineAt(at?: Moment, date?: number): number {
     if (this.stoppedBy !== undefined) return Number.POSITIVE_INFINITY;
-    return Math.min(this.timers.deadline(offset), this.records.deadline);
+    if (this.timers.size === 0) return this.records.deadline;
+    return Math.min(this.timers.deadline(this.#offsetAt(at, date)), this.records.deadline);
   }
 
   /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */

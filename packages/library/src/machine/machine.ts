@@ -89,8 +89,11 @@ type WithInput<In> =
   | ([In] extends [never] ? unknown : undefined extends In ? { readonly input?: In } : never);
 
 /** What `at.schedule` takes. A timer has either `afterMs` or `date`. */
-// biome-ignore lint/style/noRestrictedGlobals: This is only the type, and reads no clock.
-export type TimerOptions<Name extends string = string, When = number | Date> = {
+export type TimerOptions<
+  Name extends string = string,
+  // biome-ignore lint/style/noRestrictedGlobals: This is only the type, and reads no clock.
+  When = number | Date,
+> = {
   /** The name of the command. Nobody gets its result. */
   readonly command: Name;
   /** Its input, which is copied. No validator runs on it, so pass what the function takes. */
