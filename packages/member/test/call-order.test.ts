@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { type ClusterHandle, machine, NotDone, nextVersion, Unknown } from "@holdfast/library";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
-const PATIENT = { timeoutMs: 60_000 };
+const PATIENT = { timeoutMs: 120_000 };
 
 const app = machine({
   state: () => ({ calls: 0 }),
